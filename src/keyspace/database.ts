@@ -352,15 +352,16 @@ export class Database {
     return this.#frozen;
   }
 
-  /** Nobody reads on what was frozen. */
-  thaw(): void {
+  /** Nobody reads on what was frozen here, wherever those keys are by now. */
+  thaw(frozen: FrozenKeys): void {
+    this.#discarded.push(...frozen.leftOver);
     this.#frozen = null;
   }
 
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
-    // They stay as they are from now on, for whoever reads them still.
     if (this.#frozen === null) this.#discarded.push(this.#keys);
+    else this.#frozen.leaveAlone();
     this.#frozen = null;
     this.#keys = new KeyStore();
     this.#fieldDeadlines = new Heap(fieldsExpireBefore);

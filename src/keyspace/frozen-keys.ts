@@ -8,12 +8,9 @@
 // Most values never change themselves but are replaced, so keeping a key means to remember the old one. A collection
 // changes in place and is copied before, which takes time by its size: a moment that would take too much of it is lost.
 
-import { Heap } from "../base/heap.ts";
-import { LargeMap } from "../base/large-map.ts";
-import type { TextOutput } from "./collections/listpack-entry.ts";
+import { KeptKeys } from "./kept-keys.ts";
 import { KeyEntry, type StoredKey, type WrittenKey } from "./key-entry.ts";
 import type { KeyStore } from "./key-store.ts";
-import { stringOf } from "./string-value.ts";
 import { copyOf, isString, type Value } from "./value.ts";
 
 /** So many elements may be copied between two steps of reading: 2 to 5 ms. */
@@ -61,38 +58,6 @@ export class Moment {
   }
 }
 
-/** A key as it was. */
-class KeptKey implements WrittenKey {
-  readonly key: string;
-  readonly value: Value;
-  readonly expireAtMs: number;
-  readonly version: number;
-  readonly sequence: number;
-  readonly rawEncoded: boolean;
-  heapIndex = -1;
-
-  constructor(entry: KeyEntry, value: Value) {
-    this.key = entry.key;
-    this.value = value;
-    this.expireAtMs = entry.expireAtMs;
-    this.version = entry.version;
-    this.sequence = entry.sequence;
-    this.rawEncoded = entry.rawEncoded;
-  }
-
-  get isText(): boolean {
-    return typeof this.value !== "number" && isString(this.value);
-  }
-
-  writeName(output: TextOutput): void {
-    output.bulk(this.key);
-  }
-
-  writeString(output: TextOutput): void {
-    if (isString(this.value)) output.bulk(stringOf(this.value));
-  }
-}
-
 /** The keys of one database at a {@link Moment}; see the file's header. */
 export class FrozenKeys {
   /** Number of the database at that moment. */
@@ -101,9 +66,10 @@ export class FrozenKeys {
   readonly lastSequence: number;
   readonly #moment: Moment;
   readonly #keys: KeyStore;
-  /** Keys not read yet that were changed or removed since, as they were. */
-  readonly #kept = new Heap<KeptKey>((a, b) => a.sequence < b.sequence);
-  readonly #keptSequences = new LargeMap<number, true>();
+  /** Keys not read yet that were changed or removed since, as they were; null before the first. */
+  #kept: KeptKeys | null = null;
+  /** No database has the keys any more. */
+  #isAlone = false;
   /** Of the key read last. */
   #reached = 0;
   /** The live entries behind it, the next of them, and what the order had lost when they were asked for. */
@@ -127,14 +93,11 @@ export class FrozenKeys {
    */
   next(): WrittenKey | undefined {
     const live = this.#nextLive();
-    const kept = this.#kept.first;
-    const isKeptNext = kept !== undefined && (live === undefined || kept.sequence < live.sequence);
-    const next = isKeptNext ? kept : live;
+    const kept = this.#kept;
+    // A key may have been kept and not changed after all: then it is in both places.
+    const isKeptNext = kept !== null && kept.firstSequence <= (live?.sequence ?? this.lastSequence);
+    const next = isKeptNext ? kept.takeFirst() : live;
     if (next === undefined) return undefined;
-    if (isKeptNext) {
-      this.#kept.delete(kept);
-      this.#keptSequences.delete(kept.sequence);
-    }
     this.#reached = next.sequence;
     return next;
   }
@@ -148,8 +111,19 @@ export class FrozenKeys {
   keep(entry: KeyEntry, isValueDone = false): void {
     if (!this.#isOwed(entry)) return;
     const { value } = entry;
-    this.#kept.push(new KeptKey(entry, isValueDone ? value : this.#moment.copyOf(value)));
-    this.#keptSequences.set(entry.sequence, true);
+    this.#kept ??= new KeptKeys();
+    this.#kept.add(entry, isValueDone ? value : this.#moment.copyOf(value));
+  }
+
+  /** Their database has let go of all keys at once: they stay as they are from now on. */
+  leaveAlone(): void {
+    this.#isAlone = true;
+  }
+
+  /** What nobody needs once the reading is over. */
+  get leftOver(): readonly KeyStore[] {
+    const kept = this.#kept === null ? [] : [this.#kept.store];
+    return this.#isAlone ? [...kept, this.#keys] : kept;
   }
 
   /** A value was changed in place: nothing could be kept of it now. */
@@ -162,7 +136,7 @@ export class FrozenKeys {
     if (entry.version > this.#moment.revision || this.#moment.isLost) return false;
     if (entry.sequence === this.#inHand)
       this.#moment.lose("a large collection was changed while it was read");
-    return entry.sequence > this.#reached && this.#keptSequences.get(entry.sequence) !== true;
+    return entry.sequence > this.#reached && this.#kept?.has(entry.key) !== true;
   }
 
   #seen(row: number): WrittenKey {
@@ -184,8 +158,7 @@ export class FrozenKeys {
       if (sequence > this.lastSequence) return undefined;
       const version = rows.versionOf(row);
       const isRead = sequence <= this.#reached;
-      if (!isRead && version <= revision && this.#keptSequences.get(sequence) !== true)
-        return this.#seen(row);
+      if (!isRead && version <= revision) return this.#seen(row);
       this.#ahead = this.#rest.next().value ?? 0;
     }
     return undefined;

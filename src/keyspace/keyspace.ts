@@ -52,7 +52,7 @@ export class Keyspace {
   /** A database was full when the entry begun last was. */
   #mayBeFull = false;
   /** What `freeze` gave, until it is thawed. */
-  #moment: Moment | null = null;
+  #frozen: readonly FrozenKeys[] = [];
 
   constructor(databaseCount: number) {
     const databases: Database[] = [];
@@ -242,15 +242,15 @@ export class Keyspace {
 
   /** The keys of all databases as they are now, to be read while commands go on, until `thaw`; one moment at a time. */
   freeze(): { readonly moment: Moment; readonly databases: readonly FrozenKeys[] } {
-    assert(this.#moment === null, "one moment frozen at a time");
+    assert(this.#frozen.length === 0, "one moment frozen at a time");
     const moment = new Moment(this.revision);
-    this.#moment = moment;
-    return { moment, databases: this.databases.map((database) => database.freeze(moment)) };
+    this.#frozen = this.databases.map((database) => database.freeze(moment));
+    return { moment, databases: this.#frozen };
   }
 
   thaw(): void {
-    this.#moment = null;
-    for (const database of this.databases) database.thaw();
+    for (const frozen of this.#frozen) this.db(frozen.index).thaw(frozen);
+    this.#frozen = [];
   }
 
   clear(): void {

@@ -58,3 +58,37 @@ describe("keys that are read while they change", () => {
     expect(digestRead(keyspace, () => undefined)).toBe(keyspace.digest());
   });
 });
+
+test("keys that were found and left as they are, or changed in any order, are read once and as they were", () => {
+  const keyspace = filled();
+  const db = keyspace.db(1);
+  const count = 3000;
+  for (let at = 0; at < count; at++) {
+    const entry = db.set(`small${at}`, [at, `text${at}`, SetValue.ofIntegers([at])][at % 3]!);
+    if (at % 3 === 1) entry.rawEncoded = at % 2 === 0;
+    if (at % 5 === 0) db.setExpiry(entry, 1_800_000_000_000 - at);
+  }
+  const before = keyspace.digest();
+  const digest = digestRead(keyspace, (step) => {
+    for (let at = 0; step < 3 && at < count; at++) {
+      const entry = db.find(`small${(at * 7) % count}`);
+      if (entry === undefined || at % 4 !== step) continue;
+      if (entry.object instanceof SetValue) {
+        entry.object.add("more");
+        db.changed(entry);
+      } else if (step === 0) db.remove(entry.key);
+      else db.set(entry.key, "new");
+    }
+    keyspace.tidy(true);
+  });
+  expect(digest).toBe(before);
+});
+
+test("the memory of a database that was emptied while it was read is given back afterwards", () => {
+  const keyspace = filled();
+  digestRead(keyspace, (step) => {
+    if (step === 0) keyspace.db(1).clear();
+    expect(keyspace.tidy()).toBeFalse();
+  });
+  expect(keyspace.tidy()).toBeTrue();
+});

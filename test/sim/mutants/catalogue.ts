@@ -409,7 +409,7 @@ const snapshots: readonly Mutant[] = [
     edits: [
       {
         file: "keyspace/frozen-keys.ts",
-        find: "if (!isRead && version <= revision && this.#keptSequences.get(sequence) !== true)",
+        find: "if (!isRead && version <= revision)",
         replace: "if (!isRead)",
       },
       {

@@ -18,6 +18,7 @@ import type {
 import { systemClock } from "../node/system-clock.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
+import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { lowerPriority } from "./lower-priority.ts";
 import { selfCommand } from "./self-command.ts";
@@ -82,7 +83,8 @@ export async function runSnapshotProcess(args: readonly string[]): Promise<numbe
   const task = taskOf(args[0] ?? "");
   if (!task.isUrgent) lowerPriority();
   try {
-    const steps = makeSnapshot(new SystemDisk(), new CommandTable(), task);
+    // Without mapping the log: the node shortens segments that it has removed.
+    const steps = makeSnapshot(new SystemDisk(), new CommandTable(), task, new ReadOnlyDisk());
     let startedMs = systemClock.monotonicMs();
     for (;;) {
       const step = steps.next();

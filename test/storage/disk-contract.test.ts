@@ -204,6 +204,7 @@ function contractOf(disk: Disk, root: string): void {
       () => file.grow(20),
       () => file.map(),
       () => file.free(0, 1),
+      () => file.dwindle(1),
     ];
     for (const use of uses) expect(use).toThrow("expected: an open file");
     expect(codeOf(() => file.sync())).toBe("EBADF");
@@ -218,6 +219,19 @@ function contractOf(disk: Disk, root: string): void {
     disk.remove(path);
     file.free(0, 32 * 1024);
     expect([bytes[100], bytes[40_000], bytes.length]).toEqual([0, 7, 64 * 1024]);
+    file.close();
+  });
+
+  test("dwindle() takes a removed file away in steps, and its views show zeros to their end", async () => {
+    const path = `${freshDirectory()}/file`;
+    const file = disk.create(path, 0);
+    file.write(new Uint8Array(50_008).fill(7), 0);
+    const bytes = file.map();
+    disk.remove(path);
+    let steps = 1;
+    for (; file.dwindle(16 * 1024); steps++) await Bun.sleep(1);
+    expect(steps).toBeGreaterThanOrEqual(4);
+    expect(bytes).toEqual(new Uint8Array(50_008));
     file.close();
   });
 

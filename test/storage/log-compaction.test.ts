@@ -86,6 +86,16 @@ describe("Log.dropBefore()", () => {
     expect(textOf(reopened(disk, 100)).at(-1)).toBe("101@10 command more");
   });
 
+  test("stops when it has freed enough, and goes on from there", () => {
+    const disk = new MemoryDisk();
+    const log = filledLog(disk);
+    const before = segmentCount(disk);
+    log.dropBefore(101, 1);
+    expect(segmentCount(disk)).toBe(before - 1);
+    while (log.dropBefore(101, 1) > 0);
+    expect(segmentCount(disk)).toBe(1);
+  });
+
   test("leaves a log that does not open without the snapshot", () => {
     const disk = new MemoryDisk();
     filledLog(disk).dropBefore(50);

@@ -291,6 +291,7 @@ export class MemoryDisk implements Disk {
     /** Background syncs have opened the file once more. */
     let isOpenTwice = false;
     let isMapped = false;
+    let dwindledBytes = 0;
     let closed = false;
     this.openFiles++;
     const check = () => {
@@ -371,6 +372,13 @@ export class MemoryDisk implements Disk {
         checkOpen();
         for (const image of [file.live, file.durable]) image.fill(0, offset, offset + sizeBytes);
         file.pending = [];
+      },
+      dwindle: (sizeBytes) => {
+        checkOpen();
+        if (dwindledBytes === 0) for (const image of [file.live, file.durable]) image.fill(0);
+        file.pending = [];
+        dwindledBytes += sizeBytes;
+        return dwindledBytes < file.live.length;
       },
       close: () => {
         if (closed || epoch !== disk.#epoch) return;

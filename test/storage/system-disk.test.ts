@@ -102,6 +102,24 @@ describe("SystemDisk", () => {
     file.close();
   });
 
+  test("lets a removed file dwindle to nothing, unless somebody has given it another name", async () => {
+    for (const isLinked of [false, true]) {
+      const path = freshPath();
+      const file = disk.create(path, 0);
+      const content = Buffer.alloc(64 * 1024, 7);
+      file.write(content, 0);
+      file.map();
+      const watcher = new ReadOnlyDisk().open(path);
+      if (isLinked) linkSync(path, freshPath());
+      disk.remove(path);
+      while (file.dwindle(20_000)) await Bun.sleep(1);
+      const left = Buffer.alloc(content.length);
+      expect(left.subarray(0, watcher.read(left, 0))).toEqual(isLinked ? content : Buffer.alloc(0));
+      file.close();
+      watcher.close();
+    }
+  });
+
   test("gives the space of a removed file back while it is open", async () => {
     const path = freshPath();
     const file = disk.create(path, 0);

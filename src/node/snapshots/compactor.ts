@@ -51,7 +51,6 @@ export interface CompactorOptions {
   readonly failed: (error: Error) => void;
 }
 
-/** Told once, with an error reply or null. */
 /** A snapshot in the making. */
 interface Making {
   readonly path: string;
@@ -82,6 +81,8 @@ const unsyncedBytesMax = 16 * 1024 * 1024;
 const withinEntryPauseMs = 2;
 /** Between two steps, of half a megabyte each: 100 MB/s. */
 const freeingPauseMs = 5;
+/** Each segment that is dropped takes a sync of its directory, and the log of twenty million keys has fifty. */
+const droppedBytesPerTurn = 256 * 1024 * 1024;
 /** Bytes that are read back at once, which takes about half a millisecond, and the pause after that. */
 const verifiedBytesPerTurn = 1024 * 1024;
 const verifyingPauseMs = 2;
@@ -383,18 +384,29 @@ export class Compactor {
     this.#holdsWrites = false;
     this.#useDisk(() => {
       const { point } = files.snapshots.adopt(making.path, size);
-      const freedBytes = replica.log.dropBefore(this.#firstKept(point.index));
       replica.stateMachine.savedRevision = making.revision;
       this.#isInDoubt = false;
       this.#created++;
       this.#failures = 0;
       const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
       this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
-      logger.notice(
-        `Compacted the log: the snapshot at entry ${point.index} has ${megabytes(size.sizeBytes)} MB, ` +
-          `${megabytes(freedBytes)} MB of log were freed, it took ${tookSeconds.toFixed(1)} s`,
+      this.#shortenLog(this.#firstKept(point.index), (freedBytes) =>
+        logger.notice(
+          `Compacted the log: the snapshot at entry ${point.index} has ${megabytes(size.sizeBytes)} MB, ` +
+            `${megabytes(freedBytes)} MB of log were freed, it took ${tookSeconds.toFixed(1)} s`,
+        ),
       );
       this.#answer(point.index, null);
+    });
+  }
+
+  /** Drops the log before `index`, a few segments at a time; `done` is told how many bytes they had. Throws DiskError. */
+  #shortenLog(index: LogIndex, done: (freedBytes: number) => void): void {
+    const { clock, replica } = this.#options;
+    const freedBytes = replica.log.dropBefore(index, droppedBytesPerTurn);
+    if (freedBytes < droppedBytesPerTurn) return done(freedBytes);
+    clock.after(freeingPauseMs, () => {
+      if (!this.#stopped) this.#useDisk(() => this.#shortenLog(index, (more) => done(freedBytes + more)));
     });
   }
 

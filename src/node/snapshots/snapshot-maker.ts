@@ -69,14 +69,15 @@ const entriesPerStep = 256;
 
 /**
  * Makes the snapshot, which is whole and durable at `task.path` at the end. Pauses now and then, so that whoever runs it can
- * do something else or give it up. Throws StorageError or DiskError.
+ * do something else or give it up. The node's files are read from `source`. Throws StorageError or DiskError.
  */
 export function* makeSnapshot(
   disk: Disk,
   commands: CommandTable,
   task: SnapshotTask,
+  source: Disk = disk,
 ): Generator<void, SnapshotSize, undefined> {
-  const state = yield* replayedState(disk, commands, task);
+  const state = yield* replayedState(source, commands, task);
   if (task.format === "rdb") return yield* writeRdbFile(disk, task.path, state.keyspace);
   return yield* writeState(disk, task, state);
 }

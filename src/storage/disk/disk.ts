@@ -81,6 +81,12 @@ export interface DiskFile {
    * close.
    */
   free(offset: number, sizeBytes: number): void;
+  /**
+   * Gives about so much of the space of a removed file back without stopping the loop, unless the last of it is still on its way; false when
+   * nothing is left to do but `close`. Its views show zeros from the first call on, and nobody else may have it mapped. A file that has
+   * another name, as in a copy by hard links, keeps its bytes there.
+   */
+  dwindle(sizeBytes: number): boolean;
   /** Waits for a background sync under way by itself; its `done` is still called. */
   close(): void;
 }

@@ -2,8 +2,33 @@
 // putting itself together and compiling the program; an idle node needs a third of that. The system takes such pages back by
 // itself, but only when memory is short, and until then they count as the process's.
 
+import { dlopen, ptr } from "bun:ffi";
 import { readFileSync } from "node:fs";
+import { lazily } from "../../base/lazily.ts";
 import { type Mapping, releasePages } from "../../base/release-pages.ts";
+import { fromSystemLibrary } from "../../base/system-library.ts";
+
+const readable = 1;
+/** Linux' MAP_PRIVATE, MAP_FIXED and MAP_ANONYMOUS. */
+const zerosInPlace = 0x2 | 0x10 | 0x20;
+
+const openLibrary = lazily(() =>
+  fromSystemLibrary(
+    (name) =>
+      dlopen(name, { mmap: { args: ["u64", "u64", "i32", "i32", "i32", "i64"], returns: "i64" } }).symbols,
+  ),
+);
+
+/**
+ * Has `view`, a whole mapping of a file, show zeros that belong to no file: the runtime ends a mapping only when nobody refers to it any more,
+ * and until then the file may not be shortened. False when that cannot be.
+ */
+export function detachFromFile(view: Uint8Array): boolean {
+  const library = openLibrary();
+  if (process.platform !== "linux" || typeof library === "string") return false;
+  const start = ptr(view);
+  return Number(library.mmap(start, view.length, readable, zerosInPlace, -1, 0)) === start;
+}
 
 /**
  * Gives back all pages that are as they are in their files. The system keeps their contents as long as it has memory to

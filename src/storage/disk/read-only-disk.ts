@@ -107,6 +107,10 @@ class ReadOnlyFile implements DiskFile {
     refuse("free", this.path);
   }
 
+  dwindle(): boolean {
+    return refuse("free", this.path);
+  }
+
   syncInBackground(): void {
     refuse("sync", this.path);
   }

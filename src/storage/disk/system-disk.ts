@@ -12,6 +12,7 @@ import {
   fdatasyncSync,
   fstatSync,
   fsyncSync,
+  ftruncate,
   mkdirSync,
   openSync,
   readdirSync,
@@ -35,6 +36,7 @@ import {
   unlessMissing,
 } from "./disk.ts";
 import { freeBlocks, takeBlocks } from "./file-blocks.ts";
+import { detachFromFile } from "./mapped-files.ts";
 import { readFully } from "./read-fully.ts";
 import { lockFile } from "./system-lock.ts";
 import { zeros } from "./zeros.ts";
@@ -129,7 +131,9 @@ class SystemFile implements DiskFile {
   #backgroundFd: number | null = null;
   #keepsBackgroundFd = false;
   #sizeBytes: number;
-  #mapped = false;
+  /** What `map` has given, as long as it shows the file. */
+  #views: Uint8Array[] = [];
+  #dwindling = false;
   #syncing = false;
   #closing = false;
 
@@ -155,7 +159,10 @@ class SystemFile implements DiskFile {
 
   write(bytes: Uint8Array, offset: number): void {
     const fd = this.#open;
-    assert(!this.#mapped || offset + bytes.length <= this.#sizeBytes, "a mapped file does not grow");
+    assert(
+      this.#views.length === 0 || offset + bytes.length <= this.#sizeBytes,
+      "a mapped file does not grow",
+    );
     let written = 0;
     while (written < bytes.length) {
       let count: number;
@@ -172,7 +179,7 @@ class SystemFile implements DiskFile {
 
   grow(sizeBytes: number): void {
     const fd = this.#open;
-    assert(!this.#mapped && sizeBytes >= this.#sizeBytes, "a file that is not mapped grows");
+    assert(this.#views.length === 0 && sizeBytes >= this.#sizeBytes, "a file that is not mapped grows");
     const from = this.#sizeBytes;
     if (sizeBytes === from) return;
     if (takeBlocks(fd, from, sizeBytes - from)) this.#sizeBytes = sizeBytes;
@@ -224,7 +231,7 @@ class SystemFile implements DiskFile {
     // It is mapped by its name, which may be another's by now.
     const isThis = attempt("map", this.path, () => isSameFile(fstatSync(fd), statSync(this.path)));
     if (!isThis || bytes.length !== this.#sizeBytes) throw new DiskError("map", this.path, "ESTALE");
-    this.#mapped = true;
+    this.#views.push(bytes);
     return bytes;
   }
 
@@ -232,11 +239,27 @@ class SystemFile implements DiskFile {
     freeBlocks(this.#open, offset, sizeBytes);
   }
 
+  dwindle(sizeBytes: number): boolean {
+    const fd = this.#open;
+    if (this.#dwindling) return true;
+    this.#views = this.#views.filter((view) => !detachFromFile(view));
+    if (this.#views.length > 0 || this.#sizeBytes === 0 || !isNameless(fd)) return false;
+    this.#dwindling = true;
+    this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes);
+    // Should it fail, the space comes back with the close.
+    ftruncate(fd, this.#sizeBytes, () => {
+      this.#dwindling = false;
+      if (this.#closing) close(fd, () => undefined);
+    });
+    return true;
+  }
+
   close(): void {
     if (this.#closing) return;
     this.#closing = true;
-    // In the background: the last close of a file without a name gives its space back, which takes its time.
-    close(this.#fd, () => undefined);
+    // In the background: the last close of a file without a name gives its space back, which takes its time. And not while the file
+    // is being shortened by its number, which the next one to be opened would get.
+    if (!this.#dwindling) close(this.#fd, () => undefined);
     this.#letGoOfBackground();
   }
 
@@ -260,6 +283,15 @@ function openAgain(path: string, fd: number): number {
 
 function isSameFile(one: Stats, other: Stats): boolean {
   return one.ino === other.ino && one.dev === other.dev;
+}
+
+/** False too when the system does not tell. */
+function isNameless(fd: number): boolean {
+  try {
+    return fstatSync(fd).nlink === 0;
+  } catch {
+    return false;
+  }
 }
 
 function openedIfPossible(path: string): number | null {

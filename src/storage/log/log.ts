@@ -477,7 +477,7 @@ export class Log implements LogView {
     for (const { file } of removed) this.#removed.add(file);
   }
 
-  /** Gives some of the space back that removed segments still take; true while there is more. Takes about 0.3 ms then. */
+  /** Gives some of the space back that removed segments still take; true while there is more. */
   freeRemoved(): boolean {
     return !this.#closed && this.#removed.step();
   }
@@ -486,18 +486,16 @@ export class Log implements LogView {
 
   /**
    * Removes the segments in which every entry is before `index`, which must all be in a durable snapshot. Views handed out
-   * show zeros after a while: a receiver checks what it gets. Returns how many bytes that freed.
+   * show zeros after a while: a receiver checks what it gets. Returns how many bytes that freed; it stops once they are `enoughBytes`.
    */
-  dropBefore(index: LogIndex): number {
+  dropBefore(index: LogIndex, enoughBytes = Infinity): number {
     this.#checkUsable();
     assert(index <= this.#durableIndex + 1, "a snapshot of what was durable");
     let freedBytes = 0;
     try {
-      for (
-        let segment = this.#row.takeOffBefore(index);
-        segment !== null;
-        segment = this.#row.takeOffBefore(index)
-      ) {
+      while (freedBytes < enoughBytes) {
+        const segment = this.#row.takeOffBefore(index);
+        if (segment === null) break;
         this.#disk.remove(segment.path);
         // After each: of several removals a power cut could undo any, and leave a gap.
         this.#disk.syncDirectory(this.directory);

@@ -131,7 +131,7 @@ export class SnapshotStore {
     };
   }
 
-  /** Gives some of the space back that replaced snapshots still take; true while there is more. Takes about 0.3 ms then. */
+  /** Gives some of the space back that replaced snapshots still take; true while there is more. */
   freeRemoved(): boolean {
     return this.#removed.step();
   }

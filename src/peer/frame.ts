@@ -13,6 +13,7 @@
 // The checksum costs next to nothing (over 20 GB/s here) and catches what TCP's 16 bits let through. It also covers the
 // log bytes that a queued frame only points to: should they have changed before they left, the receiver refuses the frame.
 
+import { crc32 } from "../base/crc32.ts";
 import { giveBack } from "../base/give-back.ts";
 import { headerBytesMax, packHeader, unpackHeader } from "./header-codec.ts";
 import type { HeaderField } from "./header-codec.ts";
@@ -68,8 +69,8 @@ export function encodeFrame(
   head[8] = type;
   head[9] = frameVersion;
   head.writeUInt16LE(head.length - framePrefixBytes, 10);
-  let checksum = Bun.hash.crc32(head.subarray(checksumStart));
-  for (let i = 0; i < body.length; i++) checksum = Bun.hash.crc32(body[i]!, checksum);
+  let checksum = crc32(head, checksumStart, head.length);
+  for (let i = 0; i < body.length; i++) checksum = crc32(body[i]!, 0, body[i]!.length, checksum);
   head.writeUInt32LE(checksum, 4);
   if (body.length === 0) return [head];
   return sizeBytes <= joinBytesMax ? [joined(head, body, sizeBytes)] : [head, ...body];
@@ -160,7 +161,10 @@ export class FrameParser {
     if (available < framePrefixBytes) return null;
     const sizeBytes = this.#checkPrefix(this.#chunk, this.#offset);
     if (this.error !== null || available < sizeBytes) return null;
-    const bytes = this.#chunk.subarray(this.#offset, this.#offset + sizeBytes);
+    const bytes =
+      sizeBytes === this.#chunk.length
+        ? this.#chunk
+        : this.#chunk.subarray(this.#offset, this.#offset + sizeBytes);
     this.#offset += sizeBytes;
     return this.#decode(bytes);
   }
@@ -217,12 +221,12 @@ export class FrameParser {
   }
 
   #decode(bytes: Uint8Array): Frame | null {
-    if (Bun.hash.crc32(bytes.subarray(checksumStart)) !== readUint32(bytes, 4)) {
+    if (crc32(bytes, checksumStart, bytes.length) !== readUint32(bytes, 4)) {
       this.error = "the checksum of a frame is wrong";
       return null;
     }
     const headerEnd = framePrefixBytes + (bytes[10]! | (bytes[11]! << 8));
-    const fields = unpackHeader(bytes.subarray(framePrefixBytes, headerEnd));
+    const fields = unpackHeader(bytes, framePrefixBytes, headerEnd);
     if (fields === null) {
       this.error = "the header of a frame is malformed";
       return null;
@@ -230,7 +234,7 @@ export class FrameParser {
     const frame = this.#frame;
     frame.type = bytes[8]!;
     frame.fields = fields;
-    frame.body = bytes.subarray(headerEnd);
+    frame.body = headerEnd === bytes.length ? noBytes : bytes.subarray(headerEnd);
     return frame;
   }
 }

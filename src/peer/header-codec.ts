@@ -65,22 +65,22 @@ function writeField(bytes: Buffer, offset: number, field: HeaderField): number {
   }
 }
 
-/** The fields in `bytes`, or null when they are not exactly one header. Never throws. */
-export function unpackHeader(bytes: Uint8Array): readonly HeaderField[] | null {
-  const head = bytes[0];
+/** The fields in `[from, to)` of `bytes`, or null when they are not exactly one header. Never throws. */
+export function unpackHeader(bytes: Uint8Array, from = 0, to = bytes.length): readonly HeaderField[] | null {
+  const head = bytes[from];
   if (head === undefined || (head & 0xf0) !== 0x90) return null;
   const count = head & 0x0f;
-  if (count === 0) return bytes.length === 1 ? noFields : null;
+  if (count === 0) return to === from + 1 ? noFields : null;
   const fields: HeaderField[] = [];
-  let offset = 1;
+  let offset = from + 1;
   while (fields.length < count) {
     const marker = bytes[offset];
     const sizeBytes = sizeAfter(marker);
-    if (marker === undefined || offset + sizeBytes > bytes.length) return null;
+    if (marker === undefined || offset + sizeBytes > to) return null;
     fields.push(marker < 0x80 ? marker : readField(bytes, offset, marker));
     offset += sizeBytes;
   }
-  return offset === bytes.length ? fields : null;
+  return offset === to ? fields : null;
 }
 
 const noFields: readonly HeaderField[] = [];

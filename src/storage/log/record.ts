@@ -28,6 +28,7 @@
 // file too, and starts from the segment's own checksum: of copies of a record inside clients' values one in 65,536 passes.
 
 import { assert, unreachable } from "../../base/assert.ts";
+import { crc32 } from "../../base/crc32.ts";
 import { Entry, type EntryKind, type LogIndex, type Term } from "../../raft/types.ts";
 import { encodeMembership, decodeMembership } from "./membership-codec.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
@@ -134,7 +135,7 @@ function headerNames(view: DataView, entry: Entry): boolean {
 
 /** The CRC that the record at `offset`, whose body ends at `end`, should have. */
 export function crcOf(bytes: Uint8Array, offset: number, end: number): number {
-  return Bun.hash.crc32(bytes.subarray(offset + checkedFrom, end));
+  return crc32(bytes, offset + checkedFrom, end);
 }
 
 // ── The local part ──────────────────────────────────────────────────────────────────────────────────────────────────
@@ -164,7 +165,7 @@ function localCheck(view: DataView, at: number, seed: number, place: number): nu
   checkView.setUint32(4, view.getUint16(at + 4, true), true);
   checkView.setUint32(8, view.getUint32(at + 8, true), true);
   checkView.setUint32(12, place, true);
-  const crc = Bun.hash.crc32(checkInput, seed);
+  const crc = crc32(checkInput, 0, checkInput.length, seed);
   return (crc ^ (crc >>> 16)) & 0xffff;
 }
 

@@ -86,8 +86,9 @@ export class Ticks {
     this.#within(this.#options.config.get("periodic-interval"));
   }
 
-  /** A message of another node has been handled: at rest it may bring a tick forward, or spare the process one of its own. */
+  /** A message of another node has been handled, for which WAIT need not await a tick. At rest it may bring one forward, or spare the process one. */
   heard(): void {
+    this.#options.member.copyWaits.check();
     if (!this.#isAtRest) return;
     if (this.#isLookDue) return this.tick();
     const { config, member } = this.#options;

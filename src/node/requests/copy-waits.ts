@@ -18,11 +18,14 @@ interface CopyWait {
 export class CopyWaits {
   readonly #raft: Raft;
   readonly #clock: Clock;
+  readonly #wake: () => void;
   #waits: CopyWait[] = [];
 
-  constructor(raft: Raft, clock: Clock) {
+  /** `wake` has the messages of `raft` leave. */
+  constructor(raft: Raft, clock: Clock, wake: () => void) {
     this.#raft = raft;
     this.#clock = clock;
+    this.#wake = wake;
   }
 
   /** Clients that wait. */
@@ -38,16 +41,18 @@ export class CopyWaits {
     const untilMs = patienceMs === 0 ? Infinity : this.#clock.monotonicMs() + patienceMs;
     this.#waits.push({ who, wanted, index: this.#raft.commitIndex, untilMs, done });
     this.check();
+    if (this.#waits.length === 0) return;
+    this.#raft.sendSpared();
+    this.#clock.endOfTurn(this.#wake);
   }
 
-  /** Answers those for whom there are enough copies, or no time is left. To be called now and then. */
+  /** Answers those for whom there are enough copies, or no time is left. To be called when another node was heard, and now and then. */
   check(): void {
     if (this.#waits.length === 0) return;
     const nowMs = this.#clock.monotonicMs();
     const isLeading = this.#raft.role === "leader";
-    this.#end(
-      ({ wanted, index, untilMs }) => !isLeading || this.#copiesOf(index) >= wanted || untilMs <= nowMs,
-    );
+    const copiesOf = this.#copyCounter();
+    this.#end(({ wanted, index, untilMs }) => !isLeading || copiesOf(index) >= wanted || untilMs <= nowMs);
   }
 
   /** Answers `who` at once; false when it does not wait here. */
@@ -58,16 +63,21 @@ export class CopyWaits {
   #end(isOver: (wait: CopyWait) => boolean): boolean {
     const over = this.#waits.filter(isOver);
     if (over.length === 0) return false;
-    this.#waits = this.#waits.filter((wait) => !over.includes(wait));
-    for (const { index, done } of over) done(this.#copiesOf(index));
+    this.#waits = this.#waits.filter((wait) => !isOver(wait));
+    const copiesOf = this.#copyCounter();
+    for (const { index, done } of over) done(copiesOf(index));
     return true;
   }
 
-  /** On how many other nodes the entry is at least. */
-  #copiesOf(index: LogIndex): number {
-    const voters = this.#raft.membership.members.filter(({ voting }) => voting).length;
-    const certain = index <= this.#raft.commitIndex ? Math.floor(voters / 2) : 0;
-    if (this.#raft.role !== "leader") return certain;
-    return Math.max(certain, this.#raft.peers().filter(({ matchIndex }) => matchIndex >= index).length);
+  /** Tells on how many other nodes an entry is at least, as things stand now. */
+  #copyCounter(): (index: LogIndex) => number {
+    const { commitIndex, membership, role } = this.#raft;
+    const certain = Math.floor(membership.members.filter(({ voting }) => voting).length / 2);
+    const peers = role === "leader" ? this.#raft.peers() : [];
+    return (index) => {
+      let known = 0;
+      for (const { matchIndex } of peers) if (matchIndex >= index) known++;
+      return Math.max(index <= commitIndex ? certain : 0, known);
+    };
   }
 }

@@ -7,11 +7,15 @@ import type { Clock } from "../../base/clock.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Membership } from "../../raft/types.ts";
 
-/** The rest wait so long at most, and so does an entry that is not committed before it goes to all. */
-const sparedMs = 2;
+/** The rest wait so long at most. Each of their syncs delays two entries: with 2 ms a lone client waited a sixth longer in the median. */
+const sparedMs = 10;
+/** They wait no more once nothing has been committed for so long: either nobody writes, or they are needed. */
+const lateMs = 2;
 /** After so many in a row that take longer, all get their entries at once for a while: whoever was asked may have stopped. */
 const lateMax = 3;
-const pauseEntries = 1000;
+/** The while is twice as many entries each time, until one is in time again: most often the follower had only lacked a processor. */
+const pauseEntriesMin = 16;
+const pauseEntriesMax = 1024;
 /** Larger entries come from many clients at once, or keep disks busy whoever begins. */
 const bytesMax = 4096;
 
@@ -33,8 +37,10 @@ export class Sparing {
   #proposedMs = Infinity;
   #lateCount = 0;
   #pause = 0;
-  /** A timer runs for those who were spared. */
-  #isRestDue = false;
+  #nextPause = pauseEntriesMin;
+  /** When those who were spared get their entries at the latest; null while there are none, and no timer runs for them. */
+  #restDueMs: number | null = null;
+  #answeredMs = 0;
 
   constructor(options: SparingOptions) {
     this.#options = options;
@@ -49,26 +55,32 @@ export class Sparing {
     if (!isSparing) return;
     this.#proposedIndex = index;
     this.#proposedMs = clock.monotonicMs();
-    if (this.#isRestDue) return;
-    this.#isRestDue = true;
-    clock.after(sparedMs, this.#sendRest);
+    if (this.#restDueMs !== null) return;
+    this.#restDueMs = this.#proposedMs + sparedMs;
+    clock.after(lateMs, this.#sendRestWhenDue);
   }
 
   /** All up to `index` is committed, and who waited for it is answered. */
   answered(index: LogIndex): void {
     if (index < this.#proposedIndex || this.#proposedMs === Infinity) return;
-    const isLate = this.#options.clock.monotonicMs() - this.#proposedMs >= sparedMs;
+    this.#answeredMs = this.#options.clock.monotonicMs();
+    const isLate = this.#answeredMs - this.#proposedMs >= lateMs;
     this.#proposedMs = Infinity;
     this.#lateCount = isLate ? this.#lateCount + 1 : 0;
+    if (!isLate) this.#nextPause = pauseEntriesMin;
     if (this.#lateCount < lateMax) return;
     this.#lateCount = 0;
-    this.#pause = pauseEntries;
+    this.#pause = this.#nextPause;
+    this.#nextPause = Math.min(this.#pause * 2, pauseEntriesMax);
   }
 
-  readonly #sendRest = (): void => {
-    this.#isRestDue = false;
-    this.#options.raft.sendSpared();
-    this.#options.wake();
+  readonly #sendRestWhenDue = (): void => {
+    const { clock, raft, wake } = this.#options;
+    const leftMs = Math.min(this.#restDueMs ?? 0, this.#answeredMs + lateMs) - clock.monotonicMs();
+    if (leftMs > 0) return void clock.after(Math.ceil(leftMs), this.#sendRestWhenDue);
+    this.#restDueMs = null;
+    raft.sendSpared();
+    wake();
   };
 
   get #isForOneMachine(): boolean {

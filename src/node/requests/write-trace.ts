@@ -108,12 +108,9 @@ export class WriteTrace {
       const isRequest = message.kind === "AppendEntries" && message.lastEntryIndex > message.prevLogIndex;
       if (isRequest) this.mark("written", message.lastEntryIndex);
       send(message);
-      if (isRequest) {
-        // The last of them counts.
-        const sentMs = this.#options.clock.monotonicMs();
-        for (let index = message.prevLogIndex + 1; index <= message.lastEntryIndex; index++)
-          if (this.#has(index)) this.#times.sent[index % this.#capacity] = sentMs;
-      } else if (message.kind === "AppendEntriesResponse" && message.success)
+      // The first counts: a follower that is spared or behind gets its entries when they have long been answered.
+      if (isRequest) this.mark("sent", message.lastEntryIndex);
+      else if (message.kind === "AppendEntriesResponse" && message.success)
         this.mark("answered", message.matchIndex);
     };
   }

@@ -42,11 +42,25 @@ test("followers are spared small entries where all members are on one machine", 
   expect(new Leader(["a", "a"]).pass(100, 0.5)).toBe(0);
 });
 
+test("an entry that is not committed goes to all after 2 ms, and so does the last of a row", () => {
+  const leader = new Leader(["a", "a", "a"]);
+  leader.pass(1, 2);
+  expect(leader.sentRest).toBe(1);
+  leader.pass(6, 0.5);
+  expect(leader.sentRest).toBe(1);
+  leader.clock.advance(3);
+  expect(leader.sentRest).toBe(2);
+});
+
 test("the spared get their entries soon, and a majority that does not answer ends the sparing for a while", () => {
   const leader = new Leader(["a", "a", "a"]);
   leader.pass(100, 0.5);
-  expect(leader.sentRest).toBeGreaterThan(20);
+  expect(leader.sentRest).toBe(5);
   // Who was asked has stopped.
+  expect(leader.pass(1000, 3)).toBe(18);
   expect(leader.pass(1000, 3)).toBe(3);
-  expect(leader.pass(10, 0.5)).toBe(8);
+  // It is back, and a hitch after that is soon forgotten.
+  expect(leader.pass(100, 0.5)).toBeGreaterThan(0);
+  leader.pass(3, 3);
+  expect(leader.pass(100, 0.5)).toBe(85);
 });

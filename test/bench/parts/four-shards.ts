@@ -36,9 +36,9 @@ export async function fourShards(options: Options): Promise<Report> {
       const loads = works.map(({ load }) => load);
       for (let time = 0; time < length; time++) await options.alone(() => warmUp(server, loads));
     }
-    // Each shard has its turn for as long as others measure a server.
-    const seconds = options.seconds * shardCount;
-    const comparison = await compare(servers, works, { ...options, seconds });
+    // Many short rounds: a shared machine changes its speed by more than a tenth within seconds.
+    const rounds = options.rounds * shardCount;
+    const comparison = await compare(servers, works, { ...options, rounds });
     await Promise.all([alone, inTurn].map((server) => server.stop()));
     figures[build.name] = comparison.toJSON();
     for (const work of works) {

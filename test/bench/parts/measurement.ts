@@ -18,6 +18,8 @@ const warmUps = [
   { pipeline: 16, requests: 600_000 },
   { pipeline: 1, requests: 60_000 },
 ] as const;
+/** What runs once for a whole batch has hardly run by then. */
+const loneRequests = 30_000;
 const trialSeconds = 0.3;
 /** A server rests when its processes together use less than a fifth of a core, and have started no others. */
 const restWindowMs = 50;
@@ -38,6 +40,8 @@ export async function warmUp(server: Server, loads: readonly Load[]): Promise<vo
       if (server.client.canRun(load)) await measure(server, load, requests);
     }
   }
+  for (const load of loads.filter(server.client.canRun))
+    if (load.clients * load.pipeline === 1) await measure(server, load, loneRequests);
 }
 
 /** Requests a second, from a short look: how many a measurement needs. */

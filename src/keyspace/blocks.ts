@@ -28,7 +28,7 @@ const usualUnits = usualBytes / unitBytes;
 /** From here on larger pages of the system are worth it. */
 const largeBytes = 4 * 1024 * 1024;
 /** Blocks of a size are emptied while more than one in so many of their places is free. */
-const freeShare = 5;
+const freeShare = 10;
 /** And this many when few numbers are left for other blocks. */
 const scarceFreeShare = 50;
 /** One number in so many is left then; and when nothing more is to come, as only what is in the log already may. */

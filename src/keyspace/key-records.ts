@@ -22,6 +22,7 @@ import {
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { packMemory, textMemory } from "./collections/memory.ts";
 import { KeyRows } from "./key-rows.ts";
+import { leaveValue } from "./left-behind.ts";
 import { Objects } from "./objects.ts";
 import { RowQueue } from "./row-queue.ts";
 import { classFor, placeBytesFor, placeBytesMax } from "./size-classes.ts";
@@ -117,7 +118,7 @@ export class KeyRecords {
   delete(row: number): void {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
-    if ((head & kindMask) === objectKind) this.#objects.delete(this.#objectPlaceOf(record));
+    if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
     if (((head >>> nameShift) & nameMask) === isApart) this.#longNames.delete(row);
     this.#blocks.free(record);
   }
@@ -273,7 +274,7 @@ export class KeyRecords {
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
     this.#awake.clear();
-    return this.#blocks.discard(countMax);
+    return this.#blocks.discard(countMax) || this.#objects.discard(leaveValue);
   }
 
   /** A row has another number. */
@@ -336,7 +337,7 @@ export class KeyRecords {
   #rewrite(row: number, value: Value, mayRest = false): void {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
-    if ((head & kindMask) === objectKind) this.#objects.delete(this.#objectPlaceOf(old));
+    if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(old)));
     const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayRest);
     const from = this.#nameFrom(old);
     this.#blocks.bytes[old >>> placeBits]!.copy(

@@ -13,6 +13,7 @@ import { KeyEntry } from "./key-entry.ts";
 import { KeyOrder } from "./key-order.ts";
 import { KeyRecords } from "./key-records.ts";
 import { KeyTable } from "./key-table.ts";
+import { leavePlaces } from "./left-behind.ts";
 import type { Value } from "./value.ts";
 
 /** Of the small collections that are objects, one in so many rests after each call. */
@@ -45,6 +46,7 @@ export class KeyStore {
     this.order.delete(row);
     this.records.delete(row);
     this.rows.delete(row);
+    leavePlaces(1);
   }
 
   /** More small collections are awake than shall be, or there is little room for more keys: `tidy` is urgent. */
@@ -70,9 +72,10 @@ export class KeyStore {
   /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */
   discard(): boolean {
     const { records, rows, table } = this;
-    return (
-      table.discard(discardedAtOnce) || records.discard(discardedAtOnce) || rows.discard(discardedAtOnce)
-    );
+    const hasMore =
+      table.discard(discardedAtOnce) || records.discard(discardedAtOnce) || rows.discard(discardedAtOnce);
+    if (!hasMore) leavePlaces(table.size);
+    return hasMore;
   }
 
   #renumber(from: number, to: number): void {

@@ -99,6 +99,11 @@ export class Keyspace {
     return this.#timeline.revision;
   }
 
+  /** What the blocks of all databases take of memory. */
+  get storedBytes(): number {
+    return this.databases.reduce((bytes, { storedBytes }) => bytes + storedBytes, 0);
+  }
+
   /** Commands that wait for keys. */
   get waiters(): Waiters {
     return this.#timeline.waiters;

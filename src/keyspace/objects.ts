@@ -29,11 +29,21 @@ export class Objects<Value> {
     this.#pages[at >>> pageShift]![at & pageMask] = value;
   }
 
-  delete(at: number): void {
+  /** Returns the value that had the number. */
+  delete(at: number): Value {
+    const value = this.get(at);
     this.#pages[at >>> pageShift]![at & pageMask] = this.#free;
     this.#free = at;
     this.#used--;
     if (this.#used === 0 && this.#pages.length > 1) this.#giveBack();
+    return value;
+  }
+
+  /** Lets go of a page, whose values it shows to `leave`; false when there are no more. None is asked for any more. */
+  discard(leave: (value: Value) => void): boolean {
+    const page = this.#pages.pop();
+    for (const value of page ?? []) if (typeof value !== "number") leave(value);
+    return page !== undefined;
   }
 
   /** Nothing is left: once all collections rest, nobody needs the pages. */

@@ -492,6 +492,7 @@ export class Server implements ServerPort, ClientHost {
       const nowMs = this.clock.monotonicMs();
       this.#memory.collectYoung();
       const { used, files } = this.checkMemory();
+      this.#memory.collectOld(used - (this.#options.cluster.keyspace?.storedBytes ?? 0));
       this.statistics.sample(nowMs, used);
       this.messaging.tellOfNodes();
       this.statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);

@@ -2,6 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { fullGC } from "bun:jsc";
+import { bytesLeftBehind } from "../../keyspace/left-behind.ts";
+import { OldGarbage } from "./old-garbage.ts";
 import { collectYoungGarbage } from "./young-garbage.ts";
 
 /** Bytes. */
@@ -27,8 +29,11 @@ export interface Memory {
   collect(): void;
   /** As {@link collectYoungGarbage}. */
   collectYoung(): void;
+  /** Collects all garbage if removed keys have left enough of it among the `heapBytes` that are in use outside of blocks. */
+  collectOld(heapBytes: number): void;
 }
 
+const oldGarbage = new OldGarbage();
 let lastKnown: MemoryUsage = { used: 0, live: 0, rss: 0, files: 0 };
 
 /**
@@ -78,4 +83,7 @@ export const processMemory: Memory = {
   usage: memoryUsage,
   collect: collectGarbage,
   collectYoung: collectYoungGarbage,
+  collectOld(heapBytes: number): void {
+    if (oldGarbage.takeTurn(bytesLeftBehind(), heapBytes)) collectGarbage();
+  },
 };

@@ -25,4 +25,8 @@ export class VirtualMemory implements Memory {
   collect(): void {
     this.#usedBytes = 0;
   }
+
+  collectYoung(): void {}
+
+  collectOld(): void {}
 }

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
-import { commands, grid, promised } from "./parts/loads.ts";
+import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
 import { millions } from "./parts/millions.ts";
 import { fourShards } from "./parts/four-shards.ts";
@@ -15,6 +15,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   promised,
   grid,
   commands,
+  lease,
   replicated,
   keys,
   millions,

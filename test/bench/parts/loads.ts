@@ -7,8 +7,9 @@ import { warmUp } from "./measurement.ts";
 import type { Options, Report } from "./options.ts";
 import { judge, promisedWorks } from "./promises.ts";
 import { type Comparison, compare } from "./rounds.ts";
-import { type Server, startEtcd, startRedis, startVlot } from "./servers.ts";
-import { commandWorks, gridWorks, type Work } from "./works.ts";
+import { ask, type Server, startEtcd, startRedis, startVlot } from "./servers.ts";
+import { ratioText } from "./table.ts";
+import { commandWorks, gridWorks, type Work, workOf } from "./works.ts";
 
 /** Null when the server is not to be had. */
 type Start = () => Promise<Server | null>;
@@ -16,6 +17,7 @@ type Start = () => Promise<Server | null>;
 const peer = "redis";
 const noDisk = "redis, no disk";
 const nodeCount = 3;
+const leasedReadAtMost = 1.6;
 
 /** The ratios that must hold. */
 export async function promised(options: Options): Promise<Report> {
@@ -40,6 +42,28 @@ export async function promised(options: Options): Promise<Report> {
     text,
     areKept,
     figures: { ...comparison.toJSON(), bytesPerKey: Object.fromEntries(memory) },
+  };
+}
+
+/** A lone client's GET, which the leader answers without asking the others. */
+export async function lease(options: Options): Promise<Report> {
+  const work = workOf("get", 1, 1);
+  const starts: Start[] = options.builds.map((build) => async () => {
+    const server = await startVlot(build.name, build, nodeCount);
+    for (const { port } of await server.processes())
+      await ask(port, "CONFIG", "SET", "quorum-reads", "lease");
+    return server;
+  });
+  const comparison = await compared([...starts, () => startRedis(peer, "always")], [work], options);
+  const ratios = options.builds.map(({ name }) => ({
+    name,
+    ratio: comparison.ratio(work, [name, peer], ({ p50Ms }) => p50Ms),
+  }));
+  return {
+    title: `${work.name}, p50, three nodes with quorum-reads lease: at most ${leasedReadAtMost} times as long as with ${peer}`,
+    text: ratios.map(({ name, ratio }) => `${name}: ${ratioText(ratio)}`).join("\n"),
+    figures: comparison.toJSON(),
+    areKept: ratios.every(({ ratio }) => ratio.median <= leasedReadAtMost),
   };
 }
 

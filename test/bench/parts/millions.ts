@@ -1,20 +1,22 @@
 // What millions of small keys cost: memory, processor time a command, and how long one client's large work keeps the others waiting.
 
+import { longestWaitDuring } from "./bystander.ts";
 import { type Figure, warmUp } from "./measurement.ts";
 import { restingMemory } from "./memory-per-key.ts";
 import type { Options, Report } from "./options.ts";
 import { compare } from "./rounds.ts";
 import { ask, type Server, startRedis, startVlot } from "./servers.ts";
-import { largeWorks, longestStandstill } from "./standstill.ts";
+import { flushing, largeWorks, longestStandstill, thinningOut, valueBytes } from "./standstill.ts";
 import { count, digits, table } from "./table.ts";
 import { workOf } from "./works.ts";
 
 const peer = "redis";
 const keyCounts = [1_000_000, 5_000_000, 10_000_000, 20_000_000];
-const valueBytes = 100;
 const works = (["set", "get"] as const).map((test) => workOf(test, 50, 16));
 /** Others get their turn on the machine in between. */
 const filledAtOnce = 1_000_000;
+/** So long a server has to give back memory by itself. */
+const givingBackMs = 30_000;
 
 /** One size: figures by row, then by server. */
 type Column = ReadonlyMap<string, ReadonlyMap<string, number>>;
@@ -42,8 +44,11 @@ export async function millions(options: Options): Promise<Report> {
   const columns = new Map<string, Column>();
   let present = 0;
   for (const keys of sizes) {
-    for (const server of servers) await grow(server, { present, keys }, options);
-    const column = await measured(servers, { keys, emptyBytes, isLast: keys === sizes.at(-1) }, options);
+    const column = await measured(
+      servers,
+      { present, keys, emptyBytes, isLast: keys === sizes.at(-1) },
+      options,
+    );
     columns.set(`${count(keys)} keys`, column);
     present = keys;
   }
@@ -68,6 +73,8 @@ async function grow(
 }
 
 interface Size {
+  /** How many keys the servers have, and are to have. */
+  readonly present: number;
   readonly keys: number;
   readonly emptyBytes: ReadonlyMap<string, number>;
   /** The servers are not needed any more. */
@@ -76,7 +83,7 @@ interface Size {
 
 async function measured(
   servers: readonly Server[],
-  { keys, emptyBytes, isLast }: Size,
+  { present, keys, emptyBytes, isLast }: Size,
   options: Options,
 ): Promise<Column> {
   const column = new Map<string, Map<string, number>>();
@@ -84,6 +91,12 @@ async function measured(
     column.set(row, (column.get(row) ?? new Map<string, number>()).set(server, figure));
   };
   for (const server of servers) {
+    const growing = (): Promise<void> => grow(server, { present, keys }, options);
+    note(
+      "standstill, ms: the keys come",
+      server.name,
+      await longestWaitDuring(await portOf(server), growing),
+    );
     const bytes = (await memoryOf(server)) - (emptyBytes.get(server.name) ?? 0);
     note("memory a key, bytes", server.name, bytes / keys);
   }
@@ -93,17 +106,21 @@ async function measured(
     for (const { name } of servers)
       note(`${work.name}: processor time, µs`, name, comparison.median(work, name, ownCpuUs));
   }
-  for (const work of largeWorks) {
-    if (work.isLast === true && !isLast) continue;
+  for (const work of isLast ? [...largeWorks, thinningOut, flushing] : []) {
     for (const server of servers) {
       console.error(`${server.name}, ${count(keys)} keys: ${work.name}`);
+      const port = await portOf(server);
       await options.alone(async () =>
-        note(
-          `standstill, ms: ${work.name}`,
-          server.name,
-          await longestStandstill(await portOf(server), keys, work),
-        ),
+        note(`standstill, ms: ${work.name}`, server.name, await longestStandstill({ port, keys }, work)),
       );
+      if (work !== thinningOut) continue;
+      note(
+        "standstill, ms: their memory is given back",
+        server.name,
+        await longestWaitDuring(port, () => Bun.sleep(givingBackMs)),
+      );
+      const bytes = (await restingMemory(await pidOf(server))) - (emptyBytes.get(server.name) ?? 0);
+      note("memory a key of the tenth that is left, bytes", server.name, bytes / (keys / 10));
     }
   }
   return column;

@@ -11,6 +11,7 @@ export const sections = {
   promised: "what must hold of three nodes beside redis-server; status 1 when a limit is missed",
   grid: "SET and GET with 1, 50, 200 clients and pipelines of 1, 16, 64 requests",
   commands: "INCR, LPUSH, ZADD, HSET, reads and writes mixed, values of 4 and 64 kB",
+  lease: "GET of one client with quorum-reads lease; status 1 when its limit is missed",
   replicated:
     "writes beside a Redis that makes the same promise, with two replicas and WAITAOF; status 1 when that is faster",
   keys: "throughput and memory as keys grow from ten thousand to ten million",

@@ -1,105 +1,145 @@
-// How long a server keeps a client waiting while it does something large for another: the longest answer to one small request after
-// the other.
+// Large works for a server that holds millions of keys, beside which its other clients shall not have to wait.
 
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/until.ts";
-import { keyName } from "./fill.ts";
+import { longestWaitDuring } from "./bystander.ts";
+import { fill, keyName } from "./fill.ts";
+import { runLoad } from "./load.ts";
+import { count } from "./table.ts";
 
-/** In this one, so that the keys that the server is filled with stay as they are. */
-const otherDb = "1";
+export const valueBytes = 100;
+
 const scriptCount = 10;
-const writesOfScript = 20_000;
 const script = "for i = 1, ARGV[1] do redis.call('SET', KEYS[1] .. i, ARGV[2]) end";
-const expiringMax = 1_000_000;
-const batchKeys = 1000;
+/** Keys that expire, and elements of a large collection; as many as there are keys if those are fewer. */
+const manyMax = 1_000_000;
+const batchCommands = 1000;
 const timeoutMs = 300_000;
-/** What follows from the work is waited for as well. */
-const afterMs = 1000;
-const value = "x".repeat(100);
+const marginMs = 2000;
+const value = "x".repeat(valueBytes);
+
+/** A server that `fill` has given so many keys. */
+export interface Filled {
+  readonly port: number;
+  readonly keys: number;
+}
 
 export interface LargeWork {
   readonly name: string;
-  /** It leaves no keys. */
-  readonly isLast?: boolean;
-  /** Makes the server ready, which holds `keys`, and gives what does the work. */
-  prepare(client: RespClient, keys: number): Promise<() => Promise<void>>;
+  /** Makes the server ready, and gives what does the work. */
+  prepare(client: RespClient, filled: Filled): Promise<() => Promise<void>>;
+  /** Removes the keys that it has added. */
+  undo?(client: RespClient): Promise<void>;
 }
 
+/** Those that leave the same keys as there were. */
 export const largeWorks: readonly LargeWork[] = [
+  scriptsOf(5000),
+  scriptsOf(20_000),
+  { name: "a million keys expire at one moment", prepare: prepareExpiry },
   {
-    name: `scripts that write ${writesOfScript.toLocaleString("en")} keys each`,
-    prepare: async (client) => async () => {
-      for (let at = 0; at < scriptCount; at++)
-        await asked(client, "EVAL", script, "1", `bulk:${at}:`, String(writesOfScript), value);
-    },
-  },
-  { name: "a million keys expire at one moment, or as many as there are", prepare: prepareExpiry },
-  {
-    name: "a snapshot (BGSAVE)",
-    prepare: async (client) => async () => {
-      await asked(client, "BGSAVE");
-      await until(
-        "the snapshot is made",
-        async () => !/_in_progress:1/.test(await asked(client, "INFO", "persistence")),
-        timeoutMs,
-      );
+    name: "UNLINK of a hash of a million",
+    prepare: async (client, { keys }) => {
+      await inBatches(client, Math.min(manyMax, keys), (at) => ["HSET", "large", keyName(at), value]);
+      return async () => void (await asked(client, "UNLINK", "large"));
     },
   },
   {
-    name: "FLUSHALL ASYNC",
-    isLast: true,
-    prepare: async (client) => async () => void (await asked(client, "FLUSHALL", "ASYNC")),
+    name: "a snapshot (BGSAVE) while a tenth of the keys is written",
+    prepare: async (client, { port, keys }) => {
+      await saved(client);
+      await asked(client, "SET", keyName(0), value);
+      return async () => {
+        await asked(client, "BGSAVE");
+        await runLoad(
+          port,
+          { test: "set", clients: 10, pipeline: 16, valueBytes, keys },
+          Math.ceil(keys / 10),
+        );
+        await saved(client);
+      };
+    },
   },
 ];
 
-/** Milliseconds that a client waited at most for a value while the work was done, and right after. */
-export async function longestStandstill(port: number, keys: number, work: LargeWork): Promise<number> {
-  const worker = await RespClient.connect(port, { timeoutMs });
-  const other = await RespClient.connect(port, { timeoutMs });
-  await asked(worker, "SELECT", otherDb);
-  const begin = await work.prepare(worker, keys);
-  let isOver = false;
-  const over = begin()
-    .then(() => Bun.sleep(afterMs))
-    .finally(() => {
-      isOver = true;
-    });
-  let longestMs = 0;
-  while (!isOver) {
-    const sentMs = performance.now();
-    await asked(other, "GET", keyName(0));
-    longestMs = Math.max(longestMs, performance.now() - sentMs);
-  }
-  await over;
-  if (work.isLast !== true) await asked(worker, "FLUSHDB");
-  worker.close();
-  other.close();
+export const thinningOut: LargeWork = {
+  name: "nine of ten keys are deleted",
+  prepare:
+    async (client, { keys }) =>
+    () =>
+      inBatches(client, keys, (at) => [at % 10 === 0 ? "EXISTS" : "DEL", keyName(at)]),
+};
+
+export const flushing: LargeWork = {
+  name: "FLUSHALL ASYNC",
+  prepare: async (client, { port, keys }) => {
+    await fill(port, { keys, valueBytes });
+    return async () => void (await asked(client, "FLUSHALL", "ASYNC"));
+  },
+};
+
+/** Milliseconds that another client waited at most for a value while the work was done, and right after. */
+export async function longestStandstill(filled: Filled, work: LargeWork): Promise<number> {
+  const client = await RespClient.connect(filled.port, { timeoutMs });
+  const longestMs = await longestWaitDuring(filled.port, await work.prepare(client, filled));
+  await work.undo?.(client);
+  client.close();
   return longestMs;
 }
 
-async function prepareExpiry(client: RespClient, keys: number): Promise<() => Promise<void>> {
-  const count = Math.min(expiringMax, keys);
-  const startedMs = Date.now();
-  await forEachName(client, count, (name) => ["SET", name, value]);
-  // To give them a deadline takes about as long.
-  const dueMs = Date.now() + 2 * (Date.now() - startedMs) + afterMs;
-  await forEachName(client, count, (name) => ["PEXPIREAT", name, String(dueMs)]);
-  if (Date.now() > dueMs) throw new Error(`${count} keys could not be given one deadline before it came`);
-  await Bun.sleep(Math.max(0, dueMs - Date.now() - afterMs));
-  return async () => {
-    await until("all keys have expired", async () => (await asked(client, "DBSIZE")) === "0", timeoutMs);
+function scriptsOf(writes: number): LargeWork {
+  return {
+    name: `scripts that write ${count(writes)} new keys each`,
+    prepare: async (client) => {
+      // Until the engine's code is compiled.
+      for (let at = 0; at < 2 * scriptCount; at++)
+        await asked(client, "EVAL", script, "1", "first:", String(writes), value);
+      await inBatches(client, writes, (at) => ["DEL", `first:${at + 1}`]);
+      return async () => {
+        for (let at = 0; at < scriptCount; at++)
+          await asked(client, "EVAL", script, "1", `bulk:${at}:`, String(writes), value);
+      };
+    },
+    undo: (client) =>
+      inBatches(client, scriptCount * writes, (at) => [
+        "DEL",
+        `bulk:${Math.floor(at / writes)}:${(at % writes) + 1}`,
+      ]),
   };
 }
 
-async function forEachName(
+async function prepareExpiry(client: RespClient, { keys }: Filled): Promise<() => Promise<void>> {
+  const many = Math.min(manyMax, keys);
+  const size = await asked(client, "DBSIZE");
+  const startedMs = Date.now();
+  await inBatches(client, many, (at) => ["SET", `due:${at}`, value]);
+  // To give them a deadline takes about as long.
+  const dueMs = Date.now() + 2 * (Date.now() - startedMs) + marginMs;
+  await inBatches(client, many, (at) => ["PEXPIREAT", `due:${at}`, String(dueMs)]);
+  if (Date.now() > dueMs) throw new Error(`${many} keys could not be given one deadline before it came`);
+  await Bun.sleep(Math.max(0, dueMs - Date.now() - marginMs));
+  return async () => {
+    await until("all keys have expired", async () => (await asked(client, "DBSIZE")) === size, timeoutMs);
+  };
+}
+
+async function saved(client: RespClient): Promise<void> {
+  await until(
+    "no snapshot is being made",
+    async () => !/_in_progress:1/.test(await asked(client, "INFO", "persistence")),
+    timeoutMs,
+  );
+}
+
+async function inBatches(
   client: RespClient,
-  count: number,
-  command: (name: string) => readonly string[],
+  total: number,
+  command: (at: number) => readonly string[],
 ): Promise<void> {
-  for (let from = 0; from < count; from += batchKeys) {
-    const names = Array.from({ length: Math.min(batchKeys, count - from) }, (_, at) => `due:${from + at}`);
-    await client.pipeline(names.map(command));
-  }
+  for (let from = 0; from < total; from += batchCommands)
+    await client.pipeline(
+      Array.from({ length: Math.min(batchCommands, total - from) }, (_, at) => command(from + at)),
+    );
 }
 
 /** The reply as text; throws when it is an error. */

@@ -28,7 +28,6 @@ export async function fourShards(options: Options): Promise<Report> {
   for (const build of options.builds) {
     const [alone] = await start(build, "clusters");
     const [inTurn, atOnce] = await start(build, "shards");
-    const servers = [alone, inTurn, atOnce] as const;
     for (const server of [alone, inTurn]) {
       console.error(`warming up ${server.name}`);
       // Each node gets as much of it as one alone.
@@ -38,19 +37,21 @@ export async function fourShards(options: Options): Promise<Report> {
     }
     // Many short rounds: a shared machine changes its speed by more than a tenth within seconds.
     const rounds = options.rounds * shardCount;
-    const comparison = await compare(servers, works, { ...options, rounds });
+    const turns = await compare([alone, inTurn], works, { ...options, rounds });
+    // Afterwards, as this load gives the shards keys that the clusters do not have.
+    const shared = await compare([alone, atOnce], works, options);
     await Promise.all([alone, inTurn].map((server) => server.stop()));
-    figures[build.name] = comparison.toJSON();
+    figures[build.name] = { inTurn: turns.toJSON(), atOnce: shared.toJSON() };
     for (const work of works) {
-      const [ofTurns, ofAll] = [inTurn, atOnce].map(({ name }) =>
-        comparison.ratio(work, [name, alone.name], cpuUsOf),
-      );
-      const isKept = ofTurns !== undefined && ofTurns.median <= atMost;
+      const ofTurns = turns.ratio(work, [inTurn.name, alone.name], cpuUsOf);
+      const isKept = ofTurns.median <= atMost;
       areKept &&= isKept;
       rows.push([
         `${isKept ? "" : "MISSED "}${work.name} a shard`,
-        ...[ofTurns, ofAll].map((ratio) => (ratio === undefined ? "" : ratioText(ratio))),
-        ...servers.map(({ name }) => digits(comparison.median(work, name, cpuUsOf))),
+        ratioText(ofTurns),
+        ratioText(shared.ratio(work, [atOnce.name, alone.name], cpuUsOf)),
+        ...[alone, inTurn].map(({ name }) => digits(turns.median(work, name, cpuUsOf))),
+        digits(shared.median(work, atOnce.name, cpuUsOf)),
       ]);
     }
   }

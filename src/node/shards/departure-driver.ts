@@ -16,6 +16,7 @@ import { formatProgress, parseProgress, type Progress } from "../../shards/progr
 import type { Shard } from "../../shards/shard.ts";
 import { formatSlots } from "../../shards/slots.ts";
 import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./departing-keys.ts";
+import type { MoveWork } from "./move-pace.ts";
 
 /** What the driver needs of the node. */
 export interface DriverOptions {
@@ -33,7 +34,7 @@ export interface DriverOptions {
   /** Lets no more commands on the slots in, and calls `done` when those that are in have been answered. */
   readonly closeDoor: (departure: Departure, done: () => void) => void;
   /** Calls back when there is time for what can wait: to copy keys while their clients are served, or else to free them. */
-  readonly awaitTurn: (work: "copying" | "freeing", callback: () => void) => void;
+  readonly awaitTurn: (work: MoveWork, callback: () => void) => void;
   /** Calls back later, unless the driver has been dropped. */
   readonly after: (delayMs: number, callback: () => void) => void;
 }

@@ -13,6 +13,7 @@ import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts"
 import type { Request } from "../requests/request.ts";
 import { DepartureDriver } from "./departure-driver.ts";
 import { IdleLines } from "./idle-lines.ts";
+import { type MoveWork, restMsAfter } from "./move-pace.ts";
 import { callNeighbour } from "./neighbour-calls.ts";
 
 export interface ShardMovesOptions extends Pick<
@@ -30,8 +31,6 @@ export interface ShardMovesOptions extends Pick<
 const copyingMax = 2;
 const retryMs = 50;
 const changesMax = 5000;
-/** After work on some keys all moves rest so many times as long as that took: clients have work for this node as well, and freeing has time. */
-const restFactors = { copying: 4, freeing: 9 } as const;
 const freeingDelayMsMax = 60_000;
 const freeingLookMs = 200;
 
@@ -49,6 +48,8 @@ export class ShardMoves {
   #term = 0;
   #isConfirming = false;
   #restUntilMs = 0;
+  /** How often keys had been read or written when that rest began. */
+  #keyUses = 0;
   /** A move has yet to begin, since its target lacks something. */
   #isWaiting = false;
   #isStopped = false;
@@ -181,7 +182,7 @@ export class ShardMoves {
           if (waitMs > 0) return void clock.after(waitMs, later(attempt));
           const begunMs = clock.monotonicMs();
           callback();
-          this.#restUntilMs = clock.monotonicMs() + restFactors[work] * (clock.monotonicMs() - begunMs);
+          this.#restAfter(work, begunMs);
         };
         attempt();
       },
@@ -193,8 +194,17 @@ export class ShardMoves {
     this.#drivers.set(id, driver);
   }
 
+  #restAfter(work: MoveWork, begunMs: number): void {
+    const { clock, member } = this.#options;
+    const { counters, revision } = member.replica.stateMachine.keyspace;
+    const keyUses = revision + counters.hits + counters.misses;
+    const nowMs = clock.monotonicMs();
+    this.#restUntilMs = nowMs + restMsAfter(work, nowMs - begunMs, keyUses !== this.#keyUses);
+    this.#keyUses = keyUses;
+  }
+
   /** How long what can wait has to, which is there since `sinceMs`. */
-  #waitMs(work: "copying" | "freeing", sinceMs: number): number {
+  #waitMs(work: MoveWork, sinceMs: number): number {
     const nowMs = this.#options.clock.monotonicMs();
     // Slots that have yet to go come first, unless they cannot.
     if (work === "freeing" && nowMs - sinceMs < freeingDelayMsMax && this.#isCopying()) return freeingLookMs;

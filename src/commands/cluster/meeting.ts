@@ -57,6 +57,8 @@ export function meetUntilDone(
     // Who was to hand out slots may have joined others meanwhile, and so will this one then.
     const passes =
       error === shardErrors.notTheFounder ||
+      // One of the two has changed since they were introduced: it may be in already, and have got more slots.
+      error === shardErrors.otherShard ||
       /^(TRYAGAIN|LOADING|CLUSTERDOWN)/.test(error ?? "") ||
       (mayBeOld && triedMs < heartbeatsBehind * config.get("request-timeout"));
     if (!passes || retries === 0) return done(error);

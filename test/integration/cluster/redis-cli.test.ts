@@ -96,6 +96,13 @@ scenario(
     expect(await manage("fix", first.address)).toContain("[OK] All 16384 slots covered.");
     await reshard(from, await nameOf(third));
     await expectHealth(3);
+    expect(await manage("rebalance", first.address, "--cluster-threshold", "0.001")).toMatch(
+      /Moving \d slots/,
+    );
+    await expectHealth(3);
+    expect((await manage("info", first.address)).match(/\| 546[12] slots/g)).toHaveLength(3);
+    const called = await manage("call", first.address, "ECHO", "here");
+    for (const address of addresses) expect(called).toContain(`${address}: here`);
   },
 );
 

@@ -17,7 +17,7 @@
 // Should more be written than the snapshots can keep up with, writes wait once the log is four times that size. So log
 // and snapshots never take more of the disk than six times `log-max-file-size` (or the snapshot's size) and the snapshot
 // three times: the one in force, the next, and one that comes in; plus one for each follower that is being sent an older one,
-// and those that clients read (snapshot-lending.ts).
+// and those that clients read (snapshot-lending.ts). Sizes are looked at with each tick: what is written between two comes on top.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -179,9 +179,7 @@ export class Compactor {
     if (!replica.stateMachine.isLoaded || !isAllowed()) return;
     const wantedIndex = this.#waiting.at(-1)?.index ?? 0;
     if (wantedIndex === 0 && !this.#isInDoubt && this.#logSizes < this.#patience) return;
-    // The log knows of a full segment that it is on disk before the core does.
-    const { log, raft, stateMachine } = replica;
-    const toIndex = Math.min(stateMachine.appliedIndex, log.durableIndex, raft.stableIndex);
+    const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
     // Names become durable only with all that the system has to write: for 500 MB a node would stand still for a second.
     if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return;
     const isNews = toIndex > this.#coveredIndex || this.#isInDoubt;
@@ -215,6 +213,12 @@ export class Compactor {
   stop(): void {
     this.#stopped = true;
     this.#job?.cancel();
+  }
+
+  /** What is on disk, as both know: the log knows that of a full segment before the core does. */
+  get #storedIndex(): LogIndex {
+    const { log, raft } = this.#options.replica;
+    return Math.min(log.durableIndex, raft.stableIndex);
   }
 
   get #coveredIndex(): LogIndex {
@@ -373,7 +377,7 @@ export class Compactor {
     const { clock, replica } = this.#options;
     const making = this.#making;
     if (this.#stopped || making?.path !== path) return;
-    if (replica.log.durableIndex >= making.toIndex) return this.#adopt(making, size);
+    if (this.#storedIndex >= making.toIndex) return this.#adopt(making, size);
     replica.syncSoon();
     clock.after(verifyingPauseMs, () => this.#adoptWhenDurable(path, size));
   }

@@ -40,6 +40,8 @@ class Overwriting {
     for (let at = 0; !this.#stopping; at++) {
       await client.call("SET", `key:${at % keyCount}`, String(at).padEnd(valueBytes));
       this.writtenBytes += valueBytes;
+      // A node looks at the size of its log ten times a second: what comes in between shall not depend on how quick the machine is.
+      await Bun.sleep(2);
     }
   }
 

@@ -111,6 +111,24 @@ function contractOf(disk: Disk, root: string): void {
     file.close();
   });
 
+  test("append() shows as a write does, wherever it begins and ends, also in a part that was dropped from memory", () => {
+    const path = `${freshDirectory()}/file`;
+    const sizes = [100, 3996, 1, 4095, 8192, 20_000, 7, 3600];
+    const expected = new Uint8Array(40_000);
+    const file = disk.create(path, expected.length);
+    const bytes = file.map();
+    file.sync();
+    let offset = 0;
+    for (const [at, size] of sizes.entries()) {
+      file.uncache(0, expected.length);
+      file.append(new Uint8Array(size).fill(at + 1), offset);
+      expected.fill(at + 1, offset, (offset += size));
+      expect(bytes).toEqual(expected);
+    }
+    file.close();
+    expect(new Uint8Array(disk.read(path) ?? [])).toEqual(expected);
+  });
+
   test("grow() adds zeros, and nothing to a file that is as long already", () => {
     const file = fileWith(`${freshDirectory()}/file`, [7, 7]);
     file.grow(5000);
@@ -201,6 +219,8 @@ function contractOf(disk: Disk, root: string): void {
     const uses: readonly (() => unknown)[] = [
       () => file.read(new Uint8Array(1), 0),
       () => file.write(new Uint8Array(1), 0),
+      () => file.append(new Uint8Array(1), 0),
+      () => file.uncache(0, 1),
       () => file.grow(20),
       () => file.map(),
       () => file.free(0, 1),

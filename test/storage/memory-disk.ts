@@ -320,6 +320,13 @@ export class MemoryDisk implements Disk {
         checkOpen();
         disk.#write(path, file, bytes, offset);
       },
+      append: (bytes, offset) => {
+        checkOpen();
+        const behind = file.live.subarray(offset + bytes.length, offset + bytes.length + sectorBytes);
+        assert(!behind.some((byte) => byte !== 0), "zeros behind what is appended");
+        disk.#write(path, file, bytes, offset);
+      },
+      uncache: checkOpen,
       grow: (sizeBytes) => {
         checkOpen();
         const from = file.live.length;

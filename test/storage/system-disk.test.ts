@@ -215,6 +215,25 @@ describe("Log on the real disk", () => {
     expect(bodyText(reopened.log, 90)).toBe("new");
     reopened.log.close();
   });
+
+  test("reads nothing from the disk to append, though the zeros of its segment are not in memory", () => {
+    const options = logOptions(disk, { directory: freshPath(), segmentSizeBytes: 1024 * 1024 });
+    Log.create(options);
+    const { log } = Log.open(options);
+    const append = (count) => {
+      for (let left = count; left > 0; left--)
+        log.append([commandEntry(log.lastIndex + 1, 1, "x".repeat(left % 7 === 0 ? 9000 : 900))]);
+    };
+    const readBytes = () =>
+      Number(/^read_bytes: (\d+)/m.exec(readFileSync("/proc/thread-self/io", "latin1"))[1]);
+    // The program's own code may have to be read.
+    append(100);
+    const before = readBytes();
+    append(300);
+    // A page for each of them otherwise.
+    expect(readBytes() - before).toBeLessThan(30 * 4096);
+    log.close();
+  });
 });
 
 test("DataDirectory works on the real disk", () => {

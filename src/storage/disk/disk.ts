@@ -61,6 +61,10 @@ export interface DiskFile {
   read(into: Uint8Array, offset: number): number;
   /** Writes all of `bytes` at `offset`, to the page cache; the caller keeps the buffer. Throws DiskError. */
   write(bytes: Uint8Array, offset: number): void;
+  /** The same within the file, where all behind the bytes is zeros: it need not be read from the disk first, if it is not in memory. */
+  append(bytes: Uint8Array, offset: number): void;
+  /** A part of the file is synced and will not be read soon: the system need not keep it in memory. */
+  uncache(offset: number, sizeBytes: number): void;
   /**
    * Makes the file `sizeBytes` long, at least what it is; it reads as zeros where it is new, and has the space for what will
    * be written there. Takes no time, but a first sync of each part takes longer than where zeros were written. Throws DiskError.

@@ -95,6 +95,13 @@ class ReadOnlyFile implements DiskFile {
     refuse("write", this.path);
   }
 
+  append(): void {
+    refuse("write", this.path);
+  }
+
+  /** It leaves the system's memory as it is, too. */
+  uncache(): void {}
+
   grow(): void {
     refuse("write", this.path);
   }

@@ -22,6 +22,7 @@ import {
   type Stats,
   statSync,
   writeSync,
+  writevSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { assert } from "../../base/assert.ts";
@@ -37,6 +38,7 @@ import {
 } from "./disk.ts";
 import { freeBlocks, takeBlocks } from "./file-blocks.ts";
 import { detachFromFile } from "./mapped-files.ts";
+import { dropFromCache, pageEndOf } from "./page-cache.ts";
 import { readFully } from "./read-fully.ts";
 import { lockFile } from "./system-lock.ts";
 import { zeros } from "./zeros.ts";
@@ -175,6 +177,21 @@ class SystemFile implements DiskFile {
       written += count;
     }
     if (offset + bytes.length > this.#sizeBytes) this.#sizeBytes = offset + bytes.length;
+  }
+
+  append(bytes: Uint8Array, offset: number): void {
+    const end = offset + bytes.length;
+    const paddedEnd = Math.min(this.#sizeBytes, pageEndOf(end));
+    // Who has written the beginning of a page has brought it into memory.
+    if (paddedEnd <= end || paddedEnd === pageEndOf(offset)) return this.write(bytes, offset);
+    const fd = this.#open;
+    const padding = zeros.subarray(0, paddedEnd - end);
+    const count = attempt("write", this.path, () => writevSync(fd, [bytes, padding], offset));
+    if (count < bytes.length) this.write(bytes.subarray(count), offset + count);
+  }
+
+  uncache(offset: number, sizeBytes: number): void {
+    dropFromCache(this.#open, { offset, sizeBytes }, this.#views);
   }
 
   grow(sizeBytes: number): void {

@@ -373,7 +373,7 @@ export class Log implements LogView {
       markDurable(record, this.#durableIndex, segment.seed, offset);
       offset += paddedBytes(record);
     }
-    if (to === from + 1) segment.write(this.#records[from] as Uint8Array, segment.endOffset);
+    if (to === from + 1) segment.append(this.#records[from] as Uint8Array, segment.endOffset);
     else this.#writeTogether(segment, from, to);
     for (let i = from; i < to; i++) {
       segment.push(paddedBytes(this.#records[i] as Uint8Array));
@@ -391,12 +391,12 @@ export class Log implements LogView {
       const record = this.#records[i] as Uint8Array;
       const sizeBytes = paddedBytes(record);
       if (filled + sizeBytes > scratch.length && filled > 0) {
-        segment.write(scratch.subarray(0, filled), offset);
+        segment.append(scratch.subarray(0, filled), offset);
         offset += filled;
         filled = 0;
       }
       if (sizeBytes > scratch.length) {
-        segment.write(record, offset);
+        segment.append(record, offset);
         offset += sizeBytes;
       } else {
         scratch.set(record, filled);
@@ -404,7 +404,7 @@ export class Log implements LogView {
         filled += sizeBytes;
       }
     }
-    if (filled > 0) segment.write(scratch.subarray(0, filled), offset);
+    if (filled > 0) segment.append(scratch.subarray(0, filled), offset);
   }
 
   /** Goes on in a new segment that has room for a record of `sizeBytes`. */
@@ -418,7 +418,7 @@ export class Log implements LogView {
     const path = `${this.directory}/${segmentName(before.index + 1)}`;
     try {
       const file = this.#spare.take(this.#sizeOfNext(sizeBytes));
-      file.write(segmentHeader(file.sizeBytes, before, this.#owner), 0);
+      file.append(segmentHeader(file.sizeBytes, before, this.#owner), 0);
       file.sync();
       file.close();
       this.#disk.rename(file.path, path);

@@ -74,6 +74,7 @@ export function recoverLog(options: RecoveryOptions): RecoveredLog {
     // Not before: the note is also taken as proof that all before the cut is durable.
     if (verdicts.at(-1)?.kind === "cut") intent.set(row.lastIndex);
     const cuts = segments.flatMap((segment, at) => mended(segment, verdicts[at] as Verdict));
+    row.active.file.uncache(row.active.endOffset, row.active.roomBytes);
     const entryCount = row.lastIndex - row.firstIndex + 1;
     return { row, report: { entryCount, cuts, truncatedAfter: truncationIndex, rewrittenBytes } };
   } catch (error) {

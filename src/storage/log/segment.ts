@@ -222,6 +222,13 @@ export class Segment {
     this.file.write(bytes, offset);
   }
 
+  /** The same at the end of all that was written. */
+  append(bytes: Uint8Array, offset: number): void {
+    assert(offset >= this.writtenOffset && offset + bytes.length <= this.sizeBytes, "a write into zeros");
+    this.writtenOffset = offset + bytes.length;
+    this.file.append(bytes, offset);
+  }
+
   /** Drops the records after `index`, in memory and durably: their bytes become zeros again. */
   truncateAfter(index: LogIndex): void {
     if (index < this.lastIndex) {

@@ -32,12 +32,15 @@ export class SpareSegment {
   prepare(sizeBytes: number): boolean {
     if (this.#syncing) return true;
     if (this.#filledBytes >= sizeBytes) return false;
+    const from = this.#filledBytes;
     const file = this.#fill(Math.min(this.#filledBytes + sliceBytes, sizeBytes));
     this.#syncing = true;
     file.syncInBackground((error) => {
-      // The file may have been taken and another one begun: then this is old news, unless it is bad news.
-      if (this.#file === file) this.#syncing = false;
       if (error !== null) this.#failed(error);
+      // The file may have been taken and another one begun: then this is old news, unless it is bad news.
+      if (this.#file !== file) return;
+      this.#syncing = false;
+      if (error === null) file.uncache(from, sliceBytes);
     });
     return true;
   }

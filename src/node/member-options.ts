@@ -41,7 +41,7 @@ export interface ClusterMemberOptions extends Pick<SparingOptions, "areTogether"
   /** Puts the snapshot at `path` in the place of the node's log and snapshot, durably. Throws DiskError. */
   readonly install: (path: string, size: SnapshotSize) => void;
   readonly advertised: Advertised;
-  /** Notes on disk that the log is safe up to `commitIndex`. Throws DiskError. */
+  /** Begins to note on disk that the log is safe up to `commitIndex`. */
   readonly checkpoint: (commitIndex: LogIndex) => void;
   /** What this build can do (base/version.ts). */
   readonly featureLevel: number;

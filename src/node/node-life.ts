@@ -149,7 +149,7 @@ export class NodeLife {
     this.#replacement?.stop();
     const member = this.#member;
     member?.stop();
-    if (member !== null) this.#checkpoint(member.raft.commitIndex);
+    if (member !== null) this.#useDisk(() => this.#directory?.checkpoint(member.raft.commitIndex));
     this.#member = null;
     this.#directory?.close();
     this.#directory = null;
@@ -189,7 +189,11 @@ export class NodeLife {
   }
 
   #checkpoint(commitIndex: LogIndex): void {
-    this.#useDisk(() => this.#directory?.checkpoint(commitIndex));
+    this.#useDisk(() =>
+      this.#directory?.checkpoint(commitIndex, (error) => {
+        if (error !== null) this.#options.events.failed(error);
+      }),
+    );
   }
 
   #memberChanged(): void {

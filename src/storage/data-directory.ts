@@ -32,7 +32,7 @@
 
 import { assert } from "../base/assert.ts";
 import { type LogIndex, type Membership, type NodeId, noNode } from "../raft/types.ts";
-import { type Disk, DiskError, type DiskLock } from "./disk/disk.ts";
+import { type Disk, DiskError, type DiskLock, type SyncEnded } from "./disk/disk.ts";
 import { hardStateOutdated, isDamage, StorageError } from "./errors.ts";
 import { founderPromisePath, readFounderPromise, writeFounderPromise } from "./notes/founder-promise.ts";
 import { type FoundingState, writeFoundingState } from "./snapshots/founding-state.ts";
@@ -303,13 +303,15 @@ export class DataDirectory {
 
   /**
    * Notes on disk how far the log is safe, so that recovery can tell a torn end from damage there. One small write and
-   * two syncs, and only if something changed: for an idle node and for an orderly stop. `commitIndex` is the core's.
+   * two syncs, and only if something changed: for an orderly stop, and with `done` in the background for an idle node. `commitIndex` is the
+   * core's.
    */
-  checkpoint(commitIndex: LogIndex): void {
+  checkpoint(commitIndex: LogIndex, done?: SyncEnded): void {
     const files = this.#files;
     if (files === null) return;
     files.hardState.noteSecured(Math.min(commitIndex, files.log.durableIndex));
-    files.hardState.saveSecured();
+    if (done === undefined) files.hardState.saveSecured();
+    else files.hardState.saveSecuredInBackground(done);
   }
 
   /**

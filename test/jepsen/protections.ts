@@ -231,16 +231,10 @@ export const protections: readonly Protection[] = [
   },
   {
     name: "next-segment-before-sync",
-    summary: "the next segment is begun before the full one is synced",
+    summary: "the next segment gets its name before the full one is synced",
     testFile: log,
     title: "redisraft #43: no crash",
-    edits: [
-      {
-        file: "storage/log/log.ts",
-        find: "    this.#syncActive();\n    const full",
-        replace: "    const full",
-      },
-    ],
+    edits: [{ file: "storage/log/segment-naming.ts", find: "    full.file.sync();\n", replace: "" }],
   },
   {
     name: "membership-survives-overwriting",

@@ -35,8 +35,8 @@ export const snapshotProtections: readonly Protection[] = [
     edits: [
       {
         file: "storage/snapshots/snapshot-store.ts",
-        find: "    this.#disk.rename(snapshot.path, path);\n    this.#disk.syncDirectory(this.#directory);\n",
-        replace: "    this.#disk.rename(snapshot.path, path);\n",
+        find: "this.#disk.syncDirectoryInBackground(this.#directory, ",
+        replace: "this.#disk.syncDirectoryInBackground(this.#directory.replace(/.snapshots$/, ''), ",
       },
     ],
   },
@@ -88,7 +88,7 @@ export const snapshotProtections: readonly Protection[] = [
       {
         file: "node/snapshots/compactor.ts",
         find: "this.#verify(new SnapshotReader(this.#options.disk, path), promised);",
-        replace: "this.#adopt(promised);",
+        replace: "this.#adoptWhenDurable(path, promised);",
       },
     ],
   },

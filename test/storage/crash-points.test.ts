@@ -14,7 +14,7 @@ import type { Identity } from "../../src/storage/notes/identity.ts";
 import type { Log } from "../../src/storage/log/log.ts";
 import type { ChainPoint } from "../../src/storage/log/record.ts";
 import { SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
-import { commandEntry, smallSegmentBytes, textOf } from "./log-fixture.ts";
+import { commandEntry, dropAllBefore, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
 
 const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
@@ -139,6 +139,14 @@ const operations: readonly Operation[] = [
     run: (directory) => directory.checkpoint(3),
   },
   {
+    title: "noting that in the background",
+    prepare: withEntries(3),
+    run: (directory, disk) => {
+      directory.checkpoint(3, (error) => expect(error).toBeNull());
+      disk.completeAllSyncs();
+    },
+  },
+  {
     title: "appending over several segments",
     prepare: withEntries(5),
     run: ({ files }) => {
@@ -154,7 +162,7 @@ const operations: readonly Operation[] = [
       while (files?.log.prepareAhead()) disk.completeSyncs();
       files?.log.append(entries(9, 20, 3));
       files?.log.syncInBackground((error) => expect(error).toBeNull());
-      disk.completeSyncs();
+      disk.completeAllSyncs();
     },
     isBetween: hasPartOfLog,
   },
@@ -238,8 +246,9 @@ function pointAt(log: Log, index: number): ChainPoint {
 function compact(directory: DataDirectory, disk: MemoryDisk, index: number): void {
   const { log, snapshots } = nodeOf(directory);
   const made = madeSnapshot(disk, snapshots.newPath("making"), pointAt(log, index));
-  snapshots.adopt(made.path, made.size);
-  log.dropBefore(index + 1);
+  snapshots.adopt(made.path, made.size, (error) => expect(error).toBeNull());
+  disk.completeAllSyncs();
+  dropAllBefore(log, disk, index + 1);
 }
 
 function madeSnapshot(disk: MemoryDisk, path: string, point: ChainPoint) {

@@ -180,6 +180,28 @@ function contractOf(disk: Disk, root: string): void {
     expect([disk.list(path), ...(disk.read(`${path}/old`) ?? [])]).toEqual([["old"], 2]);
   });
 
+  test("a file that renames itself is mapped and synced under its new name", async () => {
+    const path = freshDirectory();
+    const file = fileWith(`${path}/old`, [1]);
+    file.rename(`${path}/new`);
+    expect([disk.list(path), file.path, file.map()[0]]).toEqual([["new"], `${path}/new`, 1]);
+    expect(await synced(file)).toBeNull();
+    file.close();
+  });
+
+  test("a sync of a directory in the background tells its end later, also when there is no such directory", async () => {
+    const path = freshDirectory();
+    const heard: unknown[] = [];
+    const ends = [path, `${path}/none`].map(
+      (each) =>
+        new Promise((done) =>
+          disk.syncDirectoryInBackground(each, (error) => (heard.push(error), done(error))),
+        ),
+    );
+    expect(heard).toEqual([]);
+    expect(await Promise.all(ends)).toMatchObject([null, { code: "ENOENT" }]);
+  });
+
   test("a file is mapped, and synced in the background, under the name that it was opened by", async () => {
     const path = freshDirectory();
     const [moved, replaced] = [fileWith(`${path}/moved`, [1]), fileWith(`${path}/replaced`, [1])];

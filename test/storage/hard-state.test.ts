@@ -24,6 +24,49 @@ describe("HardStateFile", () => {
     expect(stateOf(HardStateFile.open(newDisk(), path, owner))).toEqual([0, 0, 0]);
   });
 
+  test.each([0, 1])(
+    "keeps a vote that overtakes a write in the background after %d syncs, wherever the power goes",
+    (syncs) => {
+      let interrupted = 0;
+      for (let cutAt = 1, isSaved = false; !isSaved; cutAt++) {
+        for (let seed = 1; seed <= 200; seed++) {
+          const disk = newDisk();
+          disk.tearsSectors = true;
+          const file = HardStateFile.open(disk, path, owner);
+          file.save({ currentTerm: 2, votedFor: 8 });
+          file.noteSecured(70);
+          file.saveSecuredInBackground((error) => expect(error).toBeNull());
+          if (syncs > 0) disk.completeSyncs();
+          disk.cutPowerAfter(cutAt);
+          isSaved = powerLasts(() => file.save({ currentTerm: 3, votedFor: 9 }));
+          if (isSaved) disk.completeAllSyncs();
+          else interrupted++;
+          disk.crash(new SeededRandom(seed));
+          const allowed = isSaved
+            ? [[3, 9]]
+            : [
+                [2, 8],
+                [3, 9],
+              ];
+          expect(allowed).toContainEqual(stateOf(HardStateFile.open(disk, path, owner)).slice(0, 2));
+        }
+      }
+      expect(interrupted).toBe(800);
+    },
+  );
+
+  test("takes a sync that has failed in the background as final", () => {
+    const disk = newDisk();
+    const file = HardStateFile.open(disk, path, owner);
+    const heard: unknown[] = [];
+    file.noteSecured(70);
+    file.saveSecuredInBackground((error) => heard.push(error?.code));
+    disk.failNextSync("EIO");
+    disk.completeAllSyncs();
+    expect(heard).toEqual(["EIO"]);
+    expect(() => file.save({ currentTerm: 1, votedFor: 1 })).toThrow("EIO");
+  });
+
   test("has term and vote on disk when save() returns", () => {
     const disk = newDisk();
     const file = HardStateFile.open(disk, path, owner);

@@ -5,6 +5,7 @@ import type { ChainPoint } from "../../src/storage/log/record.ts";
 import {
   codeOf,
   commandEntry,
+  dropAllBefore,
   logDirectory,
   logOptions,
   newLog,
@@ -44,7 +45,7 @@ describe("Log.dropBefore()", () => {
     const log = filledLog(disk);
     const before = textOf(log);
     const count = segmentCount(disk);
-    const freedBytes = log.dropBefore(50);
+    const freedBytes = dropAllBefore(log, disk, 50);
     expect(freedBytes).toBe((count - segmentCount(disk)) * smallSegmentBytes);
     expect(freedBytes).toBeGreaterThan(0);
     disk.crash(new SeededRandom(1));
@@ -60,7 +61,7 @@ describe("Log.dropBefore()", () => {
   test("shows the same at once as after it is opened anew", () => {
     const disk = new MemoryDisk();
     const log = filledLog(disk);
-    log.dropBefore(50);
+    dropAllBefore(log, disk, 50);
     const terms = (seen: Log) =>
       Array.from({ length: 102 - seen.firstIndex }, (_, at) => seen.termAt(seen.firstIndex - 1 + at));
     const found = [log.firstIndex, log.sizeBytes, textOf(log), terms(log), log.memberships()];
@@ -76,7 +77,7 @@ describe("Log.dropBefore()", () => {
     const [view] = log.records(1, 3);
     const { openFiles } = disk;
     const removedCount = segmentCount(disk) - 1;
-    log.dropBefore(101);
+    dropAllBefore(log, disk, 101);
     expect(segmentCount(disk)).toBe(1);
     expect(disk.openFiles).toBe(openFiles);
     while (log.freeRemoved());
@@ -86,19 +87,37 @@ describe("Log.dropBefore()", () => {
     expect(textOf(reopened(disk, 100)).at(-1)).toBe("101@10 command more");
   });
 
-  test("stops when it has freed enough, and goes on from there", () => {
+  test("removes the next segment only when the last removal is on disk, and touches none before that", () => {
     const disk = new MemoryDisk();
     const log = filledLog(disk);
     const before = segmentCount(disk);
-    log.dropBefore(101, 1);
-    expect(segmentCount(disk)).toBe(before - 1);
-    while (log.dropBefore(101, 1) > 0);
-    expect(segmentCount(disk)).toBe(1);
+    const heard: unknown[] = [];
+    log.dropBefore(101, (...result) => heard.push(result));
+    for (let removed = 1; removed < before; removed++) {
+      while (log.freeRemoved());
+      expect([segmentCount(disk), heard]).toEqual([before - removed, []]);
+      for (let seed = 1; seed <= 8; seed++) {
+        const copy = disk.copy();
+        copy.crash(new SeededRandom(seed));
+        expect(reopened(copy, 100).lastIndex).toBe(100);
+      }
+      disk.completeSyncs();
+    }
+    expect(heard).toEqual([[null, (before - 1) * smallSegmentBytes]]);
+  });
+
+  test("keeps the full segment while the next one has no name", () => {
+    const disk = new MemoryDisk();
+    const log = filledLog(disk);
+    log.append([commandEntry(101, 10, "x".repeat(3800))]);
+    dropAllBefore(log, disk, 101);
+    disk.crash(new SeededRandom(1));
+    expect(reopened(disk, 100).lastIndex).toBe(100);
   });
 
   test("leaves a log that does not open without the snapshot", () => {
     const disk = new MemoryDisk();
-    filledLog(disk).dropBefore(50);
+    dropAllBefore(filledLog(disk), disk, 50);
     expect(codeOf(() => reopened(disk, 0))).toBe("LOG_GAP");
   });
 });
@@ -138,8 +157,9 @@ describe("Log.restartAfter()", () => {
 });
 
 test("Log tells sizes behind an entry and before it as they are", () => {
-  const log = filledLog(new MemoryDisk());
-  log.dropBefore(30);
+  const disk = new MemoryDisk();
+  const log = filledLog(disk);
+  dropAllBefore(log, disk, 30);
   const sizeOf = (from: number, to: number): number =>
     from > to ? 0 : log.records(from, to).reduce((sum, { length }) => sum + length, 0);
   for (let index = log.firstIndex - 1; index <= 100; index++)

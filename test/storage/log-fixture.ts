@@ -4,6 +4,7 @@ import { Entry, type EntryKind, type LogIndex, type Membership, type Term } from
 import type { Disk } from "../../src/storage/disk/disk.ts";
 import { Log, type LogOptions } from "../../src/storage/log/log.ts";
 import { recordHeaderBytes } from "../../src/storage/log/record.ts";
+import type { MemoryDisk } from "./memory-disk.ts";
 
 export const logDirectory = "data/log";
 export const smallSegmentBytes = 4096;
@@ -66,4 +67,16 @@ export function textOf(log: Log): string[] {
     lines.push(`${entry.index}@${entry.term} ${entry.kind} ${bodyText(log, index)}`);
   }
   return lines;
+}
+
+/** Drops the segments before `index`, to the end; how many bytes they had. */
+export function dropAllBefore(log: Log, disk: MemoryDisk, index: LogIndex): number {
+  let freed: number | null = null;
+  log.dropBefore(index, (error, freedBytes) => {
+    if (error !== null) throw error;
+    freed = freedBytes;
+  });
+  disk.completeAllSyncs();
+  if (freed === null) throw new Error("the log has not said that it is done");
+  return freed;
 }

@@ -62,6 +62,7 @@ describe("Log", () => {
       expect(seen.memberships().map((found) => found.index)).toEqual([1]);
     };
     check(log);
+    log.sync();
     log.close();
     check(Log.open(logOptions(disk)).log);
   });
@@ -71,6 +72,7 @@ describe("Log", () => {
     const log = newLog(disk);
     const sizes = [10_001, 10, 4096 - 128 - 48, 4096 - 128 - 47, 20_000];
     sizes.forEach((size, i) => log.append([commandEntry(i + 1, 1, "z".repeat(size))]));
+    log.sync();
     expect(Log.open(logOptions(disk)).log.lastIndex).toBe(5);
     sizes.forEach((size, i) => expect(log.body(i + 1).length).toBe(size));
     expect(log.records(1, 5).length).toBe(5);
@@ -304,6 +306,7 @@ describe("Log on a full disk", () => {
     disk.freeBytes = 1e6;
     log.append(entries);
     expect(log.lastIndex).toBe(40);
+    log.sync();
     expect(textOf(Log.open(logOptions(disk)).log)).toEqual(textOf(log));
   });
 
@@ -368,6 +371,7 @@ describe("Log on a full disk", () => {
     disk.freeBytes = 1e6;
     log.reserve(10_000);
     log.append([commandEntry(index + 1, 9999, "c".repeat(10_000))]);
+    log.sync();
     expect(Log.open(logOptions(disk, options)).log.lastIndex).toBe(index + 1);
   });
 
@@ -404,6 +408,7 @@ describe("Log on a full disk", () => {
   test("fitting() knows that a segment goes with its first entry, and that the one before may be full", () => {
     const disk = new MemoryDisk();
     const log = filledLog(disk, 30);
+    log.sync();
     disk.freeBytes = 0;
     const segments = disk.list(logDirectory).filter((name) => name.endsWith(".segment"));
     const second = Number.parseInt(segments[1] as string, 10);
@@ -456,6 +461,7 @@ describe("prepareAhead()", () => {
     expect(slices).toBe(3);
     disk.freeBytes = 0;
     log.append([commandEntry(2, 1, "y".repeat(2_000_000))]);
+    log.sync();
     expect(disk.list(logDirectory)).toEqual([
       "0000000000000001.segment",
       "0000000000000002.segment",

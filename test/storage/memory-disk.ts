@@ -8,7 +8,13 @@
 import { dirname } from "node:path";
 import { assert } from "../../src/base/assert.ts";
 import type { Random } from "../../src/base/random.ts";
-import { type Disk, DiskError, type DiskFile, type DiskLock } from "../../src/storage/disk/disk.ts";
+import {
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type DiskLock,
+  type SyncEnded,
+} from "../../src/storage/disk/disk.ts";
 import { carryOut, DirectoryNode, FileNode, type PendingWrite, type TreeNode } from "./memory-tree.ts";
 
 const sectorBytes = 512;
@@ -104,6 +110,11 @@ export class MemoryDisk implements Disk {
   /** Lets the kernel end the background syncs under way; the process has yet to hear of it. */
   writeBackSyncs(): void {
     for (const writeBack of this.#writingBack) writeBack();
+  }
+
+  /** Also those that begin when one has ended. */
+  completeAllSyncs(): void {
+    while (this.#waiting.length > 0) this.completeSyncs();
   }
 
   completeSyncs(): void {
@@ -270,6 +281,18 @@ export class MemoryDisk implements Disk {
     this.#directory(path).settle();
   }
 
+  syncDirectoryInBackground(path: string, done: SyncEnded): void {
+    const epoch = this.#epoch;
+    const directory = this.#find(path) === null ? null : this.#directory(path);
+    const started = directory?.pending.slice() ?? [];
+    this.#schedule(() => {
+      if (epoch !== this.#epoch) return;
+      this.#step();
+      directory?.settle(started);
+      done(directory === null ? new DiskError("sync the directory", path, "ENOENT") : null);
+    });
+  }
+
   lock(path: string): DiskLock | null {
     if (this.#find(path) === null) this.create(path, 0).close();
     const file = this.#find(path);
@@ -282,7 +305,8 @@ export class MemoryDisk implements Disk {
 
   // ── Inside ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  #handle(path: string, file: FileNode): DiskFile {
+  #handle(openedPath: string, file: FileNode): DiskFile {
+    let path = openedPath;
     const epoch = this.#epoch;
     const disk = this;
     const foreground: Description = { told: file.failures.length };
@@ -302,7 +326,9 @@ export class MemoryDisk implements Disk {
       assert(!closed, "an open file");
     };
     return {
-      path,
+      get path() {
+        return path;
+      },
       get sizeBytes() {
         return file.live.length;
       },
@@ -341,12 +367,12 @@ export class MemoryDisk implements Disk {
         disk.#sync(path, file, file.pending, foreground);
         isOpenTwice = false;
       },
-      syncInBackground: (done) => {
+      syncInBackground: (done, isLast = false) => {
         check();
         assert(!syncing && !closed, "one background sync at a time, on an open file");
         syncing = true;
         const failure = isOpenTwice ? null : disk.#problemOfName(path, file);
-        isOpenTwice = failure === null;
+        isOpenTwice = failure === null && !isLast;
         const started = file.pending.slice();
         let outcome: { readonly error: DiskError | null } | null = null;
         const writeBack = (): void => {
@@ -366,6 +392,10 @@ export class MemoryDisk implements Disk {
           writeBack();
           done(failure ?? outcome?.error ?? null);
         });
+      },
+      rename: (to) => {
+        disk.rename(path, to);
+        path = to;
       },
       map: () => {
         checkOpen();

@@ -40,10 +40,10 @@ export class DirectoryNode {
     this.pending.push(change);
   }
 
-  /** All changes so far are durable. */
-  settle(): void {
-    this.durable = new Map(this.live);
-    this.pending = [];
+  /** Those of `changes` that were not durable yet are so now; they are the first that were made. */
+  settle(changes: readonly Change[] = this.pending): void {
+    for (const change of this.pending) if (changes.includes(change)) carryOut(change, this.durable);
+    this.pending = this.pending.filter((change) => !changes.includes(change));
   }
 
   /** `known` holds what has been copied already: the same file stands in both images. */

@@ -10,7 +10,7 @@ import { DiskError } from "../../src/storage/disk/disk.ts";
 import { rejoinAdvice, StorageError } from "../../src/storage/errors.ts";
 import type { Identity } from "../../src/storage/notes/identity.ts";
 import { SnapshotReader, SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
-import { commandEntry, smallSegmentBytes, textOf } from "./log-fixture.ts";
+import { commandEntry, dropAllBefore, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 import { mutate } from "./mutate.ts";
 
@@ -44,7 +44,8 @@ function makeSnapshot(disk: MemoryDisk, { log, snapshots }: NodeFiles, index: nu
     owner: { clusterId, nodeId: identity.nodeId },
   });
   writer.write(Buffer.from(`state ${index}`.padEnd(500)));
-  snapshots.adopt(at, writer.finish());
+  snapshots.adopt(at, writer.finish(), (error) => expect(error).toBeNull());
+  disk.completeAllSyncs();
 }
 
 /** A node with entries 1 to 80, compacted twice; and the bytes of both snapshots. */
@@ -59,7 +60,7 @@ function makeNode({ clusterId = identity.clusterId, text = "v" }: Shape = {}) {
   const lines = textOf(files.log);
   const made = [30, 60].map((index) => {
     makeSnapshot(disk, files, index, clusterId);
-    files.log.dropBefore(index - 5);
+    dropAllBefore(files.log, disk, index - 5);
     return disk.contents(files.snapshots.newest?.path ?? "").slice();
   });
   directory.checkpoint(securedIndex);

@@ -207,6 +207,7 @@ describe("Log on the real disk", () => {
     const heard = await new Promise((done) => log.syncInBackground((...result) => done(result)));
     expect(heard).toEqual([null, 90, 2]);
     log.append([commandEntry(91, 2, "x".repeat(100_000))]);
+    expect(await new Promise((done) => log.syncInBackground(done))).toBeNull();
     const text = textOf(log);
     log.close();
     const reopened = Log.open(options);

@@ -86,7 +86,7 @@ export class LogSync {
     if (this.#stopped || this.isUnderWay) return;
     const isUsual = fsync();
     if (!isUsual) this.#trustUnsynced();
-    if ((!isUsual && !this.#isWanted) || log.durableIndex >= log.lastIndex) return;
+    if (this.#stopped || (!isUsual && !this.#isWanted) || log.durableIndex >= log.lastIndex) return;
     this.#isWanted = false;
     const sizeBytes = log.sizeBytesAfter(log.durableIndex);
     if (isUsual && this.#isSyncedAtOnce(sizeBytes)) return this.now();
@@ -97,7 +97,8 @@ export class LogSync {
   }
 
   #isSyncedAtOnce(sizeBytes: number): boolean {
-    const { raft } = this.#options;
+    const { log, raft } = this.#options;
+    if (log.isNaming) return false;
     if (raft.role !== "leader") return sizeBytes <= syncedAtOnceBytesMax;
     return raft.sparesFollowers && sizeBytes <= syncedByLeaderBytesMax && this.#lastMs < quickSyncMs;
   }
@@ -127,6 +128,12 @@ export class LogSync {
     const { events, log, raft } = this.#options;
     const { lastIndex } = log;
     if (raft.stableIndex >= lastIndex) return;
+    try {
+      // Or they would be lost with the process.
+      if (log.isNaming) log.sync();
+    } catch (error) {
+      return events.failed(error);
+    }
     raft.stable(lastIndex, log.termAt(lastIndex));
     events.stable();
   }

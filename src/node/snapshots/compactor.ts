@@ -81,8 +81,6 @@ const unsyncedBytesMax = 16 * 1024 * 1024;
 const withinEntryPauseMs = 2;
 /** Between two steps, of half a megabyte each: 100 MB/s. */
 const freeingPauseMs = 5;
-/** Each segment that is dropped takes a sync of its directory, and the log of twenty million keys has fifty. */
-const droppedBytesPerTurn = 256 * 1024 * 1024;
 /** Bytes that are read back at once, which takes about half a millisecond, and the pause after that. */
 const verifiedBytesPerTurn = 1024 * 1024;
 const verifyingPauseMs = 2;
@@ -383,35 +381,42 @@ export class Compactor {
   }
 
   #adopt(making: Making, size: SnapshotSize): void {
-    const { clock, files, logger, replica } = this.#options;
-    this.#making = null;
-    this.#holdsWrites = false;
-    this.#useDisk(() => {
-      const { point } = files.snapshots.adopt(making.path, size);
-      replica.stateMachine.savedRevision = making.revision;
-      this.#isInDoubt = false;
-      this.#created++;
-      this.#failures = 0;
-      const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
-      this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
-      this.#shortenLog(this.#firstKept(point.index), (freedBytes) =>
-        logger.notice(
-          `Compacted the log: the snapshot at entry ${point.index} has ${megabytes(size.sizeBytes)} MB, ` +
-            `${megabytes(freedBytes)} MB of log were freed, it took ${tookSeconds.toFixed(1)} s`,
-        ),
-      );
-      this.#answer(point.index, null);
+    this.#useDisk(() =>
+      this.#options.files.snapshots.adopt(making.path, size, (error) => {
+        if (this.#goesOn(making, error)) this.#useDisk(() => this.#shortenLog(making, size));
+      }),
+    );
+  }
+
+  #shortenLog(making: Making, size: SnapshotSize): void {
+    this.#isInDoubt = false;
+    this.#options.replica.log.dropBefore(this.#firstKept(this.#coveredIndex), (error, freedBytes) => {
+      if (this.#goesOn(making, error)) this.#succeed(making, size, freedBytes);
     });
   }
 
-  /** Drops the log before `index`, a few segments at a time; `done` is told how many bytes they had. Throws DiskError. */
-  #shortenLog(index: LogIndex, done: (freedBytes: number) => void): void {
-    const { clock, replica } = this.#options;
-    const freedBytes = replica.log.dropBefore(index, droppedBytesPerTurn);
-    if (freedBytes < droppedBytesPerTurn) return done(freedBytes);
-    clock.after(freeingPauseMs, () => {
-      if (!this.#stopped) this.#useDisk(() => this.#shortenLog(index, (more) => done(freedBytes + more)));
-    });
+  /** After a step in the background, which has ended with `error`. */
+  #goesOn(making: Making, error: DiskError | null): boolean {
+    if (this.#stopped || this.#making !== making) return false;
+    if (error !== null) this.#refused(error);
+    return error === null;
+  }
+
+  #succeed(making: Making, { sizeBytes }: SnapshotSize, freedBytes: number): void {
+    const { clock, logger, replica } = this.#options;
+    this.#making = null;
+    this.#holdsWrites = false;
+    replica.stateMachine.savedRevision = making.revision;
+    this.#created++;
+    this.#failures = 0;
+    const index = this.#coveredIndex;
+    const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
+    this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
+    logger.notice(
+      `Compacted the log: the snapshot at entry ${index} has ${megabytes(sizeBytes)} MB, ` +
+        `${megabytes(freedBytes)} MB of log were freed, it took ${tookSeconds.toFixed(1)} s`,
+    );
+    this.#answer(index, null);
   }
 
   /** The first entry that the log keeps; see the file's header. */

@@ -6,8 +6,8 @@
 import { closeSync, openSync } from "node:fs";
 import { codeOf } from "./disk.ts";
 
-/** Two syncs in the background and a new segment may keep theirs for long; the others are given back at once. */
-const reserved = 8;
+/** Syncs in the background, of files and of directories, and a new segment may keep theirs for long; the others are given back at once. */
+const reserved = 12;
 const nothing = "/dev/null";
 
 export class DescriptorReserve {

@@ -35,6 +35,17 @@ export function attempt<Result>(what: string, path: string, action: () => Result
   }
 }
 
+/** Runs `action`, for who has nobody to throw to; the DiskError that it throws, or null. */
+export function failureOf(action: () => void): DiskError | null {
+  try {
+    action();
+    return null;
+  } catch (error) {
+    if (error instanceof DiskError) return error;
+    throw error;
+  }
+}
+
 /** `missing` when the file or directory is not there. */
 export function unlessMissing<Result>(missing: Result, action: () => Result): Result {
   try {
@@ -51,9 +62,12 @@ export function codeOf(error: unknown): string {
   return "EUNKNOWN";
 }
 
+/** Hears, later, that a sync in the background has ended: with null, or with why it failed. */
+export type SyncEnded = (error: DiskError | null) => void;
+
 /** An open file. Once it is closed, it is used no more. */
 export interface DiskFile {
-  /** The name it was opened by, and by which `map` and background syncs must still find it. */
+  /** The name it was opened by or given with `rename`, by which `map` and background syncs must still find it. */
   readonly path: string;
   /** Grows when something is written past the end, which is allowed until `map` was called. */
   readonly sizeBytes: number;
@@ -73,10 +87,12 @@ export interface DiskFile {
   /** Makes every write so far survive a power cut (fdatasync). A DiskError here is fatal: never retry. */
   sync(): void;
   /**
-   * The same without stopping the loop; `done` gets null or the error. At most one may be under way. A failure reaches
-   * both this and a `sync` meanwhile: neither may take the other's word that all is well.
+   * The same without stopping the loop. At most one may be under way. A failure reaches both this and a `sync` meanwhile: neither may take
+   * the other's word that all is well. `isLast`: no other will follow soon, and nothing is kept open for one.
    */
-  syncInBackground(done: (error: DiskError | null) => void): void;
+  syncInBackground(done: SyncEnded, isLast?: boolean): void;
+  /** As `Disk.rename`; the file goes by `to` from now on. */
+  rename(to: string): void;
   /** A view of the whole file that shows later writes too; read only. Valid until `close`. */
   map(): Uint8Array;
   /**
@@ -120,6 +136,8 @@ export interface Disk {
   remove(path: string): void;
   /** Makes creations, renames and removals in the directory survive a power cut. */
   syncDirectory(path: string): void;
+  /** The same for those so far, without stopping the loop. */
+  syncDirectoryInBackground(path: string, done: SyncEnded): void;
   /** Takes an advisory lock and leaves the process id in the file; null when another process holds it. */
   lock(path: string): DiskLock | null;
 }

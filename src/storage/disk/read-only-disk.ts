@@ -67,6 +67,10 @@ export class ReadOnlyDisk implements Disk {
   syncDirectory(path: string): void {
     refuse("sync the directory", path);
   }
+
+  syncDirectoryInBackground(path: string): void {
+    this.syncDirectory(path);
+  }
 }
 
 class ReadOnlyFile implements DiskFile {
@@ -108,6 +112,10 @@ class ReadOnlyFile implements DiskFile {
 
   sync(): void {
     refuse("sync", this.path);
+  }
+
+  rename(): void {
+    refuse("rename", this.path);
   }
 
   free(): void {

@@ -11,6 +11,7 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
+  fsync,
   fsyncSync,
   ftruncate,
   mkdirSync,
@@ -34,6 +35,7 @@ import {
   DiskError,
   type DiskFile,
   type DiskLock,
+  type SyncEnded,
   unlessMissing,
 } from "./disk.ts";
 import { freeBlocks, takeBlocks } from "./file-blocks.ts";
@@ -118,17 +120,28 @@ export class SystemDisk implements Disk {
     });
   }
 
+  syncDirectoryInBackground(path: string, done: SyncEnded): void {
+    const ended = (error: unknown): void =>
+      done(error === null ? null : new DiskError("sync the directory", path, codeOf(error), error));
+    try {
+      const fd = descriptors.use(() => openSync(path, "r"));
+      fsync(fd, (error) => close(fd, () => ended(error)));
+    } catch (error) {
+      queueMicrotask(() => ended(error));
+    }
+  }
+
   lock(path: string): DiskLock | null {
     return lockFile(path);
   }
 }
 
 class SystemFile implements DiskFile {
-  readonly path: string;
+  path: string;
   readonly #fd: number;
   /**
    * For background syncs, opened with the first of them: an open file description that `sync` does not share. Closed by the
-   * next `sync`, for a segment that is full is synced once more and then only read: there may be hundreds of them.
+   * next `sync` or after the last of them, for a segment that is full is synced once more and then only read: there may be hundreds.
    */
   #backgroundFd: number | null = null;
   #keepsBackgroundFd = false;
@@ -219,10 +232,10 @@ class SystemFile implements DiskFile {
     this.#letGoOfBackground();
   }
 
-  syncInBackground(done: (error: DiskError | null) => void): void {
+  syncInBackground(done: SyncEnded, isLast = false): void {
     assert(!this.#syncing && !this.#closing, "one background sync at a time, on an open file");
     this.#syncing = true;
-    this.#keepsBackgroundFd = true;
+    this.#keepsBackgroundFd = !isLast;
     const ended = (error: DiskError | null): void => {
       this.#syncing = false;
       if (!this.#keepsBackgroundFd) this.#letGoOfBackground();
@@ -238,6 +251,11 @@ class SystemFile implements DiskFile {
       if (!(error instanceof DiskError)) throw error;
       queueMicrotask(() => ended(error));
     }
+  }
+
+  rename(to: string): void {
+    attempt("rename", this.path, () => renameSync(this.path, to));
+    this.path = to;
   }
 
   map(): Uint8Array {

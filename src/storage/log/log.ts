@@ -4,8 +4,8 @@
 //   append ──► one positional write per segment touched ──► readable in the mapping at once, also for sending
 //   sync / syncInBackground ──► durableIndex moves
 //
-// Only the last segment ever holds anything that is not synced: before the next one is made, the full one is synced. A new segment has its
-// header and its name durable before the first record goes in. Truncation notes what it is about to do (truncation-intent.ts). A DiskError
+// Only the last segment with a name ever holds anything that is not synced: the next one takes records at once, and gets its name when the
+// full one and its own header are on disk (segment-naming.ts). Truncation notes what it is about to do (truncation-intent.ts). A DiskError
 // while appending leaves the log as it was, but for what was to be overwritten, with two exceptions after which it refuses all further
 // work, because nobody can tell what the disk holds: a failed sync, and a failure in the middle of changing segments or of undoing.
 //
@@ -27,22 +27,15 @@
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex, LogView, MembershipRecord, NodeId, Term } from "../../raft/types.ts";
 import { commandBytes, reservedBytesOf, isControl, sizeWithReserve } from "./reserved-space.ts";
-import { type Disk, DiskError } from "../disk/disk.ts";
-import { logDiverged, logMissing } from "../errors.ts";
+import { type Disk, DiskError, failureOf, type SyncEnded } from "../disk/disk.ts";
+import { logMissing } from "../errors.ts";
 import type { Owner } from "../owner.ts";
-import {
-  type ChainPoint,
-  chainStart,
-  crcAt,
-  markDurable,
-  previousCrcAt,
-  recordHeaderBytes,
-  recordSizeBytes,
-  sealRecord,
-} from "./record.ts";
+import { type ChainPoint, chainStart, recordSizeBytes } from "./record.ts";
+import { paddedBytes, RecordWriter } from "./record-writer.ts";
 import { type RecoveredLog, type RecoveryReport, recoverLog } from "./recovery.ts";
 import { makeSegment } from "./segment-files.ts";
 import { checkedSegmentSize, Segment, segmentHeader, segmentHeaderBytes, segmentName } from "./segment.ts";
+import { SegmentNaming } from "./segment-naming.ts";
 import { SegmentRow } from "./segment-row.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
 import { SpareSegment } from "./spare-segment.ts";
@@ -65,13 +58,13 @@ export interface LogOptions {
   readonly coveredIndex?: LogIndex;
 }
 
-/** Room to put small records together, for one append at a time. */
-const scratch = new Uint8Array(256 * 1024);
-
 /** Hears how a background sync ended: all entries up to `index`, which has `term`, are durable unless there is an error. */
 export type SyncDone = (error: DiskError | null, index: LogIndex, term: Term) => void;
 
-/** The log; see the file's header. Synchronous but for `syncInBackground`, and not to be used from two places at once. */
+/** Hears that segments have been dropped, and how many bytes they had. An error is final. */
+export type DropDone = (error: DiskError | null, freedBytes: number) => void;
+
+/** The log; see the file's header. Synchronous but for `syncInBackground` and `dropBefore`, and not to be used from two places at once. */
 export class Log implements LogView {
   readonly #disk: Disk;
   /** Where its files are. */
@@ -82,6 +75,8 @@ export class Log implements LogView {
   readonly #intent: TruncationIntent;
   readonly #removed = new RemovedFiles();
   #spare: SpareSegment;
+  /** Of the last segment, or of one before it that is over. */
+  #naming: SegmentNaming | null = null;
   #durableIndex: LogIndex;
   /** What the background sync under way will have made durable; a truncation lowers it. */
   #coveredBySync: LogIndex = 0;
@@ -89,8 +84,7 @@ export class Log implements LogView {
   #closed = false;
   #failure: DiskError | null = null;
   #prepareError: DiskError | null = null;
-  /** The records of the append under way. */
-  readonly #records: Uint8Array[] = [];
+  readonly #records = new RecordWriter();
 
   private constructor(options: LogOptions, recovered: RecoveredLog, intent: TruncationIntent) {
     this.#disk = options.disk;
@@ -243,11 +237,11 @@ export class Log implements LogView {
     const from = (entries[0] as Entry).index;
     assert(from >= this.firstIndex && from <= this.#row.lastIndex + 1, "entries that join the log");
     try {
-      this.#seal(entries, this.#row.soundPointAt(from - 1));
+      this.#records.seal(entries, this.#row.soundPointAt(from - 1), this.directory);
       if (from <= this.#row.lastIndex) this.truncateAfter(from - 1);
       this.#store(entries);
     } finally {
-      this.#records.length = 0;
+      this.#records.clear();
     }
   }
 
@@ -304,7 +298,7 @@ export class Log implements LogView {
     this.#checkUsable();
     if (sizeBytes <= roomBytes) return;
     try {
-      this.#spare.complete(this.#sizeOfNext(sizeBytes));
+      this.#completeSpare(sizeBytes);
     } catch (error) {
       throw error instanceof DiskError && error.isShortage ? error : this.#poison(error);
     }
@@ -317,6 +311,7 @@ export class Log implements LogView {
   prepareAhead(): boolean {
     if (this.#closed || this.#failure !== null) return false;
     if (this.#row.active.roomBytes * 2 > this.#row.active.sizeBytes) return false;
+    if (this.isNaming) return true;
     try {
       this.#prepareError = null;
       return this.#spare.prepare(this.#sizeOfNext(0));
@@ -328,32 +323,15 @@ export class Log implements LogView {
     }
   }
 
-  /** Completes the headers, and proves that the entries follow `previous` and each other, before anything is changed. */
-  #seal(entries: readonly Entry[], previous: ChainPoint): void {
-    let { index, term, stampMs, crc } = previous;
-    for (let i = 0; i < entries.length; i++) {
-      const entry = entries[i] as Entry;
-      assert(entry.index === index + 1, "entries without gaps");
-      const record = sealRecord(entry, crc);
-      const view = new DataView(record.buffer, record.byteOffset, recordHeaderBytes);
-      if (previousCrcAt(view, 0) !== crc) throw logDiverged(this.directory, entry.index);
-      assert(entry.term >= term && entry.term >= 1, "terms that never go back along the log");
-      assert(entry.stampMs >= stampMs, "stamps that never go back along the log");
-      ({ index, term, stampMs } = entry);
-      crc = crcAt(view, 0);
-      this.#records.push(record);
-    }
-  }
-
   #store(entries: readonly Entry[]): void {
     const lastIndex = this.#row.lastIndex;
     try {
       for (let at = 0; at < entries.length;) {
-        const sizeBytes = paddedBytes(this.#records[at] as Uint8Array);
+        const sizeBytes = this.#records.sizeBytesAt(at);
         const { active } = this.#row;
         const roomBytes = isControl(entries[at] as Entry) ? active.roomBytes : commandBytes(active);
         if (sizeBytes > roomBytes) this.#addSegment(sizeBytes);
-        at = this.#storeInActive(entries, at);
+        at = this.#records.write(entries, at, this.#row, this.#durableIndex);
       }
     } catch (error) {
       if (this.#failure === null) this.#cutBack(lastIndex);
@@ -361,72 +339,29 @@ export class Log implements LogView {
     }
   }
 
-  /** Writes as many entries from position `from` on as the active segment holds; returns the position of the next. */
-  #storeInActive(entries: readonly Entry[], from: number): number {
-    const segment = this.#row.active;
-    let offset = segment.endOffset;
-    let to = from;
-    for (; to < entries.length; to++) {
-      const record = this.#records[to] as Uint8Array;
-      const keptBytes = isControl(entries[to] as Entry) ? 0 : reservedBytesOf(segment.sizeBytes);
-      if (offset + paddedBytes(record) > segment.sizeBytes - keptBytes) break;
-      markDurable(record, this.#durableIndex, segment.seed, offset);
-      offset += paddedBytes(record);
-    }
-    if (to === from + 1) segment.append(this.#records[from] as Uint8Array, segment.endOffset);
-    else this.#writeTogether(segment, from, to);
-    for (let i = from; i < to; i++) {
-      segment.push(paddedBytes(this.#records[i] as Uint8Array));
-      const entry = entries[i] as Entry;
-      this.#row.note(entry, entry.membership);
-    }
-    return to;
-  }
-
-  /** Writes the records `[from, to)` in as few calls as fit the scratch buffer. */
-  #writeTogether(segment: Segment, from: number, to: number): void {
-    let offset = segment.endOffset;
-    let filled = 0;
-    for (let i = from; i < to; i++) {
-      const record = this.#records[i] as Uint8Array;
-      const sizeBytes = paddedBytes(record);
-      if (filled + sizeBytes > scratch.length && filled > 0) {
-        segment.append(scratch.subarray(0, filled), offset);
-        offset += filled;
-        filled = 0;
-      }
-      if (sizeBytes > scratch.length) {
-        segment.append(record, offset);
-        offset += sizeBytes;
-      } else {
-        scratch.set(record, filled);
-        scratch.fill(0, filled + record.length, filled + sizeBytes);
-        filled += sizeBytes;
-      }
-    }
-    if (filled > 0) segment.append(scratch.subarray(0, filled), offset);
-  }
-
   /** Goes on in a new segment that has room for a record of `sizeBytes`. */
   #addSegment(sizeBytes: number): void {
     // First what can run out of space: then nothing has happened yet.
-    this.#spare.complete(this.#sizeOfNext(sizeBytes));
-    // Also with nothing to sync: the file of a full segment lets go of what background syncs needed.
-    this.#syncActive();
+    this.#completeSpare(sizeBytes);
     const full = this.#row.active;
     const before = full.pointAt(full.lastIndex);
     const path = `${this.directory}/${segmentName(before.index + 1)}`;
     try {
-      const file = this.#spare.take(this.#sizeOfNext(sizeBytes));
-      file.append(segmentHeader(file.sizeBytes, before, this.#owner), 0);
-      file.sync();
-      file.close();
-      this.#disk.rename(file.path, path);
-      this.#disk.syncDirectory(this.directory);
-      this.#row.add(new Segment(this.#disk.open(path), this.#owner));
+      const spare = this.#spare.take(this.#sizeOfNext(sizeBytes));
+      spare.file.append(segmentHeader(spare.file.sizeBytes, before, this.#owner), 0);
+      const next = new Segment(this.#disk.open(spare.file.path), this.#owner, path);
+      this.#naming = new SegmentNaming({ disk: this.#disk, directory: this.directory, full, next, spare });
+      // It gives up its name, and is closed.
+      if (full.isEmpty) this.#naming.finish();
+      this.#row.add(next);
     } catch (error) {
       throw this.#poison(error);
     }
+  }
+
+  #completeSpare(recordBytes: number): void {
+    this.#finishNaming();
+    this.#spare.complete(this.#sizeOfNext(recordBytes));
   }
 
   /** Twice the one before, up to the full size; and room for a record of `recordBytes`. */
@@ -447,6 +382,7 @@ export class Log implements LogView {
   /** Drops the entries after `index`, and whatever an append that failed has left behind them. */
   #cutBack(index: LogIndex): void {
     const noted = index < this.#row.lastIndex;
+    this.#finishNaming();
     // What is kept must be durable: recovery takes the note as proof of it.
     if (noted) this.sync();
     try {
@@ -485,27 +421,31 @@ export class Log implements LogView {
   // ── Compaction ──────────────────────────────────────────────────────────────────────────────────────────────────
 
   /**
-   * Removes the segments in which every entry is before `index`, which must all be in a durable snapshot. Views handed out
-   * show zeros after a while: a receiver checks what it gets. Returns how many bytes that freed; it stops once they are `enoughBytes`.
+   * Removes the segments in which every entry is before `index`, which must all be in a durable snapshot: the first at once, the others in the
+   * background. Views handed out show zeros after a while: a receiver checks what it gets. `done` is not called after `close`.
    */
-  dropBefore(index: LogIndex, enoughBytes = Infinity): number {
+  dropBefore(index: LogIndex, done: DropDone): void {
     this.#checkUsable();
     assert(index <= this.#durableIndex + 1, "a snapshot of what was durable");
-    let freedBytes = 0;
-    try {
-      while (freedBytes < enoughBytes) {
-        const segment = this.#row.takeOffBefore(index);
-        if (segment === null) break;
-        this.#disk.remove(segment.path);
-        // After each: of several removals a power cut could undo any, and leave a gap.
-        this.#disk.syncDirectory(this.directory);
-        this.#removed.add(segment.file);
-        freedBytes += segment.sizeBytes;
-      }
-    } catch (error) {
-      throw this.#poison(error);
-    }
-    return freedBytes;
+    this.#dropNext(index, 0, done);
+  }
+
+  #dropNext(index: LogIndex, freedBytes: number, done: DropDone): void {
+    // One with a name has to stay.
+    const isLast = this.isNaming && this.#row.segments[0] === this.#naming?.full;
+    const segment = this.#failure !== null || isLast ? null : this.#row.takeOffBefore(index);
+    if (segment === null) return done(this.#failure, freedBytes);
+    const removed: SyncEnded = (error) => {
+      if (error !== null) this.#poison(error);
+      // Its name may come back with a power cut, and then it must be whole.
+      if (this.#closed || error !== null) segment.file.close();
+      else this.#removed.add(segment.file);
+      if (!this.#closed) this.#dropNext(index, freedBytes + segment.sizeBytes, done);
+    };
+    const refusal = failureOf(() => this.#disk.remove(segment.path));
+    if (refusal !== null) return removed(refusal);
+    // After each: of several removals a power cut could undo any, and leave a gap.
+    this.#disk.syncDirectoryInBackground(this.directory, removed);
   }
 
   /**
@@ -514,6 +454,7 @@ export class Log implements LogView {
    */
   restartAfter(point: ChainPoint): void {
     this.#checkUsable();
+    this.#finishNaming();
     try {
       this.#spare.close();
       const { segments } = this.#row;
@@ -539,7 +480,9 @@ export class Log implements LogView {
   /** Makes every entry durable. A DiskError is final: the log refuses all further work. */
   sync(): void {
     this.#checkUsable();
-    if (this.#durableIndex !== this.#row.lastIndex) this.#syncActive();
+    if (this.isNaming) this.#finishNaming();
+    else if (this.#durableIndex !== this.#row.lastIndex) this.#syncActive();
+    this.#durableIndex = this.#row.lastIndex;
   }
 
   #syncActive(): void {
@@ -548,7 +491,20 @@ export class Log implements LogView {
     } catch (error) {
       throw this.#poison(error);
     }
-    this.#durableIndex = this.#row.lastIndex;
+  }
+
+  /** The last segment has yet to get its name, with the next sync. Until then its entries do not even survive the end of the process. */
+  get isNaming(): boolean {
+    return this.#naming?.isOver === false;
+  }
+
+  /** For what cannot be done before. The durable index stays: whoever syncs the log learns by it that there is something to tell. */
+  #finishNaming(): void {
+    try {
+      if (this.isNaming) this.#naming?.finish();
+    } catch (error) {
+      throw this.#poison(error);
+    }
   }
 
   /**
@@ -560,14 +516,16 @@ export class Log implements LogView {
     assert(!this.#syncing, "one background sync at a time");
     this.#syncing = true;
     this.#coveredBySync = this.#row.lastIndex;
-    this.#row.active.file.syncInBackground((error) => {
+    const ended: SyncEnded = (error) => {
       this.#syncing = false;
       if (this.#closed) return;
       if (error !== null) this.#poison(error);
       const index = this.#coveredBySync;
       if (this.#failure === null) this.#durableIndex = Math.max(this.#durableIndex, index);
       done(this.#failure, index, this.#row.termAt(index));
-    });
+    };
+    if (this.isNaming) this.#naming?.finishInBackground(ended);
+    else this.#row.active.file.syncInBackground(ended);
   }
 
   /** Lets go of the files. Nothing is synced; views handed out stay valid. */
@@ -575,6 +533,7 @@ export class Log implements LogView {
     if (this.#closed) return;
     this.#closed = true;
     this.#removed.close();
+    this.#naming?.close();
     this.#spare.close();
     this.#intent.close();
     for (const segment of this.#row.segments) segment.file.close();
@@ -591,8 +550,4 @@ export class Log implements LogView {
     this.#failure ??= error;
     return error;
   }
-}
-
-function paddedBytes(record: Uint8Array): number {
-  return (record.length + 7) & ~7;
 }

@@ -148,10 +148,10 @@ export class Segment {
   #offsets = new Uint32Array(256);
   #count = 0;
 
-  /** Takes the file over. Throws StorageError when the header is bad or not `owner`'s. */
-  constructor(file: DiskFile, owner: Owner) {
+  /** Takes the file over, which may have yet to be given `path`. Throws StorageError when the header is bad or not `owner`'s. */
+  constructor(file: DiskFile, owner: Owner, path: string = file.path) {
     this.file = file;
-    this.path = file.path;
+    this.path = path;
     this.sizeBytes = file.sizeBytes;
     // A file without a header is not mapped: an empty mapping does not exist.
     this.bytes = file.sizeBytes < segmentHeaderBytes ? new Uint8Array(0) : file.map();

@@ -1,9 +1,9 @@
 // The next segment, made ahead of need: writing 64 MiB of zeros takes about 0.1 s, too long for a write that waits. It is
 // filled in slices while the node has nothing better to do; if it is needed earlier, the rest is written at once, or only
-// taken when that is much: for an entry of 512 MB a node would stand still for seconds. Until it becomes a segment it holds
-// nothing but zeros, so one found at a start is thrown away.
+// taken when that is much: for an entry of 512 MB a node would stand still for seconds. Until it has the name of a segment
+// (segment-naming.ts) it holds nothing that counts as durable, so one found at a start is thrown away.
 
-import type { Disk, DiskError, DiskFile } from "../disk/disk.ts";
+import type { Disk, DiskError, DiskFile, SyncEnded } from "../disk/disk.ts";
 import { zeros } from "../disk/zeros.ts";
 
 export const spareName: string = "spare";
@@ -13,13 +13,53 @@ const sliceBytes = 1024 * 1024;
 /** Zeros that may be written at once, which with their sync takes about 50 ms. */
 const writtenAtOnceMax = 8 * 1024 * 1024;
 
+/** The file of a spare. */
+export class SpareFile {
+  readonly file: DiskFile;
+  /** Who waits for the sync under way to end; null while there is none. */
+  #waiting: SyncEnded[] | null = null;
+  /** The system tells of a failure once; every later sync fails with it here. */
+  #failure: DiskError | null = null;
+  #isClosed = false;
+
+  constructor(file: DiskFile) {
+    this.file = file;
+  }
+
+  get isSyncing(): boolean {
+    return this.#waiting !== null;
+  }
+
+  /** As the file's own, but after the one that is under way. Should the file be closed by then, `done` hears only of that one. */
+  syncInBackground(done: SyncEnded): void {
+    if (this.#waiting !== null) {
+      this.#waiting.push((error) =>
+        error !== null || this.#isClosed ? done(error) : this.syncInBackground(done),
+      );
+      return;
+    }
+    const waiting = [done];
+    this.#waiting = waiting;
+    this.file.syncInBackground((error) => {
+      this.#waiting = null;
+      this.#failure ??= error;
+      for (const ended of waiting) ended(this.#failure);
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.file.close();
+  }
+}
+
+/** Makes one spare after the other; see the file's header. */
 export class SpareSegment {
   readonly #disk: Disk;
   readonly #path: string;
   readonly #failed: (error: DiskError) => void;
-  #file: DiskFile | null = null;
+  #spare: SpareFile | null = null;
   #filledBytes = 0;
-  #syncing = false;
 
   /** `failed` hears of a background sync that failed: then nothing on this disk can be trusted any more. */
   constructor(disk: Disk, directory: string, failed: (error: DiskError) => void) {
@@ -30,17 +70,14 @@ export class SpareSegment {
 
   /** Does one slice of the work for a spare of `sizeBytes`; true while some is left. Throws DiskError (`ENOSPC`). */
   prepare(sizeBytes: number): boolean {
-    if (this.#syncing) return true;
+    if (this.#spare?.isSyncing === true) return true;
     if (this.#filledBytes >= sizeBytes) return false;
     const from = this.#filledBytes;
-    const file = this.#fill(Math.min(this.#filledBytes + sliceBytes, sizeBytes));
-    this.#syncing = true;
-    file.syncInBackground((error) => {
+    const spare = this.#fill(Math.min(from + sliceBytes, sizeBytes));
+    spare.syncInBackground((error) => {
       if (error !== null) this.#failed(error);
-      // The file may have been taken and another one begun: then this is old news, unless it is bad news.
-      if (this.#file !== file) return;
-      this.#syncing = false;
-      if (error === null) file.uncache(from, sliceBytes);
+      // It may have been taken, and hold records.
+      else if (this.#spare === spare) spare.file.uncache(from, sliceBytes);
     });
     return true;
   }
@@ -50,31 +87,31 @@ export class SpareSegment {
     this.#fill(sizeBytes);
   }
 
-  /** Hands over a file of at least `sizeBytes` zeros; it still has to be synced. The spare starts anew. */
-  take(sizeBytes: number): DiskFile {
-    const file = this.#fill(sizeBytes);
-    this.#file = null;
+  /** Hands over a file of at least `sizeBytes` zeros, which still has to be synced. It must have another name before the next is begun. */
+  take(sizeBytes: number): SpareFile {
+    const spare = this.#fill(sizeBytes);
+    this.#spare = null;
     this.#filledBytes = 0;
-    this.#syncing = false;
-    return file;
+    return spare;
   }
 
   close(): void {
-    this.#file?.close();
-    this.#file = null;
+    this.#spare?.close();
+    this.#spare = null;
   }
 
-  #fill(sizeBytes: number): DiskFile {
-    this.#file ??= this.#disk.create(this.#path, 0);
+  #fill(sizeBytes: number): SpareFile {
+    this.#spare ??= new SpareFile(this.#disk.create(this.#path, 0));
+    const { file } = this.#spare;
     if (sizeBytes - this.#filledBytes > writtenAtOnceMax) {
-      this.#file.grow(sizeBytes);
+      file.grow(sizeBytes);
       this.#filledBytes = sizeBytes;
     }
     while (this.#filledBytes < sizeBytes) {
       const bytes = zeros.subarray(0, Math.min(zeros.length, sizeBytes - this.#filledBytes));
-      this.#file.write(bytes, this.#filledBytes);
+      file.write(bytes, this.#filledBytes);
       this.#filledBytes += bytes.length;
     }
-    return this.#file;
+    return this.#spare;
   }
 }

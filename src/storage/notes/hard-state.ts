@@ -31,7 +31,7 @@ import { assert } from "../../base/assert.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { featureLevel } from "../../base/version.ts";
 import type { HardState, LogIndex, NodeId, Term } from "../../raft/types.ts";
-import { type Disk, DiskError, type DiskFile } from "../disk/disk.ts";
+import { type Disk, DiskError, type DiskFile, failureOf, type SyncEnded } from "../disk/disk.ts";
 import { HardStateDamagedError, newerFormat, rejoinAdvice, StorageError } from "../errors.ts";
 import { checkOwner, type Owner, readOwner, writeOwner } from "../owner.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
@@ -59,7 +59,10 @@ export class HardStateFile {
   #securedIndex: LogIndex;
   #storedSecuredIndex: LogIndex;
   #claimedIndex: LogIndex;
+  /** Of the copy that is being synced in the background. */
+  #offsetUnderWay: number | null = null;
   #failure: DiskError | null = null;
+  #isClosed = false;
 
   private constructor(file: DiskFile, copy: Uint8Array) {
     this.#file = file;
@@ -161,9 +164,17 @@ export class HardStateFile {
     this.#securedIndex = Math.max(this.#securedIndex, index);
   }
 
-  /** Stores the secured index if it has moved; for a node that is idle or stops. */
+  /** Stores the secured index if it has moved; for a node that stops. */
   saveSecured(): void {
     if (this.#securedIndex !== this.#storedSecuredIndex) this.#write();
+  }
+
+  /** The same without stopping the loop, for one that is idle. `done` hears how it ended, unless there was nothing to do or the file is closed by then. */
+  saveSecuredInBackground(done: SyncEnded): void {
+    if (this.#securedIndex === this.#storedSecuredIndex || this.#offsetUnderWay !== null) return;
+    if (this.#failure !== null) throw this.#failure;
+    this.#fillCopy();
+    this.#writeInBackground(copyOffsets, done);
   }
 
   /** Notes durably that the log, found damaged, must not come back without the entries up to `index`; 0 takes it back. */
@@ -174,21 +185,17 @@ export class HardStateFile {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#file.close();
   }
 
   #write(offsets: readonly number[] = copyOffsets): void {
     if (this.#failure !== null) throw this.#failure;
-    const view = this.#view;
-    view.setUint32(12, this.#votedFor, true);
-    setUint53(view, 16, ++this.#sequence);
-    setUint53(view, 24, this.#currentTerm);
-    setUint53(view, 32, this.#securedIndex);
-    setUint53(view, claimedOffset, this.#claimedIndex);
-    view.setUint32(promisedOffset, this.#promisedMs, true);
-    view.setUint32(crcOffset, crcOf(this.#copy), true);
+    this.#fillCopy();
+    // A copy that is on its way may be torn, and comes first: the other one is touched only when it is whole.
+    const isReversed = this.#offsetUnderWay === copyDistanceBytes;
     try {
-      for (const offset of offsets) {
+      for (const offset of isReversed ? offsets.toReversed() : offsets) {
         this.#file.write(this.#copy, offset);
         this.#file.sync();
       }
@@ -197,6 +204,37 @@ export class HardStateFile {
       throw error;
     }
     this.#storedSecuredIndex = this.#securedIndex;
+  }
+
+  #writeInBackground([offset, ...rest]: readonly number[], done: SyncEnded): void {
+    if (offset === undefined) {
+      this.#storedSecuredIndex = getUint53(this.#view, 32);
+      return done(null);
+    }
+    const sequence = this.#sequence;
+    const ended: SyncEnded = (error) => {
+      this.#offsetUnderWay = null;
+      this.#failure ??= error;
+      if (this.#isClosed) return;
+      // A write on the loop may have overtaken it, with both copies.
+      if (this.#failure !== null || this.#sequence !== sequence) done(this.#failure);
+      else this.#writeInBackground(rest, done);
+    };
+    const refusal = failureOf(() => this.#file.write(this.#copy, offset));
+    if (refusal !== null) return ended(refusal);
+    this.#offsetUnderWay = offset;
+    this.#file.syncInBackground(ended, true);
+  }
+
+  #fillCopy(): void {
+    const view = this.#view;
+    view.setUint32(12, this.#votedFor, true);
+    setUint53(view, 16, ++this.#sequence);
+    setUint53(view, 24, this.#currentTerm);
+    setUint53(view, 32, this.#securedIndex);
+    setUint53(view, claimedOffset, this.#claimedIndex);
+    view.setUint32(promisedOffset, this.#promisedMs, true);
+    view.setUint32(crcOffset, crcOf(this.#copy), true);
   }
 }
 

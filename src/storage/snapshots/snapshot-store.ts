@@ -9,7 +9,7 @@
 
 import { assert } from "../../base/assert.ts";
 import type { LogIndex, SnapshotPoint } from "../../raft/types.ts";
-import type { Disk, DiskFile } from "../disk/disk.ts";
+import { type Disk, type DiskFile, failureOf, type SyncEnded } from "../disk/disk.ts";
 import { StorageError } from "../errors.ts";
 import type { ChainPoint } from "../log/record.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
@@ -48,6 +48,7 @@ export class SnapshotStore {
   #holding: Holding = { readers: 0, removed: null };
   readonly #removed = new RemovedFiles();
   #unfinishedCount = 0;
+  #isClosed = false;
 
   private constructor(disk: Disk, directory: string, clusterId: string) {
     this.#disk = disk;
@@ -89,15 +90,27 @@ export class SnapshotStore {
 
   /** A path for a file to be made into a snapshot; the next start removes it if nothing comes of it. Throws DiskError. */
   newPath(purpose: string): string {
-    this.#disk.makeDirectory(this.#directory);
+    // That takes a sync of each directory above; one with a file in it has had them.
+    if (this.#disk.list(this.#directory).length === 0) this.#disk.makeDirectory(this.#directory);
     return `${this.#directory}/${purpose}-${++this.#unfinishedCount}${unfinishedEnd}`;
   }
 
-  /** Puts a snapshot of this node's own log in force, durably; it is at `path`, from `newPath`, whole and durable. */
-  adopt(path: string, size: SnapshotSize): StoredSnapshot {
-    const made = this.#read(path);
-    assert(made.point.index >= (this.#newest?.point.index ?? 0), "a snapshot that reaches as far");
-    return this.#putInForce({ ...made, ...size });
+  /**
+   * Puts a snapshot of this node's own log in force, durably and in the background; it is at `path`, from `newPath`, whole and durable. When
+   * `done` is called it is in force, or a leader's that was installed meanwhile. `done` is not called after `close`.
+   */
+  adopt(path: string, size: SnapshotSize, done: SyncEnded): void {
+    const before = this.#newest;
+    const made = { ...this.#read(path), ...size };
+    assert(made.point.index >= (before?.point.index ?? 0), "a snapshot that reaches as far");
+    const named = this.#named(made);
+    // It has taken the name of the one in force, which nobody can open any more.
+    if (named.path === before?.path) this.#putInForce(named);
+    this.#disk.syncDirectoryInBackground(this.#directory, (error) => {
+      if (this.#isClosed) return;
+      const isOvertaken = (this.#newest?.point.index ?? 0) > named.point.index;
+      done(error ?? failureOf(() => (isOvertaken ? this.#disk.remove(named.path) : this.#putInForce(named))));
+    });
   }
 
   /**
@@ -138,12 +151,15 @@ export class SnapshotStore {
 
   /** Lets go of all files. */
   close(): void {
+    this.#isClosed = true;
     this.#removed.close();
   }
 
   finishInstallation(): StoredSnapshot {
     assert(this.#installing !== null, "an installation under way");
-    const installed = this.#putInForce(this.#installing);
+    const installed = this.#named(this.#installing);
+    this.#disk.syncDirectory(this.#directory);
+    this.#putInForce(installed);
     this.#installing = null;
     return installed;
   }
@@ -153,13 +169,16 @@ export class SnapshotStore {
     if (this.#newest !== null) this.#newest = { ...this.#newest, checksum };
   }
 
-  #putInForce(snapshot: StoredSnapshot): StoredSnapshot {
+  /** Gives a snapshot its final name, which is not durable yet. */
+  #named(snapshot: StoredSnapshot): StoredSnapshot {
     const path = `${this.#directory}/${snapshotName(snapshot.point.index)}`;
     this.#disk.rename(snapshot.path, path);
-    this.#disk.syncDirectory(this.#directory);
-    if (this.#newest !== null && this.#newest.path !== path) this.#replace(this.#newest.path);
-    this.#newest = { ...snapshot, path };
-    return this.#newest;
+    return { ...snapshot, path };
+  }
+
+  #putInForce(snapshot: StoredSnapshot): void {
+    if (this.#newest !== null && this.#newest.path !== snapshot.path) this.#replace(this.#newest.path);
+    this.#newest = snapshot;
   }
 
   /** Removes the one that was in force. Should a power cut bring it back, the next start removes it again. */

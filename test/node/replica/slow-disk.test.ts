@@ -58,3 +58,34 @@ test("a write that the disk takes its time for is waited for, however soon other
   const answers = ["a", "b", "c", "d"].map((key) => textOf(world.call("n1", ["SET", key, "1"])));
   expect(answers).toEqual(["OK", "OK", "OK", "OK"]);
 });
+
+test("a node waits for no sync on its loop while segments fill, snapshots replace them and it falls idle", () => {
+  const settings = { "log-segment-size": "4kb", "log-max-file-size": "16kb" };
+  const world = new VirtualWorld({ seed: 7, machines: 1, settings });
+  world.formCluster();
+  // The first one makes their directory.
+  world.expectCall("n1", ["RAFT.DEBUG", "COMPACT"], /^OK$/);
+  const { disk, process } = world.machine("n1");
+  const syncedOnLoop = [];
+  disk.watch = (operation, path) => operation === "sync" && syncedOnLoop.push(path);
+  for (let at = 0; at < 300; at++) world.expectCall("n1", ["SET", `key${at % 9}`, "x".repeat(500)], /^OK$/);
+  world.run(3000);
+  const { compactor, replica } = process.node.member;
+  expect(compactor.created).toBeGreaterThan(2);
+  expect(replica.log.firstIndex).toBeGreaterThan(200);
+  expect(syncedOnLoop).toEqual([]);
+});
+
+test("with log-fsync off what a new segment holds survives the end of the process, and the log is still compacted", () => {
+  const settings = { "log-segment-size": "4kb", "log-max-file-size": "16kb", "log-fsync": "no" };
+  const world = new VirtualWorld({ seed: 8, machines: 1, settings });
+  world.formCluster();
+  const machine = world.machine("n1");
+  for (let round = 1; round <= 12; round++) {
+    world.expectCall("n1", ["APPEND", "key", "x".repeat(3000)], new RegExp(`^${round * 3000}$`));
+    machine.kill();
+    machine.start();
+    world.settle();
+  }
+  expect(machine.process.node.member.replica.log.firstIndex).toBeGreaterThan(1);
+});

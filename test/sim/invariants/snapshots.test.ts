@@ -34,11 +34,11 @@ function brokenByForging(forge: (state: LoadedState, world: VirtualWorld) => Loa
   const { disk } = world.machine("n2");
   const { snapshots } = memberOn(world, "n2");
   const adopt = snapshots.adopt.bind(snapshots);
-  snapshots.adopt = (path) => {
+  snapshots.adopt = (path, _, done) => {
     const { head, keyspace } = forge(loadedFrom(disk, path), world);
     const writer = new SnapshotWriter(disk, path, head);
     for (const chunk of keyspaceChunks(keyspace)) writer.write(chunk);
-    return adopt(path, writer.finish());
+    return adopt(path, writer.finish(), done);
   };
   return broken(() => compact(world, "n2"));
 }
@@ -88,10 +88,10 @@ test("9: a snapshot that was not synced", () => {
   const { disk } = world.machine("n2");
   const { snapshots } = memberOn(world, "n2");
   const adopt = snapshots.adopt.bind(snapshots);
-  snapshots.adopt = (path, size) => {
+  snapshots.adopt = (path, size, done) => {
     const bytes = disk.read(path) ?? new Uint8Array();
     disk.create(path, 0).write(bytes, 0);
-    return adopt(path, size);
+    return adopt(path, size, done);
   };
   expect(broken(() => compact(world, "n2"))).toBe(9);
 });
@@ -99,17 +99,15 @@ test("9: a snapshot that was not synced", () => {
 test("9: a snapshot whose name was not synced", () => {
   const { world } = written();
   const { disk } = world.machine("n2");
-  const syncDirectory = disk.syncDirectory.bind(disk);
-  disk.syncDirectory = (path) => {
-    if (!path.endsWith("snapshots")) syncDirectory(path);
-  };
+  const sync = disk.syncDirectoryInBackground.bind(disk);
+  disk.syncDirectoryInBackground = (path, done) => sync(path.replace(/\/snapshots$/, ""), done);
   expect(broken(() => compact(world, "n2"))).toBe(9);
 });
 
 test("9: a log without its beginning, and no snapshot of that", () => {
   const { world } = written();
   const { log } = memberOn(world, "n2").replica;
-  log.dropBefore(log.lastIndex);
+  log.dropBefore(log.lastIndex, () => undefined);
   expect(broken(() => world.run(100))).toBe(9);
 });
 

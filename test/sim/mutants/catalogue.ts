@@ -71,12 +71,12 @@ const durability: readonly Mutant[] = [
   },
   {
     name: "segment-without-directory-sync",
-    summary: "a new segment takes records before its name is on the disk",
+    summary: "entries of a new segment count as durable before its name is on the disk",
     edits: [
       {
-        file: "storage/log/log.ts",
-        find: "      this.#disk.rename(file.path, path);\n      this.#disk.syncDirectory(this.directory);\n",
-        replace: "      this.#disk.rename(file.path, path);\n",
+        file: "storage/log/segment-naming.ts",
+        find: "disk.syncDirectoryInBackground(directory, named)",
+        replace: "named(null)",
       },
     ],
   },
@@ -86,8 +86,8 @@ const durability: readonly Mutant[] = [
     edits: [
       {
         file: "storage/log/log.ts",
-        find: "      if (error !== null) this.#poison(error);\n",
-        replace: nothing,
+        find: "      if (error !== null) this.#poison(error);\n      const index",
+        replace: "      const index",
       },
     ],
   },
@@ -377,7 +377,7 @@ const application: readonly Mutant[] = [
         replace: "return appendAsLeader(state, kind, stampMs, record);",
       },
       {
-        file: "storage/log/log.ts",
+        file: "storage/log/record-writer.ts",
         find: '      assert(entry.stampMs >= stampMs, "stamps that never go back along the log");\n',
         replace: nothing,
       },
@@ -430,8 +430,8 @@ const snapshots: readonly Mutant[] = [
     edits: [
       {
         file: "storage/snapshots/snapshot-store.ts",
-        find: "    this.#disk.rename(snapshot.path, path);\n    this.#disk.syncDirectory(this.#directory);\n",
-        replace: "    this.#disk.rename(snapshot.path, path);\n",
+        find: "this.#disk.syncDirectoryInBackground(this.#directory, ",
+        replace: "this.#disk.syncDirectoryInBackground(this.#directory.replace(/.snapshots$/, ''), ",
       },
     ],
   },

@@ -51,6 +51,8 @@ const housekeepingMs = 250;
 const restMs = 5000;
 /** More of its files than this a node that nobody uses does not keep in memory. It works with 20 MB. */
 const idleFileBytesMax = 32 * 1024 * 1024;
+/** A larger one does: to tell what it has of them the system looks at all of its pages, 60 ms for 4 GB. */
+const smallProcessBytesMax = 512 * 1024 * 1024;
 
 /** Bytes of the longest command: it must fit into one entry of the log (storage/log/record.ts). */
 const commandBytesMax = 1024 * 1024 * 1024;
@@ -491,7 +493,7 @@ export class Server implements ServerPort, ClientHost {
     this.#housekeeping = this.clock.after(pauseMs, () => {
       const nowMs = this.clock.monotonicMs();
       this.#memory.collectYoung();
-      const { used, files } = this.checkMemory();
+      const { used, files, rss } = this.checkMemory();
       this.#memory.collectOld(used - (this.#options.cluster.keyspace?.storedBytes ?? 0));
       this.statistics.sample(nowMs, used);
       this.messaging.tellOfNodes();
@@ -500,7 +502,8 @@ export class Server implements ServerPort, ClientHost {
       this.#closeLateClients(nowMs);
       this.#isResting = this.#mayRest;
       this.#readsBeforeRest = this.statistics.readsProcessed;
-      if (this.#isResting && files > idleFileBytesMax) this.#options.releaseFiles();
+      if (this.#isResting && files > idleFileBytesMax && rss < smallProcessBytesMax)
+        this.#options.releaseFiles();
       this.#keepHouse();
     });
   }

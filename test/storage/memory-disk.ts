@@ -353,6 +353,7 @@ export class MemoryDisk implements Disk {
         disk.#write(path, file, bytes, offset);
       },
       uncache: checkOpen,
+      releaseViews: checkOpen,
       grow: (sizeBytes) => {
         checkOpen();
         const from = file.live.length;

@@ -217,6 +217,26 @@ describe("Log on the real disk", () => {
     reopened.log.close();
   });
 
+  test("lets go of the pages of full segments, which read as before", () => {
+    const options = logOptions(disk, { directory: freshPath(), segmentSizeBytes: 1024 * 1024 });
+    Log.create(options);
+    const { log } = Log.open(options);
+    const residentKb = () =>
+      [...readFileSync("/proc/self/smaps", "latin1").matchAll(/ (\/.*)\n(?:.*\n)*?Rss: +(\d+)/g)]
+        .filter(([, path]) => path.startsWith(options.directory))
+        .reduce((sum, [, , kb]) => sum + Number(kb), 0);
+    for (let index = 1; index <= 45; index++)
+      log.append([commandEntry(index, 1, `${index}`.padEnd(100_000))]);
+    const text = textOf(log);
+    for (let round = 0; round < 2; round++) {
+      expect(residentKb()).toBeGreaterThan(4000);
+      for (let segment = 0; segment < 5; segment++) log.releaseMemory();
+      expect(residentKb()).toBeLessThanOrEqual(1024);
+      expect(textOf(log)).toEqual(text);
+    }
+    log.close();
+  });
+
   test("reads nothing from the disk to append, though the zeros of its segment are not in memory", () => {
     const options = logOptions(disk, { directory: freshPath(), segmentSizeBytes: 1024 * 1024 });
     Log.create(options);

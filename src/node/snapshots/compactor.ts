@@ -158,6 +158,7 @@ export class Compactor {
   /** Time has passed, or the log has grown. */
   tick(): void {
     if (!this.#isFreeing) this.#free();
+    this.#options.files.log.releaseMemory();
     this.#hurryWhenLate();
     this.#beginWhenDue();
     this.#holdsWrites = this.#making !== null && this.#logSizes >= heldFactor;

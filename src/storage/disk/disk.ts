@@ -95,6 +95,8 @@ export interface DiskFile {
   rename(to: string): void;
   /** A view of the whole file that shows later writes too; read only. Valid until `close`. */
   map(): Uint8Array;
+  /** What was read through views need not count as this process's memory any more; they show the same as before. */
+  releaseViews(): void;
   /**
    * Gives the space under a part of the file back, which reads as zeros from then on, for everybody who has it open or
    * mapped. For a file that has lost its name for good. Where the system cannot do that, the space comes back with the last

@@ -106,6 +106,8 @@ class ReadOnlyFile implements DiskFile {
   /** It leaves the system's memory as it is, too. */
   uncache(): void {}
 
+  releaseViews(): void {}
+
   grow(): void {
     refuse("write", this.path);
   }

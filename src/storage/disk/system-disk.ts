@@ -27,6 +27,7 @@ import {
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { assert } from "../../base/assert.ts";
+import { releaseBytes } from "../../base/release-pages.ts";
 import { DescriptorReserve } from "./descriptor-reserve.ts";
 import {
   attempt,
@@ -204,7 +205,9 @@ class SystemFile implements DiskFile {
   }
 
   uncache(offset: number, sizeBytes: number): void {
-    dropFromCache(this.#open, { offset, sizeBytes }, this.#views);
+    // The system keeps what is mapped.
+    this.releaseViews();
+    dropFromCache(this.#open, offset, sizeBytes);
   }
 
   grow(sizeBytes: number): void {
@@ -268,6 +271,10 @@ class SystemFile implements DiskFile {
     if (!isThis || bytes.length !== this.#sizeBytes) throw new DiskError("map", this.path, "ESTALE");
     this.#views.push(bytes);
     return bytes;
+  }
+
+  releaseViews(): void {
+    for (const view of this.#views) releaseBytes(view);
   }
 
   free(offset: number, sizeBytes: number): void {

@@ -418,6 +418,11 @@ export class Log implements LogView {
     return !this.#closed && this.#removed.step();
   }
 
+  /** To be called now and then: see `SegmentRow.releaseOne`. */
+  releaseMemory(): void {
+    if (!this.#closed) this.#row.releaseOne();
+  }
+
   // ── Compaction ──────────────────────────────────────────────────────────────────────────────────────────────────
 
   /**

@@ -214,6 +214,14 @@ export class SegmentRow {
     return first;
   }
 
+  /** Lets go of the pages of one full segment, or all that was ever read of the log would count as this process's memory. 1 to 3 ms. */
+  releaseOne(): void {
+    const segment = this.#segments.find(({ wasRead }) => wasRead);
+    if (segment === undefined || segment === this.#active) return;
+    segment.wasRead = false;
+    segment.file.releaseViews();
+  }
+
   /** Forgets the entries after `index`, which the segments no longer hold. */
   forgetAfter(index: LogIndex): void {
     this.#terms.truncateAfter(index);
@@ -232,6 +240,7 @@ export class SegmentRow {
   #verify(segment: Segment, index: LogIndex): void {
     const { bytes, view } = segment;
     const offset = segment.offsetOf(index);
+    segment.wasRead = true;
     let problem = recordProblem(bytes, view, offset);
     if (problem === null) {
       if (indexAt(view, offset) !== index) problem = "wrong index";

@@ -145,6 +145,8 @@ export class Segment {
   endOffset = segmentHeaderBytes;
   /** Nothing behind this was ever written. */
   writtenOffset = segmentHeaderBytes;
+  /** Something was read through the mapping since its pages were last let go of. */
+  wasRead = true;
   #offsets = new Uint32Array(256);
   #count = 0;
 

@@ -92,8 +92,8 @@ export class FrozenKeys {
    * turn, and also after that while it is held.
    */
   next(): WrittenKey | undefined {
-    const live = this.#nextLive();
     const kept = this.#kept;
+    const live = this.#nextLive(Math.min(this.lastSequence, kept?.firstSequence ?? Infinity));
     // A key may have been kept and not changed after all: then it is in both places.
     const isKeptNext = kept !== null && kept.firstSequence <= (live?.sequence ?? this.lastSequence);
     const next = isKeptNext ? kept.takeFirst() : live;
@@ -143,8 +143,8 @@ export class FrozenKeys {
     return new KeyEntry(this.#keys, row, null, true);
   }
 
-  /** The next live key that is as it was. */
-  #nextLive(): WrittenKey | undefined {
+  /** The next live key that is as it was, up to `sequenceMax`: behind a kept one there may be millions that have all changed. */
+  #nextLive(sequenceMax: number): WrittenKey | undefined {
     const { order, rows } = this.#keys;
     const { revision } = this.#moment;
     if (this.#rest === null || this.#removals !== order.removals) {
@@ -155,7 +155,7 @@ export class FrozenKeys {
     while (this.#ahead !== 0) {
       const row = this.#ahead;
       const sequence = rows.sequenceOf(row);
-      if (sequence > this.lastSequence) return undefined;
+      if (sequence > sequenceMax) return undefined;
       const version = rows.versionOf(row);
       const isRead = sequence <= this.#reached;
       if (!isRead && version <= revision) return this.#seen(row);

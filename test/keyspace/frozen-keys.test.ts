@@ -1,6 +1,7 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { SetValue } from "../../src/keyspace/collections/set-value.ts";
 import { MomentLostError } from "../../src/keyspace/frozen-keys.ts";
+import { KeyRows } from "../../src/keyspace/key-rows.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
 
@@ -42,6 +43,25 @@ describe("keys that are read while they change", () => {
     });
     expect(digest).toBe(before);
     expect(digestRead(keyspace, () => undefined)).toBe(keyspace.digest());
+  });
+
+  test("come one by one with as little work when all of them have changed", () => {
+    const keyspace = new Keyspace(1);
+    const db = keyspace.db(0);
+    for (let at = 0; at < 5000; at++) db.set(`key${at}`, "old");
+    const [frozen] = keyspace.freeze().databases;
+    for (let at = 0; at < 5000; at++) db.set(`key${at}`, "new");
+    const looks = spyOn(KeyRows.prototype, "versionOf");
+    try {
+      for (let at = 0; at < 10; at++) {
+        expect(frozen.next()).toMatchObject({ key: `key${at}`, value: "old" });
+        // After a removal the walk begins anew.
+        db.remove(`key${4000 + at}`);
+      }
+      expect(looks.mock.calls.length).toBeLessThan(100);
+    } finally {
+      looks.mockRestore();
+    }
   });
 
   test("are lost when a collection changes whose copy takes too long, or of which nobody said so before", () => {

@@ -27,6 +27,8 @@ export interface LiveSnapshotOptions {
 const restMs = 1;
 /** On a busy node a step comes late, and writes a piece more for each millisecond: so it has its share of the time there too. */
 const piecesPerStepMax = 16;
+/** Keys that were kept take several times as long as others. */
+const stepMsMax = 6;
 
 export class LiveSnapshot implements SnapshotJob {
   readonly #options: LiveSnapshotOptions;
@@ -58,16 +60,15 @@ export class LiveSnapshot implements SnapshotJob {
   }
 
   readonly #step = (): void => {
-    const lateMs = Math.floor(this.#options.clock.monotonicMs() - this.#dueMs);
+    const { clock } = this.#options;
+    const beganMs = clock.monotonicMs();
+    const pieces = Math.max(1, Math.min(Math.floor(beganMs - this.#dueMs), piecesPerStepMax));
     try {
-      for (
-        let left = Math.max(1, Math.min(lateMs, piecesPerStepMax));
-        left > 0 && !this.#writer.isSyncDue;
-        left--
-      ) {
+      for (let left = pieces; left > 0 && !this.#writer.isSyncDue; left--) {
         const step = this.#chunks.next();
         if (step.done === true) return this.#finish();
         this.#writer.add(step.value);
+        if (clock.monotonicMs() - beganMs >= stepMsMax) break;
       }
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof MomentLostError)) throw error;

@@ -4,7 +4,7 @@
  * Frees the memory of `bytes`, into which nobody looks any more: it is empty from now on, and so is every other view of it. Does
  * nothing if it is only a part of something.
  */
-export function giveBack(bytes: Uint8Array): void {
+export function giveBack(bytes: ArrayBufferView): void {
   const { buffer, byteLength } = bytes;
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }

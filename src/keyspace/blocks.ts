@@ -7,7 +7,7 @@
 //   reference, 32 bits   block: 12 | place: 20, in units of 16 bytes       64 GB in all
 //
 // Block 0 is none: reference 0 leads to zeros. The first block of a size begins small and grows by being copied, as most keyspaces hold
-// little; references stay good. Later ones have a quarter of what there is. Where many places have become free, `tidy` empties the block with the fewest records into the others and
+// little; references stay good. Later ones have a quarter of what there is. Where many places have become free, `tidy` empties the sparsest block into the others and
 // gives it back: a few records at a time, and never while somebody looks at one.
 
 import { assert } from "../base/assert.ts";
@@ -34,10 +34,9 @@ const scarceFreeShare = 50;
 /** One number in so many is left then; and when nothing more is to come, as only what is in the log already may. */
 const scarcity = 8;
 const reserve = 16;
-/** No single block is replaced that is not larger. */
+/** A block whose records have no room in others is replaced when so many bytes of it are free, and one in so many of its places. */
 const keptBytes = 16 * 1024;
-/** Another one is replaced by a smaller one when it has less than one record in so many places. */
-const sparseness = 3;
+const sparseness = 4;
 
 let blocksMax = 2 ** (32 - placeBits);
 let someAreScarce = false;
@@ -88,6 +87,11 @@ class Block {
   get places(): number {
     return this.fresh / this.size.units;
   }
+
+  /** Which part of those is in use now. */
+  get density(): number {
+    return this.used / this.places;
+  }
 }
 
 /** The blocks whose places have one size. */
@@ -110,9 +114,12 @@ class SizeClass {
     if (free * (isScarce ? scarceFreeShare : freeShare) <= this.places || this.open.length === 0) return null;
     let block = this.open[0]!;
     for (let at = 1; at < this.open.length; at++)
-      if (this.open[at]!.used < block.used) block = this.open[at]!;
-    if (this.blocks > 1) return free - (block.places - block.used) > block.used * 1.1 ? block : null;
-    return block.fresh * unitBytes > keptBytes && block.used * sparseness < block.places ? block : null;
+      if (this.open[at]!.density < block.density) block = this.open[at]!;
+    const gaps = block.places - block.used;
+    if (this.blocks > 1 && free - gaps > block.used * 1.1) return block;
+    // It may take several smaller ones, each with a number.
+    if (isScarce && this.blocks > 1) return null;
+    return gaps * this.units * unitBytes > keptBytes && gaps * sparseness > block.places ? block : null;
   }
 }
 
@@ -188,6 +195,17 @@ export class Blocks {
     block.free = place;
     block.used--;
     block.size.used--;
+  }
+
+  /** Gives what is at `reference` another place, which is returned, and frees this one. */
+  move(reference: number): number {
+    const bytes = this.bytesAt(reference);
+    const moved = this.allocate(bytes);
+    const from = (reference & placeMask) * unitBytes;
+    const to = (moved & placeMask) * unitBytes;
+    this.bytes[reference >>> placeBits]!.copy(this.bytes[moved >>> placeBits]!, to, from, from + bytes);
+    this.free(reference);
+    return moved;
   }
 
   /** How many bytes the place of `reference` has. */

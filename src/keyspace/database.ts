@@ -73,7 +73,8 @@ export class Database {
 
   /** What keys and values take of memory, but for objects. */
   get storedBytes(): number {
-    return this.#keys.records.totalBytes + this.#keys.rows.totalBytes;
+    const { order, records, rows } = this.#keys;
+    return records.totalBytes + rows.totalBytes + order.totalBytes;
   }
 
   /** The earliest deadline of a stored key or of a field of one, milliseconds since 1970; Infinity when there is none. */

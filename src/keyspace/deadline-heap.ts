@@ -3,6 +3,7 @@
 //
 // Deadlines and rows lie in pages, so that no growth copies more than one. The first page begins small.
 
+import { giveBack } from "../base/give-back.ts";
 import type { KeyRows } from "./key-rows.ts";
 
 /** A page has 2^this places. */
@@ -67,15 +68,23 @@ export class DeadlineHeap {
     const moved = this.rowAt(last);
     const movedMs = this.deadlineAt(last);
     // One page more than needed stays.
-    if ((last & pageMask) === 0 && this.#members.length > (last >>> pageShift) + 2) {
-      this.#members.pop();
-      this.#deadlines.pop();
-    }
+    if ((last & pageMask) === 0 && this.#members.length > (last >>> pageShift) + 2) this.#dropPage();
     if (place === last) return;
     // The last one fills the hole; it may belong above or below it.
     const parent = (place - 1) >> 1;
     if (place > 0 && this.#isBefore(moved, movedMs, parent)) this.#rise(moved, movedMs, place);
     else this.#sink(moved, movedMs, place);
+  }
+
+  /** Gives back up to `countMax` pages; false when there are no more. The heap is of no use any more. */
+  discard(countMax: number): boolean {
+    for (let left = countMax; left > 0 && this.#members.length > 0; left--) this.#dropPage();
+    return this.#members.length > 0;
+  }
+
+  #dropPage(): void {
+    giveBack(this.#members.pop()!);
+    giveBack(this.#deadlines.pop()!);
   }
 
   /** Whether a row with this deadline comes before the one at `place`. */

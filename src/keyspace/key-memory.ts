@@ -2,10 +2,10 @@
 
 import type { KeyEntry } from "./key-entry.ts";
 import { bytesPerRow } from "./key-rows.ts";
-import { placesBytesPerKey } from "./left-behind.ts";
 
-/** The row, and its places in the table and in the order. */
-const placesBytes = bytesPerRow + placesBytesPerKey;
+/** What a key takes in the table and in the order of creation, about. */
+const indexBytes = 20;
+const placesBytes = bytesPerRow + indexBytes;
 
 /** About how many bytes that are, looking at up to `samples` elements of a collection. */
 export function memoryOfKey(entry: KeyEntry, samples: number): number {

@@ -3,56 +3,38 @@
 //
 //   froms    1           9           20                 a lower bound of each chunk's sequences
 //   ranks    0           4           7                  how many rows are in the chunks before
-//   chunks   [ 1 2 4 5 ] [ 9 11 12 ] [ 20 21 22 … ]     arrays of rows, ascending by sequence
+//   chunks   [ 1 2 4 5 ] [ 9 11 12 ] [ 20 21 22 … ]     rows, ascending by sequence
+//
+//   chunk, 2 kB in blocks (blocks.ts)    0 unused: 4   4 count of rows, never 0: 4   8 rows: 4 each
 //
 // A new key has the highest sequence and goes to the last chunk. A removal finds its chunk by binary search and its place
-// there by the number of the row: comparing up to 512 that lie side by side takes less time than nine sequences read from
-// rows anywhere in memory. A chunk that has shrunk joins a neighbour when both fit into half a chunk, so two neighbours
-// always hold more than half a chunk together: chunks are about a quarter full at worst, which bounds the memory.
+// there by the number of the row: comparing up to 510 that lie side by side takes less time than nine sequences read from
+// rows anywhere in memory. A chunk that has shrunk joins a neighbour when both fit well into one, so chunks are
+// nearly half full at worst, which bounds the memory.
 //
 // What can be observed depends on the keys alone and never on how they are spread over chunks: a node that has loaded
 // them from a snapshot spreads them otherwise than one that saw them come and go, and both must draw the same key.
 
 import { assert } from "../base/assert.ts";
 import type { Random } from "../base/random.ts";
+import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
 import type { KeyRows } from "./key-rows.ts";
 
-const chunkLengthMax = 512;
-/** The first chunk begins with room for so many. */
-const firstLength = 16;
-
-class Chunk {
-  rows: Int32Array;
-  length = 0;
-
-  constructor(capacity: number) {
-    this.rows = new Int32Array(capacity);
-  }
-
-  push(row: number): void {
-    if (this.length === this.rows.length) {
-      const larger = new Int32Array(Math.min(chunkLengthMax, this.length * 2));
-      larger.set(this.rows);
-      this.rows = larger;
-    }
-    this.rows[this.length++] = row;
-  }
-
-  placeOf(row: number): number {
-    const place = this.rows.indexOf(row);
-    assert(place >= 0 && place < this.length, "a removed key is in the order");
-    return place;
-  }
-
-  deleteAt(place: number): void {
-    this.rows.copyWithin(place, place + 1, this.length);
-    this.length--;
-  }
-}
+const chunkBytes = 2048;
+/** In words of 32 bits. */
+const lengthAt = 1;
+const rowsAt = 2;
+const chunkLengthMax = chunkBytes / 4 - rowsAt;
+/** Less than a chunk holds, or a key that comes and goes would make one and end it each time. */
+const joinedLengthMax = 448;
+/** To move a chunk takes as long as to move so many records. */
+const recordsPerChunk = 4;
 
 export class KeyOrder {
   readonly #sequences: KeyRows;
-  readonly #chunks: Chunk[] = [];
+  readonly #blocks = new Blocks();
+  /** References into the blocks. */
+  readonly #chunks: number[] = [];
   /** Above all sequences of the chunk before. */
   readonly #froms: number[] = [];
   /** Of the first chunks only: `random` adds what is missing, a removal cuts off what it has made wrong. */
@@ -68,6 +50,11 @@ export class KeyOrder {
     return this.#size;
   }
 
+  /** What the chunks take. */
+  get totalBytes(): number {
+    return this.#blocks.totalBytes;
+  }
+
   /** How many rows were taken out or numbered anew so far: after another one a walk has to begin anew. */
   get removals(): number {
     return this.#removals;
@@ -76,31 +63,41 @@ export class KeyOrder {
   /** Adds `row`, whose sequence is above all others. O(1). */
   append(row: number): void {
     this.#size += 1;
-    const last = this.#chunks[this.#chunks.length - 1];
-    if (last !== undefined && last.length < chunkLengthMax) return last.push(row);
-    const chunk = new Chunk(last === undefined ? firstLength : chunkLengthMax);
-    chunk.push(row);
-    this.#chunks.push(chunk);
-    this.#froms.push(this.#sequences.sequenceOf(row));
+    const chunks = this.#chunks;
+    let length = chunks.length === 0 ? chunkLengthMax : this.#lengthOf(chunks.length - 1);
+    if (length === chunkLengthMax) {
+      chunks.push(this.#blocks.allocate(chunkBytes));
+      this.#froms.push(this.#sequences.sequenceOf(row));
+      length = 0;
+    }
+    const chunk = chunks[chunks.length - 1]!;
+    const words = this.#wordsOf(chunk);
+    words[startOf(chunk) + rowsAt + length] = row;
+    words[startOf(chunk) + lengthAt] = length + 1;
   }
 
   /** Takes out `row`, which is inside. O(log n). */
   delete(row: number): void {
-    const chunkIndex = this.#chunkOf(this.#sequences.sequenceOf(row));
-    const chunk = this.#chunks[chunkIndex];
-    assert(chunk !== undefined, "a removed key is in the order");
-    chunk.deleteAt(chunk.placeOf(row));
+    const index = this.#chunkOf(this.#sequences.sequenceOf(row));
+    const at = this.#wordOf(index, row);
+    const chunk = this.#chunks[index]!;
+    const words = this.#wordsOf(chunk);
+    const length = this.#lengthOf(index);
+    words.copyWithin(at, at + 1, startOf(chunk) + rowsAt + length);
+    words[startOf(chunk) + lengthAt] = length - 1;
     this.#size -= 1;
     this.#removals += 1;
-    if (this.#ranks.length > chunkIndex) this.#ranks.length = chunkIndex;
-    this.#mergeWithNext(chunkIndex);
-    this.#mergeWithNext(chunkIndex - 1);
+    if (this.#ranks.length > index) this.#ranks.length = index;
+    if (length === 1) this.#drop(index);
+    else this.#joinWithNext(index);
+    this.#joinWithNext(index - 1);
   }
 
   /** Row `from`, which is inside, has another number. */
   renumber(from: number, to: number): void {
-    const chunk = this.#chunks[this.#chunkOf(this.#sequences.sequenceOf(from))]!;
-    chunk.rows[chunk.placeOf(from)] = to;
+    const index = this.#chunkOf(this.#sequences.sequenceOf(from));
+    const at = this.#wordOf(index, from);
+    this.#wordsOf(this.#chunks[index]!)[at] = to;
     this.#removals += 1;
   }
 
@@ -112,20 +109,20 @@ export class KeyOrder {
     if (this.#size === 0) return 0;
     this.#completeRanks();
     const rank = random.below(this.#size);
-    const chunkIndex = lastAtMost(this.#ranks, rank);
-    return this.#chunks[chunkIndex]!.rows[rank - this.#ranks[chunkIndex]!]!;
+    const index = lastAtMost(this.#ranks, rank);
+    return this.#rowAt(index, rank - this.#ranks[index]!);
   }
 
   /** All rows, oldest first. The order must not change meanwhile. */
-  *ascending(): Generator<number, void, undefined> {
-    for (const { rows, length } of this.#chunks)
-      for (let place = 0; place < length; place++) yield rows[place]!;
+  ascending(): Generator<number, void, undefined> {
+    return this.ascendingAfter(0);
   }
 
   /** The row with this sequence; 0 when there is none. */
   rowOf(sequence: number): number {
-    const chunk = this.#chunks[this.#chunkOf(sequence)];
-    const row = chunk?.rows[this.#placeIn(chunk, sequence)] ?? 0;
+    const index = this.#chunkOf(sequence);
+    const place = index < 0 ? -1 : this.#placeIn(index, sequence);
+    const row = place < 0 ? 0 : this.#rowAt(index, place);
     return row !== 0 && this.#sequences.sequenceOf(row) === sequence ? row : 0;
   }
 
@@ -133,25 +130,61 @@ export class KeyOrder {
   *ascendingAfter(sequence: number): Generator<number, void, undefined> {
     const first = Math.max(0, this.#chunkOf(sequence));
     for (let index = first; index < this.#chunks.length; index++) {
-      const chunk = this.#chunks[index]!;
-      // The chunk may grow meanwhile.
-      for (
-        let place = index === first ? this.#placeIn(chunk, sequence) + 1 : 0;
-        place < chunk.length;
-        place++
-      )
-        yield chunk.rows[place]!;
+      // The chunk may grow meanwhile, or move.
+      let place = index === first ? this.#placeIn(index, sequence) + 1 : 0;
+      for (; place < this.#lengthOf(index); place++) yield this.#rowAt(index, place);
     }
   }
 
   /** The rows with a sequence of at most `sequence`, newest first. The order must not change meanwhile. */
   *descendingFrom(sequence: number): Generator<number, void, undefined> {
-    const chunkIndex = this.#chunkOf(sequence);
-    for (let index = chunkIndex; index >= 0; index--) {
-      const chunk = this.#chunks[index]!;
-      let place = index === chunkIndex ? this.#placeIn(chunk, sequence) : chunk.length - 1;
-      for (; place >= 0; place--) yield chunk.rows[place]!;
+    const first = this.#chunkOf(sequence);
+    for (let index = first; index >= 0; index--) {
+      let place = index === first ? this.#placeIn(index, sequence) : this.#lengthOf(index) - 1;
+      for (; place >= 0; place--) yield this.#rowAt(index, place);
     }
+  }
+
+  /** Goes on with giving back what is no longer needed, for as long as `countMax` records would take: see `Blocks.tidy`. */
+  tidy(countMax: number): boolean {
+    return this.#blocks.tidy(Math.ceil(countMax / recordsPerChunk), this.#residents);
+  }
+
+  /** See `Blocks.discard`. */
+  discard(countMax: number): boolean {
+    return this.#blocks.discard(countMax);
+  }
+
+  readonly #residents: Residents = {
+    isUsed: (chunk) => this.#wordsOf(chunk)[startOf(chunk) + lengthAt] !== 0,
+    move: (chunk) => {
+      const firstRow = this.#wordsOf(chunk)[startOf(chunk) + rowsAt]!;
+      this.#chunks[this.#chunkOf(this.#sequences.sequenceOf(firstRow))] = this.#blocks.move(chunk);
+    },
+  };
+
+  #wordsOf(chunk: number): Int32Array {
+    return this.#blocks.words[chunk >>> placeBits]!;
+  }
+
+  #lengthOf(index: number): number {
+    const chunk = this.#chunks[index]!;
+    return this.#wordsOf(chunk)[startOf(chunk) + lengthAt]!;
+  }
+
+  #rowAt(index: number, place: number): number {
+    const chunk = this.#chunks[index]!;
+    return this.#wordsOf(chunk)[startOf(chunk) + rowsAt + place]!;
+  }
+
+  /** Where in the words of its block `row` stands, which is in the chunk at `index`. */
+  #wordOf(index: number, row: number): number {
+    const chunk = this.#chunks[index];
+    assert(chunk !== undefined, "a removed key is in the order");
+    const from = startOf(chunk) + rowsAt;
+    const at = this.#wordsOf(chunk).indexOf(row, from);
+    assert(at >= 0 && at < from + this.#lengthOf(index), "a removed key is in the order");
+    return at;
   }
 
   /** Index of the chunk that holds `sequence` if any does; -1 when it is below all. */
@@ -159,13 +192,13 @@ export class KeyOrder {
     return lastAtMost(this.#froms, sequence);
   }
 
-  /** The place of the highest sequence of at most `sequence`; -1 when all are above. */
-  #placeIn({ rows, length }: Chunk, sequence: number): number {
+  /** The place of the highest sequence of at most `sequence` in the chunk at `index`; -1 when all are above. */
+  #placeIn(index: number, sequence: number): number {
     let low = 0;
-    let high = length;
+    let high = this.#lengthOf(index);
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#sequences.sequenceOf(rows[middle]!) <= sequence) low = middle + 1;
+      if (this.#sequences.sequenceOf(this.#rowAt(index, middle)) <= sequence) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -173,21 +206,34 @@ export class KeyOrder {
 
   #completeRanks(): void {
     const ranks = this.#ranks;
-    const chunks = this.#chunks;
-    for (let index = ranks.length; index < chunks.length; index++)
-      ranks.push(index === 0 ? 0 : ranks[index - 1]! + chunks[index - 1]!.length);
+    for (let index = ranks.length; index < this.#chunks.length; index++)
+      ranks.push(index === 0 ? 0 : ranks[index - 1]! + this.#lengthOf(index - 1));
   }
 
   /** Joins a chunk and the next when they are small enough; there may be neither. */
-  #mergeWithNext(chunkIndex: number): void {
-    const chunk = this.#chunks[chunkIndex];
-    const next = this.#chunks[chunkIndex + 1];
-    if (chunk === undefined || next === undefined) return;
-    if (chunk.length + next.length > chunkLengthMax / 2) return;
-    for (let place = 0; place < next.length; place++) chunk.push(next.rows[place]!);
-    this.#chunks.splice(chunkIndex + 1, 1);
-    this.#froms.splice(chunkIndex + 1, 1);
+  #joinWithNext(index: number): void {
+    if (index < 0 || index + 1 >= this.#chunks.length) return;
+    const length = this.#lengthOf(index);
+    const added = this.#lengthOf(index + 1);
+    if (length + added > joinedLengthMax) return;
+    const chunk = this.#chunks[index]!;
+    const words = this.#wordsOf(chunk);
+    const end = startOf(chunk) + rowsAt + length;
+    for (let place = 0; place < added; place++) words[end + place] = this.#rowAt(index + 1, place);
+    words[startOf(chunk) + lengthAt] = length + added;
+    this.#drop(index + 1);
   }
+
+  #drop(index: number): void {
+    this.#blocks.free(this.#chunks[index]!);
+    this.#chunks.splice(index, 1);
+    this.#froms.splice(index, 1);
+  }
+}
+
+/** Where a chunk begins in the words of its block. */
+function startOf(chunk: number): number {
+  return (chunk & placeMask) << 2;
 }
 
 /** The place of the last of the ascending `numbers` that is at most `limit`; -1 when all are above. */

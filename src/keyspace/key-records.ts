@@ -293,17 +293,7 @@ export class KeyRecords {
     isUsed: (record) => (this.#headOf(record) & kindMask) !== 0,
     move: (record) => {
       const row = this.#blocks.words[record >>> placeBits]![(record & placeMask) << 2]!;
-      const bytes = this.#blocks.bytesAt(record);
-      const moved = this.#blocks.allocate(bytes);
-      const from = (record & placeMask) << 4;
-      this.#blocks.bytes[record >>> placeBits]!.copy(
-        this.#blocks.bytes[moved >>> placeBits]!,
-        (moved & placeMask) << 4,
-        from,
-        from + bytes,
-      );
-      this.rows.setRecord(row, moved);
-      this.#blocks.free(record);
+      this.rows.setRecord(row, this.#blocks.move(record));
     },
   };
 

@@ -13,7 +13,6 @@ import { KeyEntry } from "./key-entry.ts";
 import { KeyOrder } from "./key-order.ts";
 import { KeyRecords } from "./key-records.ts";
 import { KeyTable } from "./key-table.ts";
-import { leavePlaces } from "./left-behind.ts";
 import type { Value } from "./value.ts";
 
 /** Of the small collections that are objects, one in so many rests after each call. */
@@ -46,7 +45,6 @@ export class KeyStore {
     this.order.delete(row);
     this.records.delete(row);
     this.rows.delete(row);
-    leavePlaces(1);
   }
 
   /** More small collections are awake than shall be, or there is little room for more keys: `tidy` is urgent. */
@@ -66,16 +64,20 @@ export class KeyStore {
     records.rest(isIdle || records.isRestless ? countMax : Math.min(countMax, drowsy));
     const hasMovedRecords = records.tidy(countMax);
     const hasMovedRows = rows.tidy(countMax, (from, to) => this.#renumber(from, to));
-    return hasMovedRecords || hasMovedRows || records.isRestless || (isIdle && records.awakeCount > 0);
+    const hasMovedChunks = this.order.tidy(countMax);
+    return (
+      hasMovedRecords ||
+      hasMovedRows ||
+      hasMovedChunks ||
+      records.isRestless ||
+      (isIdle && records.awakeCount > 0)
+    );
   }
 
   /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */
   discard(): boolean {
-    const { records, rows, table } = this;
-    const hasMore =
-      table.discard(discardedAtOnce) || records.discard(discardedAtOnce) || rows.discard(discardedAtOnce);
-    if (!hasMore) leavePlaces(table.size);
-    return hasMore;
+    const parts = [this.table, this.order, this.deadlines, this.records, this.rows];
+    return parts.some((part) => part.discard(discardedAtOnce));
   }
 
   #renumber(from: number, to: number): void {

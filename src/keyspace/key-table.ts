@@ -108,7 +108,14 @@ export class KeyTable {
 
   /** See `RowTable.discard`. */
   discard(countMax: number): boolean {
-    return this.#shared.discard(countMax);
+    if (this.#shared.discard(countMax)) return true;
+    let left = countMax;
+    for (const [slot, own] of this.#own ?? []) {
+      if (own.discard(countMax)) return true;
+      this.#own!.delete(slot);
+      if (--left === 0) return true;
+    }
+    return false;
   }
 
   /** Gives a slot a table of its own. */

@@ -4,7 +4,7 @@
 //   segment     [ 0 _ | 7f3a… 12 | 0 _ | 03bc… 7 ]    hash and row, side by side; hash 0 = free; open addressing by the lowest bits, step 1
 //
 // A Map would stop the node for up to 60 ms when it grows past half a million keys, as it moves all at once; here a full segment
-// splits in two (extendible hashing, Fagin et al. 1979), and two that have become nearly empty join.
+// splits in two (extendible hashing, Fagin et al. 1979), and two that have become sparse join.
 
 import { giveBack } from "../base/give-back.ts";
 import type { KeyRecords } from "./key-records.ts";
@@ -15,7 +15,7 @@ const segmentSlotsMax = 8192;
 /** What was in a segment that splits, kept here so that nothing is left behind but one more segment. */
 const splitSlots = new Int32Array(segmentSlotsMax * 2);
 /** A segment shrinks when it holds less than one row in so many slots. */
-const sparseness = 8;
+const sparseness = 4;
 
 /** One hash table among those of the directory. At most two thirds of the slots are in use. */
 class Segment {
@@ -41,8 +41,10 @@ class Segment {
     this.used++;
   }
 
-  addAll({ slots }: Segment): void {
+  /** Takes all rows of `other`, which is of no use afterwards. */
+  takeOver({ slots }: Segment): void {
     for (let at = 0; at < slots.length; at += 2) if (slots[at] !== 0) this.add(slots[at]!, slots[at + 1]!);
+    giveBack(slots);
   }
 }
 
@@ -156,7 +158,7 @@ export class RowTable {
     for (let left = countMax; left > 0; left--) {
       const segment = directory.pop();
       if (segment === undefined) return false;
-      if (segment !== directory[directory.length - 1]) giveBack(new Uint8Array(segment.slots.buffer));
+      if (segment !== directory[directory.length - 1]) giveBack(segment.slots);
     }
     return true;
   }
@@ -173,7 +175,7 @@ export class RowTable {
 
   #resize(segment: Segment, hash: number, slotCount: number): void {
     const other = new Segment(slotCount, segment.depth);
-    other.addAll(segment);
+    other.takeOver(segment);
     this.#enter(other, hash);
   }
 
@@ -202,10 +204,10 @@ export class RowTable {
     const other = depth === 0 ? segment : this.#segmentOf(hash ^ (1 << (32 - depth)));
     if (other !== segment && other.depth === depth) {
       const slotCount = slotsFor(used + other.used);
-      if (slotCount < segmentSlotsMax) {
+      if (slotCount <= segmentSlotsMax) {
         const both = new Segment(slotCount, depth - 1);
-        both.addAll(segment);
-        both.addAll(other);
+        both.takeOver(segment);
+        both.takeOver(other);
         return this.#enter(both, hash);
       }
     }
@@ -228,9 +230,9 @@ function placeOf(slots: Int32Array, hash: number, row: number): number {
   return at;
 }
 
-/** So many that a third of them would be in use at most. */
+/** So many that half of them would be in use at most. */
 function slotsFor(rowCount: number): number {
   let slotCount = firstSlots;
-  while (slotCount < rowCount * 3) slotCount *= 2;
+  while (slotCount < rowCount * 2) slotCount *= 2;
   return slotCount;
 }

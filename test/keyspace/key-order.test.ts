@@ -92,6 +92,20 @@ describe("KeyOrder", () => {
     expectSameDraws();
   });
 
+  test("gives back the memory of removed rows, also while somebody walks it", () => {
+    const order = new KeyOrder(rows);
+    const all = Array.from({ length: 600_000 }, (_, index) => rowAt(index + 1));
+    for (const row of all) order.append(row);
+    const fullBytes = order.totalBytes;
+    const kept = all.filter((row, at) => at % 10 === 0 || void order.delete(row));
+    const walked = [];
+    for (const row of order.ascendingAfter(0)) if (walked.push(row) % 100 === 0) order.tidy(20);
+    expect(order.tidy(20)).toBe(false);
+    expect(walked).toEqual(kept);
+    expectSame(order, kept, 300_000);
+    expect(order.totalBytes).toBeLessThanOrEqual(fullBytes / 3);
+  });
+
   test("has nothing to draw or walk when empty", () => {
     const order = new KeyOrder(rows);
     expect(order.random(new SeededRandom(1))).toBe(0);

@@ -105,6 +105,18 @@ test(`keys hold what they were given, however they are moved (SEED=${seed})`, ()
   }
 });
 
+test("a block that is half empty goes, though its records have no room in others", () => {
+  const keyspace = new Keyspace(1);
+  const db = keyspace.db(0);
+  const value = "x".repeat(1000);
+  for (let at = 0; at < 1000; at++) db.set(`key:${at}`, value);
+  const full = db.storedBytes;
+  for (let at = 0; at < 1000; at += 2) db.remove(`key:${at}`);
+  while (keyspace.tidy());
+  expect(db.storedBytes).toBeLessThan(full * 0.6);
+  for (let at = 1; at < 1000; at += 2) expect(db.peek(`key:${at}`)?.value).toBe(value);
+});
+
 test("what is left of many keys moves together", () => {
   const keyspace = new Keyspace(1);
   const db = keyspace.db(0);

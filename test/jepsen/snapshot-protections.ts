@@ -87,7 +87,7 @@ export const snapshotProtections: readonly Protection[] = [
     edits: [
       {
         file: "node/snapshots/compactor.ts",
-        find: "this.#verify(new SnapshotReader(this.#options.disk, path), promised);",
+        find: "this.#verifyLater(new SnapshotReader(this.#options.disk, path), promised);",
         replace: "this.#adoptWhenDurable(path, promised);",
       },
     ],

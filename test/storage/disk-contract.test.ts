@@ -129,6 +129,17 @@ function contractOf(disk: Disk, root: string): void {
     expect(new Uint8Array(disk.read(path) ?? [])).toEqual(expected);
   });
 
+  test("readInBackground() tells later how many bytes there were, also after close()", async () => {
+    const file = fileWith(`${freshDirectory()}/file`, [1, 2, 3]);
+    const into = new Uint8Array(4);
+    expect(await new Promise((done) => file.readInBackground(into.subarray(1), 1, done))).toBe(2);
+    expect([...into]).toEqual([0, 2, 3, 0]);
+    const ended = new Promise((done) => file.readInBackground(into, 5000, done));
+    expect(Bun.peek.status(ended)).toBe("pending");
+    file.close();
+    expect(await ended).toBe(0);
+  });
+
   test("grow() adds zeros, and nothing to a file that is as long already", () => {
     const file = fileWith(`${freshDirectory()}/file`, [7, 7]);
     file.grow(5000);

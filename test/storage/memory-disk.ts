@@ -13,11 +13,21 @@ import {
   DiskError,
   type DiskFile,
   type DiskLock,
+  failureOf,
   type SyncEnded,
 } from "../../src/storage/disk/disk.ts";
-import { carryOut, DirectoryNode, FileNode, type PendingWrite, type TreeNode } from "./memory-tree.ts";
-
-const sectorBytes = 512;
+import {
+  carryOut,
+  DirectoryNode,
+  extended,
+  FileNode,
+  type Kept,
+  type PendingWrite,
+  sectorBytes,
+  settleFile,
+  store,
+  type TreeNode,
+} from "./memory-tree.ts";
 
 /** Thrown by the operation during which the power goes, and by every one after it until `crash`. */
 export class PowerCut extends Error {
@@ -334,13 +344,13 @@ export class MemoryDisk implements Disk {
       },
       read: (into, offset) => {
         checkOpen();
-        const bad = disk.#unreadable;
-        if (bad?.file === file && bad.offset >= offset && bad.offset < offset + into.length) {
-          throw new DiskError("read", path, bad.code);
-        }
-        const part = file.live.subarray(offset, offset + into.length);
-        into.set(part);
-        return part.length;
+        return disk.#read(path, file, into, offset);
+      },
+      readInBackground: (into, offset, done) => {
+        checkOpen();
+        let count = 0;
+        failureOf(() => (count = disk.#read(path, file, into, offset)));
+        disk.#schedule(() => epoch === disk.#epoch && done(count));
       },
       write: (bytes, offset) => {
         checkOpen();
@@ -425,6 +435,16 @@ export class MemoryDisk implements Disk {
         if (isMapped) file.mappings--;
       },
     };
+  }
+
+  #read(path: string, file: FileNode, into: Uint8Array, offset: number): number {
+    const bad = this.#unreadable;
+    if (bad?.file === file && bad.offset >= offset && bad.offset < offset + into.length) {
+      throw new DiskError("read", path, bad.code);
+    }
+    const part = file.live.subarray(offset, offset + into.length);
+    into.set(part);
+    return part.length;
   }
 
   #write(path: string, file: FileNode, bytes: Uint8Array, offset: number): void {
@@ -557,35 +577,4 @@ function partsOf(path: string): readonly string[] {
     knownParts.set(path, parts);
   }
   return parts;
-}
-
-/** How many of `length` bytes, or of one change of a directory, a power cut leaves: those from the beginning. */
-type Kept = (length: number) => number;
-
-function settleFile(file: FileNode, kept: Kept): void {
-  for (const { offset, bytes } of file.pending) {
-    for (let at = 0; at < bytes.length;) {
-      const end = Math.min(bytes.length, at + sectorBytes - ((offset + at) % sectorBytes));
-      const count = kept(end - at);
-      if (count > 0) store(file, bytes.subarray(at, at + count), offset + at);
-      at = end;
-    }
-  }
-  file.pending = [];
-  file.live = file.durable.slice();
-}
-
-function store(file: FileNode, bytes: Uint8Array, offset: number): void {
-  if (offset + bytes.length > file.durable.length)
-    file.durable = extended(file.durable, offset + bytes.length);
-  file.durable.set(bytes, offset);
-}
-
-/** The image with zeros behind it, up to `length`. Files grow by small pieces: room is made for as much again, rather than a copy for each. */
-function extended(image: Uint8Array<ArrayBuffer>, length: number): Uint8Array<ArrayBuffer> {
-  const { buffer } = image;
-  if (length <= buffer.byteLength) return new Uint8Array(buffer, 0, length);
-  const roomy = new Uint8Array(Math.max(length, 2 * image.length));
-  roomy.set(image);
-  return roomy.subarray(0, length);
 }

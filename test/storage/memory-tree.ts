@@ -1,6 +1,8 @@
 // What a disk in memory consists of: files and directories, each with its live and its durable image and the changes between the
 // two (memory-disk.ts).
 
+export const sectorBytes = 512;
+
 export interface PendingWrite {
   readonly offset: number;
   readonly bytes: Uint8Array;
@@ -69,4 +71,35 @@ export function carryOut(change: Change, names: Map<string, TreeNode>): void {
     if (node === null) names.delete(name);
     else names.set(name, node);
   }
+}
+
+/** How many of `length` bytes, or of one change of a directory, a power cut leaves: those from the beginning. */
+export type Kept = (length: number) => number;
+
+export function settleFile(file: FileNode, kept: Kept): void {
+  for (const { offset, bytes } of file.pending) {
+    for (let at = 0; at < bytes.length;) {
+      const end = Math.min(bytes.length, at + sectorBytes - ((offset + at) % sectorBytes));
+      const count = kept(end - at);
+      if (count > 0) store(file, bytes.subarray(at, at + count), offset + at);
+      at = end;
+    }
+  }
+  file.pending = [];
+  file.live = file.durable.slice();
+}
+
+export function store(file: FileNode, bytes: Uint8Array, offset: number): void {
+  if (offset + bytes.length > file.durable.length)
+    file.durable = extended(file.durable, offset + bytes.length);
+  file.durable.set(bytes, offset);
+}
+
+/** The image with zeros behind it, up to `length`. Files grow by small pieces: room is made for as much again, rather than a copy for each. */
+export function extended(image: Uint8Array<ArrayBuffer>, length: number): Uint8Array<ArrayBuffer> {
+  const { buffer } = image;
+  if (length <= buffer.byteLength) return new Uint8Array(buffer, 0, length);
+  const roomy = new Uint8Array(Math.max(length, 2 * image.length));
+  roomy.set(image);
+  return roomy.subarray(0, length);
 }

@@ -48,6 +48,29 @@ describe("a snapshot file", () => {
     expect(size).toEqual({ sizeBytes: bytes.length, checksum: Bun.hash.crc32(bytes) });
   });
 
+  test("is read ahead in the background, as far as the disk gives it", () => {
+    const disk = new MemoryDisk();
+    const chunks = Array.from({ length: 30 }, (_, at) =>
+      new Uint8Array(at === 12 ? 900_000 : 60_000).fill(at),
+    );
+    const size = write(disk, chunks);
+    const reader = new SnapshotReader(disk, path);
+    for (const chunk of [...chunks, null]) {
+      const isFar = chunk === chunks[12];
+      const { offset } = reader;
+      reader.readAhead(1000, () => undefined);
+      disk.completeSyncs();
+      if (!isFar) disk.makeUnreadable(path, offset);
+      expect(reader.next()).toEqual(chunk);
+    }
+    expect(reader.size).toEqual(size);
+    disk.makeUnreadable(path, 1000);
+    const again = new SnapshotReader(disk, path);
+    again.readAhead(1000, () => undefined);
+    disk.completeSyncs();
+    expect(codeOf(() => again.next())).toBe("SNAPSHOT_DAMAGED");
+  });
+
   test("is durable once it is finished", () => {
     const disk = new MemoryDisk();
     write(disk, small);

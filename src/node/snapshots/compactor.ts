@@ -335,7 +335,7 @@ export class Compactor {
 
   #beginVerifying({ path }: Making, promised: SnapshotSize): void {
     try {
-      this.#verify(new SnapshotReader(this.#options.disk, path), promised);
+      this.#verifyLater(new SnapshotReader(this.#options.disk, path), promised);
     } catch (error) {
       this.#failVerifying(error);
     }
@@ -343,7 +343,6 @@ export class Compactor {
 
   /** Reads the snapshot back, a slice a turn: nothing that it covers may be given up before. */
   #verify(reader: SnapshotReader, promised: SnapshotSize): void {
-    const { clock } = this.#options;
     if (this.#stopped || this.#making?.path !== reader.path) return reader.close();
     try {
       for (let bytes = 0; bytes < verifiedBytesPerTurn;) {
@@ -363,7 +362,15 @@ export class Compactor {
       reader.close();
       return this.#failVerifying(error);
     }
-    clock.after(verifyingPauseMs, () => this.#verify(reader, promised));
+    this.#verifyLater(reader, promised);
+  }
+
+  /** A large one has left the system's memory by now, and a busy disk takes up to 200 ms for a read. */
+  #verifyLater(reader: SnapshotReader, promised: SnapshotSize): void {
+    const { clock } = this.#options;
+    reader.readAhead(verifiedBytesPerTurn, () =>
+      clock.after(verifyingPauseMs, () => this.#verify(reader, promised)),
+    );
   }
 
   #failVerifying(error: unknown): void {

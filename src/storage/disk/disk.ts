@@ -73,6 +73,8 @@ export interface DiskFile {
   readonly sizeBytes: number;
   /** Fills `into` from `offset`; returns how many bytes there were. A bad sector is a DiskError here, not a signal. */
   read(into: Uint8Array, offset: number): number;
+  /** The same without stopping the loop; one at a time. `done` hears later of fewer bytes where something is wrong: `read` tells what. */
+  readInBackground(into: Uint8Array, offset: number, done: (count: number) => void): void;
   /** Writes all of `bytes` at `offset`, to the page cache; the caller keeps the buffer. Throws DiskError. */
   write(bytes: Uint8Array, offset: number): void;
   /** The same within the file, where all behind the bytes is zeros: it need not be read from the disk first, if it is not in memory. */

@@ -88,6 +88,11 @@ class ReadOnlyFile implements DiskFile {
     return readFully(this.#fd, this.path, into, offset);
   }
 
+  /** Leaves it all to `read`. */
+  readInBackground(_into: Uint8Array, _offset: number, done: (count: number) => void): void {
+    queueMicrotask(() => done(0));
+  }
+
   /** A copy of the file's bytes. */
   map(): Uint8Array {
     const bytes = attempt("read", this.path, () => new Uint8Array(this.sizeBytes));

@@ -16,6 +16,7 @@ import {
   ftruncate,
   mkdirSync,
   openSync,
+  read,
   readdirSync,
   readFileSync,
   renameSync,
@@ -149,7 +150,8 @@ class SystemFile implements DiskFile {
   #sizeBytes: number;
   /** What `map` has given, as long as it shows the file. */
   #views: Uint8Array[] = [];
-  #dwindling = false;
+  /** It is being read or shortened in the background. */
+  #isBusy = false;
   #syncing = false;
   #closing = false;
 
@@ -171,6 +173,16 @@ class SystemFile implements DiskFile {
 
   read(into: Uint8Array, offset: number): number {
     return readFully(this.#open, this.path, into, offset);
+  }
+
+  readInBackground(into: Uint8Array, offset: number, done: (count: number) => void): void {
+    const fd = this.#open;
+    assert(!this.#isBusy, "one background read at a time");
+    this.#isBusy = true;
+    read(fd, into, 0, into.length, offset, (error, count) => {
+      this.#endBusy();
+      done(error === null ? count : 0);
+    });
   }
 
   write(bytes: Uint8Array, offset: number): void {
@@ -283,25 +295,27 @@ class SystemFile implements DiskFile {
 
   dwindle(sizeBytes: number): boolean {
     const fd = this.#open;
-    if (this.#dwindling) return true;
+    if (this.#isBusy) return true;
     this.#views = this.#views.filter((view) => !detachFromFile(view));
     if (this.#views.length > 0 || this.#sizeBytes === 0 || !isNameless(fd)) return false;
-    this.#dwindling = true;
+    this.#isBusy = true;
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes);
     // Should it fail, the space comes back with the close.
-    ftruncate(fd, this.#sizeBytes, () => {
-      this.#dwindling = false;
-      if (this.#closing) close(fd, () => undefined);
-    });
+    ftruncate(fd, this.#sizeBytes, () => this.#endBusy());
     return true;
+  }
+
+  #endBusy(): void {
+    this.#isBusy = false;
+    if (this.#closing) close(this.#fd, () => undefined);
   }
 
   close(): void {
     if (this.#closing) return;
     this.#closing = true;
     // In the background: the last close of a file without a name gives its space back, which takes its time. And not while the file
-    // is being shortened by its number, which the next one to be opened would get.
-    if (!this.#dwindling) close(this.#fd, () => undefined);
+    // is busy by its number, which the next one to be opened would get.
+    if (!this.#isBusy) close(this.#fd, () => undefined);
     this.#letGoOfBackground();
   }
 

@@ -177,6 +177,7 @@ export class SnapshotWriter {
 
 /** A body that is longer than this is read in a buffer of its own. */
 const readBytes = 1024 * 1024;
+const usualChunkBytesMax = 256 * 1024;
 
 /** Reads a snapshot chunk by chunk, in constant memory, and proves on the way that it is whole. */
 export class SnapshotReader {
@@ -186,6 +187,9 @@ export class SnapshotReader {
   /** As large as the longest chunk so far, up to `readBytes`. */
   #buffer = new Uint8Array(firstBytes);
   #offset = headerBytes;
+  /** What was read ahead, and from where. */
+  #ahead = new Uint8Array(0);
+  #aheadOffset = 0;
   #chainCrc: number;
   #checksum: number;
   #ended = false;
@@ -257,6 +261,18 @@ export class SnapshotReader {
     return null;
   }
 
+  /** Calls `done` later, when chunks of so many bytes, and a usual one more, can be had without waiting for the disk. None may be asked for meanwhile. */
+  readAhead(sizeBytes: number, done: () => void): void {
+    const length = Math.min(sizeBytes + usualChunkBytesMax, this.sizeBytes - this.#offset);
+    const { buffer } = this.#ahead;
+    const into = buffer.byteLength >= length ? new Uint8Array(buffer, 0, length) : new Uint8Array(length);
+    this.#file.readInBackground(into, this.#offset, (count) => {
+      this.#ahead = into.subarray(0, count);
+      this.#aheadOffset = this.#offset;
+      done();
+    });
+  }
+
   /** Of the whole file, once `next` has answered null. */
   get size(): SnapshotSize {
     assert(this.#ended, "a snapshot read to its end");
@@ -269,6 +285,11 @@ export class SnapshotReader {
 
   /** As the file's own, but what the medium does not give back is damage. */
   #read(into: Uint8Array, offset: number): number {
+    const from = offset - this.#aheadOffset;
+    if (from + into.length <= this.#ahead.length) {
+      into.set(this.#ahead.subarray(from, from + into.length));
+      return into.length;
+    }
     try {
       return this.#file.read(into, offset);
     } catch (error) {

@@ -87,5 +87,6 @@ test("with log-fsync off what a new segment holds survives the end of the proces
     machine.start();
     world.settle();
   }
+  world.run(1000);
   expect(machine.process.node.member.replica.log.firstIndex).toBeGreaterThan(1);
 });

@@ -6,7 +6,14 @@ import { restingMemory } from "./memory-per-key.ts";
 import type { Options, Report } from "./options.ts";
 import { compare } from "./rounds.ts";
 import { ask, type Server, startRedis, startVlot } from "./servers.ts";
-import { flushing, largeWorks, longestStandstill, thinningOut, valueBytes } from "./standstill.ts";
+import {
+  flushing,
+  type LargeWork,
+  largeWorks,
+  longestStandstill,
+  thinningOut,
+  valueBytes,
+} from "./standstill.ts";
 import { count, digits, table } from "./table.ts";
 import { workOf } from "./works.ts";
 
@@ -18,8 +25,23 @@ const filledAtOnce = 1_000_000;
 /** So long a server has to give back memory by itself. */
 const givingBackMs = 30_000;
 
+const standstillMsMax = 50;
+/** Times what redis-server takes. */
+const memoryAtMost = 1.15;
+const processorAtMost = 1.4;
+/** Times what as many keys took before the others were deleted. */
+const restAtMost = 1.5;
+
 /** One size: figures by row, then by server. */
-type Column = ReadonlyMap<string, ReadonlyMap<string, number>>;
+type Column = ReadonlyMap<string, Row>;
+
+interface Row {
+  readonly figures: Map<string, number>;
+  /** What vlot may have at most with the most keys, given the figure of redis-server. */
+  readonly limit: (ofPeer: number) => number;
+}
+
+const unlimited = (): number => Number.POSITIVE_INFINITY;
 
 /** One node beside redis-server, each with as many keys. */
 export async function millions(options: Options): Promise<Report> {
@@ -86,44 +108,60 @@ async function measured(
   { present, keys, emptyBytes, isLast }: Size,
   options: Options,
 ): Promise<Column> {
-  const column = new Map<string, Map<string, number>>();
-  const note = (row: string, server: string, figure: number): void => {
-    column.set(row, (column.get(row) ?? new Map<string, number>()).set(server, figure));
+  const column = new Map<string, Row>();
+  const note: Note = (name, server, figure, limit) => {
+    const row = column.get(name) ?? { figures: new Map<string, number>(), limit: isLast ? limit : unlimited };
+    column.set(name, row);
+    row.figures.set(server.name, figure);
   };
+  const bytesPerKey = new Map<Server, number>();
   for (const server of servers) {
     const growing = (): Promise<void> => grow(server, { present, keys }, options);
-    note(
-      "standstill, ms: the keys come",
-      server.name,
-      await longestWaitDuring(await portOf(server), growing),
-    );
-    const bytes = (await memoryOf(server)) - (emptyBytes.get(server.name) ?? 0);
-    note("memory a key, bytes", server.name, bytes / keys);
+    noteStandstill(note, server, "the keys come", await longestWaitDuring(await portOf(server), growing));
+    const bytes = ((await memoryOf(server)) - (emptyBytes.get(server.name) ?? 0)) / keys;
+    bytesPerKey.set(server, bytes);
+    note("memory a key, bytes", server, bytes, (ofPeer) => ofPeer * memoryAtMost);
   }
   const loads = works.map(({ name, load }) => ({ name, load: { ...load, keys, valueBytes } }));
   const comparison = await compare(servers, loads, options);
   for (const work of loads) {
-    for (const { name } of servers)
-      note(`${work.name}: processor time, µs`, name, comparison.median(work, name, ownCpuUs));
+    for (const server of servers) {
+      const cpuUs = comparison.median(work, server.name, ownCpuUs);
+      note(`${work.name}: processor time, µs`, server, cpuUs, (ofPeer) => ofPeer * processorAtMost);
+    }
   }
   for (const work of isLast ? [...largeWorks, thinningOut, flushing] : []) {
     for (const server of servers) {
       console.error(`${server.name}, ${count(keys)} keys: ${work.name}`);
-      const port = await portOf(server);
-      await options.alone(async () =>
-        note(`standstill, ms: ${work.name}`, server.name, await longestStandstill({ port, keys }, work)),
-      );
+      await options.alone(() => measureWork(note, server, keys, work));
       if (work !== thinningOut) continue;
-      note(
-        "standstill, ms: their memory is given back",
-        server.name,
-        await longestWaitDuring(port, () => Bun.sleep(givingBackMs)),
-      );
+      const waitMs = await longestWaitDuring(await portOf(server), () => Bun.sleep(givingBackMs));
+      noteStandstill(note, server, "their memory is given back", waitMs);
       const bytes = (await restingMemory(await pidOf(server))) - (emptyBytes.get(server.name) ?? 0);
-      note("memory a key of the tenth that is left, bytes", server.name, bytes / (keys / 10));
+      const neededBytes = ((bytesPerKey.get(server) ?? 0) * keys) / 10;
+      note(
+        "memory of the tenth that is left, times its share before",
+        server,
+        bytes / neededBytes,
+        () => restAtMost,
+      );
     }
   }
   return column;
+}
+
+type Note = (row: string, server: Server, figure: number, limit: Row["limit"]) => void;
+
+function noteStandstill(note: Note, server: Server, what: string, waitMs: number): void {
+  note(`standstill, ms: ${what}`, server, waitMs, () => standstillMsMax);
+}
+
+async function measureWork(note: Note, server: Server, keys: number, work: LargeWork): Promise<void> {
+  const { waitMs, ownMs } = await longestStandstill({ port: await portOf(server), keys }, work);
+  if (ownMs === null) return noteStandstill(note, server, work.name, waitMs);
+  // Nobody may see the data in the middle of it, so the limit is for what comes on top.
+  note(`standstill, ms: ${work.name}`, server, waitMs, unlimited);
+  noteStandstill(note, server, `${work.name}, beyond their own time`, Math.max(0, waitMs - ownMs));
 }
 
 function ownCpuUs({ cpuUs }: Figure): number {
@@ -133,21 +171,30 @@ function ownCpuUs({ cpuUs }: Figure): number {
 function reportOf(columns: ReadonlyMap<string, Column>, servers: readonly string[]): Report {
   const rowNames = new Set(Array.from(columns.values(), (column) => Array.from(column.keys())).flat());
   const rows: string[][] = [];
+  let areKept = true;
+  const cellOf = (row: Row | undefined, server: string): string => {
+    const figure = row?.figures.get(server);
+    if (row === undefined || figure === undefined) return "";
+    const isKept = server === peer || figure <= row.limit(row.figures.get(peer) ?? Number.NaN);
+    areKept &&= isKept;
+    return `${isKept ? "" : "MISSED "}${digits(figure)}`;
+  };
   for (const name of rowNames) {
-    for (const server of servers) {
-      const figures = Array.from(columns.values(), (column) => column.get(name)?.get(server));
-      const cells = figures.map((figure) => (figure === undefined ? "" : digits(figure)));
-      rows.push([`${name}, ${server}`].concat(cells));
-    }
+    for (const server of servers)
+      rows.push([
+        `${name}, ${server}`,
+        ...Array.from(columns.values(), (column) => cellOf(column.get(name), server)),
+      ]);
   }
   const byColumn = [...columns].map(([size, column]) => [
     size,
-    Object.fromEntries([...column].map(([row, byServer]) => [row, Object.fromEntries(byServer)])),
+    Object.fromEntries([...column].map(([row, { figures }]) => [row, Object.fromEntries(figures)])),
   ]);
   return {
     title: `Millions of keys: one node beside ${peer}, names of 16 bytes and values of ${valueBytes}`,
     text: table(["", ...columns.keys()], rows),
     figures: Object.fromEntries(byColumn),
+    areKept,
   };
 }
 

@@ -15,7 +15,8 @@ export const sections = {
   replicated:
     "writes beside a Redis that makes the same promise, with two replicas and WAITAOF; status 1 when that is faster",
   keys: "throughput and memory as keys grow from ten thousand to ten million",
-  millions: "memory a key, processor time and standstills with one to twenty million keys",
+  millions:
+    "memory a key, processor time and standstills with one to twenty million keys; status 1 when a limit is missed",
   moves:
     "half of the slots of a shard move to another one, with a million keys that clients use; status 1 when a limit is missed",
   shards: "processor time of a command on four shards beside one; status 1 when it is a tenth more",

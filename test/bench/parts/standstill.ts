@@ -1,5 +1,6 @@
 // Large works for a server that holds millions of keys, beside which its other clients shall not have to wait.
 
+import { plain } from "../../server/test-client.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/until.ts";
 import { longestWaitDuring } from "./bystander.ts";
@@ -28,6 +29,8 @@ export interface LargeWork {
   readonly name: string;
   /** Makes the server ready, and gives what does the work. */
   prepare(client: RespClient, filled: Filled): Promise<() => Promise<void>>;
+  /** Afterwards, of a work that is one moment for all clients: how long the server says that it took at most, in milliseconds. */
+  ownMs?(client: RespClient): Promise<number>;
   /** Removes the keys that it has added. */
   undo?(client: RespClient): Promise<void>;
 }
@@ -78,13 +81,21 @@ export const flushing: LargeWork = {
   },
 };
 
-/** Milliseconds that another client waited at most for a value while the work was done, and right after. */
-export async function longestStandstill(filled: Filled, work: LargeWork): Promise<number> {
+/** In milliseconds. */
+export interface Standstill {
+  /** What another client waited at most for a value while the work was done, and right after. */
+  readonly waitMs: number;
+  /** As in `LargeWork`; null for a work that others need not wait for. */
+  readonly ownMs: number | null;
+}
+
+export async function longestStandstill(filled: Filled, work: LargeWork): Promise<Standstill> {
   const client = await RespClient.connect(filled.port, { timeoutMs });
-  const longestMs = await longestWaitDuring(filled.port, await work.prepare(client, filled));
+  const waitMs = await longestWaitDuring(filled.port, await work.prepare(client, filled));
+  const ownMs = (await work.ownMs?.(client)) ?? null;
   await work.undo?.(client);
   client.close();
-  return longestMs;
+  return { waitMs, ownMs };
 }
 
 function scriptsOf(writes: number): LargeWork {
@@ -95,10 +106,16 @@ function scriptsOf(writes: number): LargeWork {
       for (let at = 0; at < 2 * scriptCount; at++)
         await asked(client, "EVAL", script, "1", "first:", String(writes), value);
       await inBatches(client, writes, (at) => ["DEL", `first:${at + 1}`]);
+      await asked(client, "SLOWLOG", "RESET");
       return async () => {
         for (let at = 0; at < scriptCount; at++)
           await asked(client, "EVAL", script, "1", `bulk:${at}:`, String(writes), value);
       };
+    },
+    // 0 when none of them is slow enough for that log.
+    ownMs: async (client) => {
+      const calls = plain(await client.call("SLOWLOG", "GET", "-1")) as [number, number, number, string[]][];
+      return Math.max(0, ...calls.filter((call) => call[3][0] === "EVAL").map((call) => call[2] / 1000));
     },
     undo: (client) =>
       inBatches(client, scriptCount * writes, (at) => [

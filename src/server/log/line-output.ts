@@ -9,6 +9,7 @@ import { dlopen } from "bun:ffi";
 import { closeSync, constants, fstatSync, openSync, statSync, writeSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
 import { fromSystemLibrary } from "../../base/system-library.ts";
+import { fetchEndOf } from "./file-end.ts";
 
 /** Who may read a named pipe as well needs no other reader: neither to open it, nor to write. The system keeps some lines for the next. */
 const withoutWaiting = constants.O_RDWR | constants.O_NONBLOCK | constants.O_NOCTTY;
@@ -76,6 +77,11 @@ export class LineOutput {
     const library = openLibrary();
     if (typeof library === "string") return true;
     return library.poll(new Int32Array([this.#fd, canWrite]), 1, 0) !== 0;
+  }
+
+  /** Whether a line would have to wait for the disk now, and will not soon. */
+  fetchEnd(): boolean {
+    return fetchEndOf(this.#fd);
   }
 
   /** Whether something is left of the last line. */

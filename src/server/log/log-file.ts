@@ -1,6 +1,7 @@
 // Where diagnostics go: standard output, or a file that logrotate may move away at any time. SIGHUP reopens it; where nobody sends that,
-// it is noticed with one of the next lines. Each line is written at once, as the last words before a crash count most. But nobody waits for it: while nobody reads the log, or its disk is full, lines are
-// lost. Once there is room again, a line says how many.
+// it is noticed with one of the next lines. Each line is written at once, as the last words before a crash count most. But nobody waits
+// for it: while nobody reads the log, or its disk is full, lines are lost, and once there is room again a line says how many. While the
+// end of the file is being fetched from the disk they are held, until the process ends at the latest.
 
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
@@ -12,6 +13,10 @@ const standardOutput = 1;
 const retryMs = 1000;
 /** A look at where the file is takes 14 µs. Until the next one its old place may be written to. */
 const lookMs = 100;
+/** Lines that are held are tried so often, for two seconds; they are written in any case then, or when they are so many. */
+const heldRetryMs = 2;
+const heldRetriesMax = 1000;
+const heldLinesMax = 1000;
 
 export interface LogFileOptions {
   /** "" is standard output. */
@@ -28,7 +33,8 @@ export class LogFile {
   #output: LineOutput;
   #unreported = 0;
   #retry: Timer | null = null;
-  #lookedAtMs = 0;
+  #lookedAtMs = -Infinity;
+  #held: string[] = [];
   /** Since the start. */
   lostLines = 0;
 
@@ -48,7 +54,25 @@ export class LogFile {
   }
 
   write(line: string): void {
-    this.#follow();
+    if (this.#held.length === 0 && !this.#lookFindsEndAway()) return this.#writeNow(line);
+    const count = this.#held.push(line);
+    if (count === 1) this.#flushSoon(heldRetriesMax);
+    else if (count >= heldLinesMax) this.flush();
+  }
+
+  /** Writes the lines that are held, however long that takes. */
+  flush(): void {
+    for (const line of this.#held.splice(0)) this.#writeNow(line);
+  }
+
+  #flushSoon(retries: number): void {
+    this.#options.clock.after(heldRetryMs, () => {
+      if (retries > 0 && this.#held.length > 0 && this.#output.fetchEnd()) this.#flushSoon(retries - 1);
+      else this.flush();
+    });
+  }
+
+  #writeNow(line: string): void {
     const isTaken = this.#hasCaughtUp() && this.#output.write(line);
     if (!isTaken) {
       this.lostLines++;
@@ -57,12 +81,19 @@ export class LogFile {
     if (!isTaken || this.#output.isBehind) this.#tryLater();
   }
 
+  /** Looks at the file, unless it has a moment ago; true when its end has to be fetched. */
+  #lookFindsEndAway(): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#lookedAtMs < lookMs) return false;
+    this.#lookedAtMs = nowMs;
+    this.#follow();
+    return this.#output.fetchEnd();
+  }
+
   /** Goes on in a new file when the old one was moved. One that cannot be opened is tried again. */
   #follow(): void {
-    const { path, clock } = this.#options;
-    const nowMs = clock.monotonicMs();
-    if (path === "" || nowMs - this.#lookedAtMs < lookMs) return;
-    this.#lookedAtMs = nowMs;
+    const { path } = this.#options;
+    if (path === "") return;
     try {
       if (!this.#output.isAt(path)) this.reopen();
     } catch {

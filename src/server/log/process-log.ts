@@ -38,6 +38,7 @@ export function openLog({ config, clock, standardError, isInBackground }: Proces
       `Lines of the log that are missing here: ${count} (${reason === "EAGAIN" ? "nobody read them" : reason})`,
     );
   const file = openFile(path, () => new LogFile({ path, clock, lossLine, standardError }));
+  process.once("exit", () => file.flush());
   return { file, logger };
 }
 

@@ -1,0 +1,44 @@
+// Whether a file can be appended to without waiting for the disk. The system first reads the page at its end if that has left its memory, as
+// it has when the last line is old; and a log has most to say when the disk is slow.
+
+import { dlopen, ptr } from "bun:ffi";
+import { closeSync, fstatSync, openSync } from "node:fs";
+import { lazily } from "../../base/lazily.ts";
+import { errnoOf, fromSystemLibrary } from "../../base/system-library.ts";
+
+/** Linux' RWF_NOWAIT and EAGAIN. */
+const withoutWaiting = 8;
+const wouldWait = 11;
+
+const lastByte = new Uint8Array(1);
+
+const openLibrary = lazily(() =>
+  fromSystemLibrary((name) => ({
+    ...dlopen(name, { preadv2: { args: ["i32", "buffer", "i32", "i64", "i32"], returns: "i32" } }).symbols,
+    errno: errnoOf(name),
+  })),
+);
+
+/** Whether the end of what `fd` is open for has to be read from the disk; the system begins with that then. False where nobody can tell. */
+export function fetchEndOf(fd: number): boolean {
+  try {
+    const status = fstatSync(fd);
+    if (!status.isFile() || status.size === 0) return false;
+    // It is open for writing only.
+    const reading = openSync(`/proc/self/fd/${fd}`, "r");
+    try {
+      return isOnDiskOnly(reading, status.size - 1);
+    } finally {
+      closeSync(reading);
+    }
+  } catch {
+    return false;
+  }
+}
+
+function isOnDiskOnly(fd: number, offset: number): boolean {
+  const library = openLibrary();
+  if (typeof library === "string") return false;
+  const vector = new BigUint64Array([BigInt(ptr(lastByte)), 1n]);
+  return library.preadv2(fd, vector, 1, offset, withoutWaiting) < 0 && library.errno() === wouldWait;
+}

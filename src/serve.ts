@@ -38,7 +38,7 @@ import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { isForeign, StorageError } from "./storage/errors.ts";
-import { releaseMappedFiles } from "./storage/disk/mapped-files.ts";
+import { keepProgramInMemory, releaseMappedFiles } from "./storage/disk/mapped-files.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { CertificateError } from "./tls/certificate-files.ts";
 import { Security, type SecurityOptions } from "./tls/security.ts";
@@ -251,7 +251,7 @@ class ServingProcess {
       siblings: this.#options.host?.siblings,
       firstSlots: this.#options.host?.firstSlots,
       clientsPossible: clientsFor(this.#openFilesMax),
-      releaseFiles: releaseMappedFiles,
+      mappedFiles: { release: releaseMappedFiles, keepProgram: keepProgramInMemory },
       lostLogLines: () => this.#logFile.lostLines,
       supervisor: this.#options.supervisor ?? "no",
       advertised: (before) => {

@@ -28,8 +28,7 @@ export interface ServingNodeOptions extends Omit<
   readonly clientsPossible: number;
   readonly memory?: ServerOptions["memory"];
   readonly machine?: ServerOptions["machine"];
-  /** Gives back memory in which there is what files hold too. */
-  readonly releaseFiles: () => void;
+  readonly mappedFiles: ServerOptions["mappedFiles"];
   /** Lines of the log that could not be written. */
   readonly lostLogLines: () => number;
   /** For encrypted connections. */
@@ -121,7 +120,7 @@ export class ServingNode {
       shutdown: this.shutdown,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
-      releaseFiles: options.releaseFiles,
+      mappedFiles: options.mappedFiles,
       lostLogLines: options.lostLogLines,
       supervisor: options.supervisor,
       security: options.security,

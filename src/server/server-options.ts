@@ -45,8 +45,12 @@ export interface ServerOptions {
   readonly memory?: Memory;
   /** The one that this process runs on when left out. */
   readonly machine?: Machine;
-  /** Gives back memory in which there is what files hold too. */
-  readonly releaseFiles: () => void;
+  /** Memory in which there is what files hold too. */
+  readonly mappedFiles: {
+    release(): void;
+    /** Keeps the program's code there until the next `release`. Cheap while it does. */
+    keepProgram(): void;
+  };
   /** Lines of the log that could not be written. */
   readonly lostLogLines: () => number;
   /** As INFO names who supervises the process. */

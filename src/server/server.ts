@@ -51,8 +51,8 @@ const housekeepingMs = 250;
 const restMs = 5000;
 /** More of its files than this a node that nobody uses does not keep in memory. It works with 20 MB. */
 const idleFileBytesMax = 32 * 1024 * 1024;
-/** A larger one does: to tell what it has of them the system looks at all of its pages, 60 ms for 4 GB. */
-const smallProcessBytesMax = 512 * 1024 * 1024;
+/** From here on that counts for little, and to tell what it has of them the system looks at all of its pages: 60 ms for 4 GB. */
+const largeProcessBytes = 512 * 1024 * 1024;
 
 /** Bytes of the longest command: it must fit into one entry of the log (storage/log/record.ts). */
 const commandBytesMax = 1024 * 1024 * 1024;
@@ -502,8 +502,8 @@ export class Server implements ServerPort, ClientHost {
       this.#closeLateClients(nowMs);
       this.#isResting = this.#mayRest;
       this.#readsBeforeRest = this.statistics.readsProcessed;
-      if (this.#isResting && files > idleFileBytesMax && rss < smallProcessBytesMax)
-        this.#options.releaseFiles();
+      if (rss - files >= largeProcessBytes) this.#options.mappedFiles.keepProgram();
+      else if (this.#isResting && files > idleFileBytesMax) this.#options.mappedFiles.release();
       this.#keepHouse();
     });
   }

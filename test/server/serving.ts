@@ -83,7 +83,7 @@ export class Serving {
         return { data: () => undefined, drain: () => undefined, closed: () => undefined };
       },
       shutdown: this.shutdown,
-      releaseFiles: () => undefined,
+      mappedFiles: { release: () => undefined, keepProgram: () => undefined },
       lostLogLines: () => 0,
       supervisor: "no",
       clientsPossible: options.clientsPossible ?? 10_000,

@@ -33,3 +33,16 @@ test("releaseMappedFiles() leaves a process that goes on, with less in memory", 
   expect(stdout.toString()).toBe("true\n");
   expect(releaseMappedFiles()).toBeUndefined();
 });
+
+test("keepProgramInMemory() locks what the process may, and releaseMappedFiles() ends that", () => {
+  const program = `
+    import { readFileSync } from "node:fs";
+    import { keepProgramInMemory, releaseMappedFiles } from ${JSON.stringify(import.meta.resolve("../../src/storage/disk/mapped-files.ts"))};
+    const isLocked = () => !/VmLck:\\s+0 /.test(readFileSync("/proc/self/status", "latin1"));
+    for (const step of [() => {}, keepProgramInMemory, releaseMappedFiles, keepProgramInMemory]) {
+      step();
+      console.log(String(isLocked()));
+    }`;
+  const { stdout } = Bun.spawnSync([process.execPath, "-e", program]);
+  expect(stdout.toString()).toBe("false\ntrue\nfalse\ntrue\n");
+});

@@ -1,6 +1,6 @@
 // What this process has in memory of files: of the executable, libraries and the log. A start touches 50 MB of them, the engine
 // putting itself together and compiling the program; an idle node needs a third of that. The system takes such pages back by
-// itself, but only when memory is short, and until then they count as the process's.
+// itself when it sees fit, and until then they count as the process's. A small node gives them back; a large one keeps those of its program.
 
 import { dlopen, ptr } from "bun:ffi";
 import { readFileSync } from "node:fs";
@@ -19,6 +19,21 @@ const openLibrary = lazily(() =>
   ),
 );
 
+/** Linux' MLOCK_ONFAULT: only pages that are used. */
+const whenUsed = 1;
+
+const openLocking = lazily(() =>
+  fromSystemLibrary(
+    (name) =>
+      dlopen(name, {
+        mlock2: { args: ["u64", "u64", "i32"], returns: "i32" },
+        munlockall: { args: [], returns: "i32" },
+      }).symbols,
+  ),
+);
+
+let isProgramKept = false;
+
 /**
  * Has `view`, a whole mapping of a file, show zeros that belong to no file: the runtime ends a mapping only when nobody refers to it any more,
  * and until then the file may not be shortened. False when that cannot be.
@@ -35,13 +50,35 @@ export function detachFromFile(view: Uint8Array): boolean {
  * spare: what is needed again is mapped again in 1 µs for 64 kB. Does nothing where /proc does not tell what is mapped.
  */
 export function releaseMappedFiles(): void {
-  let mappings: string;
-  try {
-    mappings = readFileSync("/proc/self/smaps", "latin1");
-  } catch {
-    return;
+  const library = isProgramKept ? openLocking() : "";
+  if (typeof library !== "string") library.munlockall();
+  isProgramKept = false;
+  for (const mapping of unchangedIn(ownMappings("smaps"))) releasePages(mapping);
+}
+
+/**
+ * Has the system leave in memory what is used of the executable and its libraries, until `releaseMappedFiles`. Gigabytes of log and
+ * snapshots push it out otherwise, and the loop then waits 40 ms and more for each piece of code that a busy disk has to give back. Does
+ * nothing beyond what the process may lock (`ulimit -l`).
+ */
+export function keepProgramInMemory(): void {
+  if (isProgramKept) return;
+  isProgramKept = true;
+  const library = openLocking();
+  if (typeof library === "string") return;
+  for (const [, from = "", to = ""] of ownMappings("maps").matchAll(/^(\w+)-(\w+) r..p \S+ \S+ \d+ +\//gm)) {
+    const start = Number.parseInt(from, 16);
+    library.mlock2(start, Number.parseInt(to, 16) - start, whenUsed);
   }
-  for (const mapping of unchangedIn(mappings)) releasePages(mapping);
+}
+
+/** "" where /proc does not tell. */
+function ownMappings(file: "maps" | "smaps"): string {
+  try {
+    return readFileSync(`/proc/self/${file}`, "latin1");
+  } catch {
+    return "";
+  }
 }
 
 /**

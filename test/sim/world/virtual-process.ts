@@ -133,7 +133,7 @@ export class VirtualProcess implements Station {
         disk: null,
         memoryLimitBytes: null,
       }),
-      releaseFiles: () => undefined,
+      mappedFiles: { release: () => undefined, keepProgram: () => undefined },
       lostLogLines: () => 0,
       supervisor: "no",
       advertised: () => ({ host: network.addressOf(name), port: virtualPort }),

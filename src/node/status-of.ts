@@ -112,11 +112,11 @@ function snapshotOf(member: ShownMember | null, nowMs: number): SnapshotStatus {
     created: compactor?.created ?? 0,
     received: member?.exchange.received ?? 0,
     inProgress:
-      making === null || member === null
+      making === null
         ? null
         : {
             lastIndex: making.toIndex,
-            lastTerm: member.raft.termAt(making.toIndex),
+            lastTerm: making.toTerm,
             forSeconds: Math.floor((nowMs - making.sinceMs) / 1000),
           },
   };

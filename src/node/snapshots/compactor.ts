@@ -23,7 +23,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import { MomentLostError } from "../../keyspace/frozen-keys.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import type { LogIndex, Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
@@ -55,6 +55,8 @@ export interface CompactorOptions {
 interface Making {
   readonly path: string;
   readonly toIndex: LogIndex;
+  /** Of that entry, which may leave the log before the work is over. */
+  readonly toTerm: Term;
   /** Of the keyspace when it was begun. */
   readonly revision: number;
   /** On the monotonic clock. */
@@ -252,12 +254,8 @@ export class Compactor {
     this.#useDisk(() => {
       const path = files.snapshots.newPath("making");
       const { revision } = replica.stateMachine.keyspace;
-      const making = {
-        path,
-        toIndex: state?.point.index ?? toIndex,
-        revision,
-        sinceMs: clock.monotonicMs(),
-      };
+      const { index, term } = state?.point ?? { index: toIndex, term: replica.log.termAt(toIndex) };
+      const making = { path, toIndex: index, toTerm: term, revision, sinceMs: clock.monotonicMs() };
       this.#making = making;
       logger.notice(
         `Compacting the log: a snapshot of everything up to entry ${making.toIndex} is being made`,
@@ -316,11 +314,14 @@ export class Compactor {
   }
 
   /** See the file's header. */
-  #writeFromMemory(making: Making, finding: string): void {
+  #writeFromMemory(begun: Making, finding: string): void {
     const { disk, files, logger, replica } = this.#options;
     const state = this.#stateInMemory();
     if (state === null || replica.log.durableIndex < state.point.index) return this.#fail(finding);
     logger.warning(`The state is written from memory, as the files of this node are damaged: ${finding}`);
+    const { index, term } = state.point;
+    const making = { ...begun, toIndex: index, toTerm: term, revision: state.keyspace.revision };
+    this.#making = making;
     this.#useDisk(() => {
       const steps = writeState(
         disk,

@@ -242,6 +242,30 @@ describe("a snapshot that is damaged under a running node is written anew", () =
     expect(textOf(world.call("n1", ["MGET", "k0", "k4"]))).toBe(`[${value}, ${value}]`);
   });
 
+  test("at the newest entry, of which INFO tells while the log is shortened beyond the one it was begun at", () => {
+    const world = formed(13, 1, { "log-max-file-size": "0", "log-segment-size": "4kb" });
+    const only = world.machine("n1");
+    const { node, snapshotWorker } = only.process!;
+    write(world, 20, 5);
+    world.expectCall("n1", ["SAVE"], /^OK$/);
+    damageSnapshot(only);
+    write(world, 1, 1);
+    snapshotWorker.isPreferred = true;
+    snapshotWorker.patience = 100;
+    world.expectCall("n1", ["BGSAVE"], /started/);
+    const begunAt = node.raftStatus().snapshot.inProgress?.lastIndex ?? Infinity;
+    write(world, 20, 5);
+    const told = new Set();
+    world.runUntil("the snapshot is done", () => {
+      const { inProgress } = node.raftStatus().snapshot;
+      if (inProgress !== null) told.add(`${inProgress.lastIndex}@${inProgress.lastTerm}`);
+      return inProgress === null;
+    });
+    const { lastIndex, lastTerm } = node.raftStatus().snapshot;
+    expect(node.member?.replica.log.firstIndex).toBeGreaterThan(begunAt + 1);
+    expect([...told]).toEqual([`${begunAt}@${lastTerm}`, `${lastIndex}@${lastTerm}`]);
+  });
+
   test("when a follower that needs it cannot use it, though nobody writes", () => {
     const world = formed(8, 3);
     const { leader } = world;

@@ -63,7 +63,7 @@ export const help = `bun run bench [flags]: vlot beside redis-server on this mac
 
   --only SECTIONS     some of these, separated by commas; the first three without it:
 ${Object.entries(sections)
-  .map(([name, text]) => `                        ${name.padEnd(10)}${text}`)
+  .map(([name, text]) => `                        ${name.padEnd(12)}${text}`)
   .join("\n")}
   --vlot NAME=PATH    another executable than that of these sources; several are compared side by side
   --rounds N          how often each server is measured under each load; 3

@@ -372,6 +372,11 @@ const application: readonly Mutant[] = [
     summary: "a new leader with a slow clock takes the replicated time back",
     edits: [
       {
+        file: "node/replica/log-time.ts",
+        find: "if (wallMs >= lastStampMs) return wallMs;",
+        replace: "if (wallMs >= 0) return wallMs;",
+      },
+      {
         file: "raft/raft.ts",
         find: "return appendAsLeader(state, kind, Math.max(stampMs, state.log.lastStampMs), record);",
         replace: "return appendAsLeader(state, kind, stampMs, record);",

@@ -46,11 +46,14 @@ export class MoveMaker {
     const meet = ["CLUSTER", "MEET", first.machines[0]?.name ?? "", String(virtualPort)];
     // Who is told that it passes, or nothing, asks again.
     const refused = new Set(others);
+    let unanswered = 0;
     const isOne = (): boolean => {
       for (const world of refused) {
         refused.delete(world);
         const client = world.connect(world.machines[0]?.name ?? "");
+        unanswered++;
         client.send(meet, (reply) => {
+          unanswered--;
           const text = reply === null ? "" : textOf(reply);
           if (/^(-(TRYAGAIN|CLUSTERDOWN|TIMEOUT|LOADING)|$)/.test(text)) refused.add(world);
           else if (text !== "OK") throw new Error(`CLUSTER MEET: ${text}`);
@@ -68,6 +71,8 @@ export class MoveMaker {
     const add = ["CLUSTER", "ADDSLOTSRANGE", ...rangeOf(shards.length).split("-")];
     const isAdded = (): boolean => textOf(last.call(last.machines[0]?.name ?? "", add)) === "OK";
     first.runUntil("the last slots are somebody's", isAdded, unionLimitMs);
+    // Once faults strike, the node that is to be met may be gone.
+    first.runUntil("each MEET is answered", () => unanswered === 0, unionLimitMs);
   }
 
   #uniteWithFirst(): void {

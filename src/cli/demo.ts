@@ -4,6 +4,7 @@
 import { existsSync } from "node:fs";
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
 import { systemClock } from "../node/system-clock.ts";
+import { departuresIn, isUnderWay } from "../watch/shard-places.ts";
 import { askNode } from "./ask-node.ts";
 import { makeAll } from "./certs.ts";
 import {
@@ -25,6 +26,7 @@ import { pause } from "./pause.ts";
 const certificateDays = 365;
 const stopTimeoutMs = 1500;
 const sharingLookMs = 100;
+const sharingTimeoutMs = 30_000;
 const shardsMax = 5;
 const nodesMax = 9;
 
@@ -124,12 +126,20 @@ async function refuseTakenPorts({
   }
 }
 
-/** Waits until each shard has its part. */
+/**
+ * Waits until each shard has all of its part, which comes to it in several moves. Not for ever: in data of an earlier run somebody may have
+ * left a shard without slots, and the cluster serves all the same.
+ */
 async function slotsShared({ firstPort, shardCount }: DemoPlan): Promise<void> {
-  for (;;) {
-    const reply = await askNode({ host: "127.0.0.1", port: firstPort }, null, ["CLUSTER", "INFO"]);
-    const text = reply.kind === "bulk" || reply.kind === "verbatim" ? reply.text : "";
-    if (text.includes(`cluster_size:${shardCount}\r\n`)) return;
+  const first = { host: "127.0.0.1", port: firstPort };
+  const deadlineMs = systemClock.monotonicMs() + sharingTimeoutMs;
+  while (systemClock.monotonicMs() < deadlineMs) {
+    const state = await askNode(first, null, ["CLUSTER", "INFO"]);
+    const text = state.kind === "bulk" || state.kind === "verbatim" ? state.text : "";
+    // In this order: a node that knows of a shard's first slots knows of the moves that bring it the rest.
+    const moves = await askNode(first, null, ["CLUSTER", "GETSLOTMIGRATIONS"]);
+    const isAtRest = moves.kind === "array" && !departuresIn(moves).some(isUnderWay);
+    if (text.includes(`cluster_size:${shardCount}\r\n`) && isAtRest) return;
     await pause(sharingLookMs);
   }
 }

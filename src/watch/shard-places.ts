@@ -25,6 +25,13 @@ export interface KnownMove {
 /** Digits of a node's name that are its own; those before them name the shard. */
 const nodeDigits = 8;
 
+const ends: ReadonlySet<string> = new Set(["success", "cancelled", "failed"]);
+
+/** It has neither arrived nor been given up. */
+export function isUnderWay({ state }: KnownMove): boolean {
+  return !ends.has(state);
+}
+
 /** Null for what is no list of shards, such as an error. */
 export function shardPlacesIn(reply: ReplyValue, isEncrypted: boolean): readonly ShardPlace[] | null {
   if (reply.kind !== "array") return null;

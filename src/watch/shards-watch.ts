@@ -15,7 +15,7 @@ import {
 import { type ClusterView, ClusterWatch, type ClusterWatchOptions } from "./cluster-watch.ts";
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
-import { departuresIn, type KnownMove, type ShardPlace, shardPlacesIn } from "./shard-places.ts";
+import { departuresIn, isUnderWay, type KnownMove, type ShardPlace, shardPlacesIn } from "./shard-places.ts";
 
 export interface ShardView extends ClusterView {
   readonly id: string;
@@ -40,8 +40,6 @@ export interface WholeView {
   readonly shards: readonly ShardView[];
   readonly moves: readonly MoveView[];
 }
-
-const ends: ReadonlySet<string> = new Set(["success", "cancelled", "failed"]);
 
 export class ShardsWatch {
   readonly #options: ClusterWatchOptions;
@@ -127,7 +125,7 @@ function moveView(
   moves: readonly KnownMove[],
   ownSlots: readonly SlotRange[],
 ): readonly MoveView[] {
-  const open = moves.filter(({ state }) => !ends.has(state));
+  const open = moves.filter(isUnderWay);
   if (open.length === 0) return [];
   const sinceSeconds = Math.min(...open.map(({ begunSeconds }) => begunSeconds));
   const jobs = moves.filter(

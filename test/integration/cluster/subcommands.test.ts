@@ -106,22 +106,20 @@ scenario("demo runs several shards, which share the slots", 60, async (place) =>
     }),
   );
   await untilPrinted(demo.stdout, "Ctrl-C ends it.");
+  // All slots are in their places by then.
+  const slots = await (await place.connect(port)).ask("CLUSTER", "SLOTS");
+  expect(slots).toMatchObject([
+    [0, 8191, expect.arrayContaining([port])],
+    [8192, 16383, expect.arrayContaining([port + 1])],
+  ]);
   const client = new FollowingClient({ ports: [port] });
   place.atEnd(() => client.close());
   for (let key = 0; key < 20; key++)
     expect((await client.call("SET", `key:${key}`, "x")).kind).toBe("answered");
-  const counters = await Promise.all([port, port + 1].map((at) => place.connect(at)));
-  // A key whose slot was on the way is counted by both for a moment.
-  const sizes = await until("each key in one place", async () => {
-    const found = await Promise.all(counters.map(async (counter) => Number(await counter.ask("DBSIZE"))));
-    const [first = 0, second = 0] = found;
-    return first + second === 20 ? found : null;
-  });
-  expect(sizes.every((size) => size > 0)).toBeTrue();
   const status = await runVlot(place, ["status", String(port + 1)]);
   expect(status.status).toBe(0);
-  expect(status.output).toContain(`\n1      0-8191      ${sizes[0]} `);
-  expect(status.output).toContain(`\n2      8192-16383  ${sizes[1]} `);
+  expect(status.output).toContain("\n1      0-8191      12 ");
+  expect(status.output).toContain("\n2      8192-16383  8 ");
   const json = JSON.parse((await runVlot(place, ["status", String(port), "--json"])).output);
   expect(json).toMatchObject({
     nodes: [{ role: "leader" }, { role: "leader" }],

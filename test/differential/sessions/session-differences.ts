@@ -31,6 +31,7 @@ export function saySame(ours: string, theirs: string, calls: readonly Args[]): b
 
 function isSameReply(ours: string, theirs: string, calls: readonly Args[]): boolean {
   if (ours === theirs) return true;
+  if (replyEnd(ours, 0) < 0 || replyEnd(theirs, 0) < 0) return isSameSoFar(ours, theirs, calls);
   // Who waits for a group that goes is told by 7.2 what anybody is told who asks for it.
   if (theirs.startsWith("-UNBLOCKED the ") && /^-(NOGROUP|WRONGTYPE) /.test(ours)) return true;
   if (
@@ -41,6 +42,20 @@ function isSameReply(ours: string, theirs: string, calls: readonly Args[]): bool
   const right = elementsOf(theirs);
   if (left === null || right === null || left.length !== right.length || ours[0] !== theirs[0]) return false;
   return left.every((element, at) => isSameReply(element, right[at] ?? "", calls));
+}
+
+/**
+ * Of two replies one has no end: more is on its way, or CLIENT REPLY has left out answers of a transaction, whose array then takes
+ * in whatever follows. No difference of a whole reply is excused there, or what has yet to come would be missed.
+ */
+function isSameSoFar(ours: string, theirs: string, calls: readonly Args[]): boolean {
+  const head = /^\*\d+\r\n/.exec(theirs)?.[0];
+  if (head === undefined || !ours.startsWith(head)) return false;
+  const left = repliesIn(ours.slice(head.length));
+  const right = repliesIn(theirs.slice(head.length));
+  return (
+    left.length === right.length && left.every((reply, at) => isSameReply(reply, right[at] ?? "", calls))
+  );
 }
 
 /** With and without a subcommand. */

@@ -41,6 +41,11 @@ const onceDifferent: Readonly<Record<string, readonly string[]>> = {
     "a: MULTI | CLIENT REPLY SKIP | GET a | EXEC | ECHO unheard | ECHO heard",
     "a: MULTI | CLIENT REPLY SKIP | CLIENT REPLY ON | EXEC | ECHO unheard | ECHO heard",
   ],
+  "CLIENT REPLY OFF in a transaction leaves its array short of answers": [
+    "a: GEOSEARCH places FROMLONLAT 8 51 BYRADIUS 1 km ASC COUNT 1",
+    "a: MULTI | CLIENT REPLY OFF | INCR n | INCR n | CLIENT REPLY ON",
+    "a: EXEC | INCR n",
+  ],
   "answers that come later keep their place in a transaction": [
     "b: BLPOP list 0",
     "a: MULTI | CLIENT UNBLOCK <b> ERROR | INCR n | ECHO x | EXEC",

@@ -92,9 +92,9 @@ export type ClientType = "normal" | "master" | "replica" | "pubsub";
 
 /**
  * Which replies a client wants (CLIENT REPLY): `skip-next` drops those of the next command, `skip` those of the one
- * that runs now.
+ * that runs now. `off-after-skip` is `off` in a transaction that has said SKIP before, which an ON in it does not take back.
  */
-export type ReplyMode = "on" | "off" | "skip-next" | "skip";
+export type ReplyMode = "on" | "off" | "off-after-skip" | "skip-next" | "skip";
 
 /** What clients listen to: channels, all channels whose names match a pattern, shard channels. */
 export type SubscriptionKind = "channel" | "pattern" | "shard";

@@ -42,18 +42,19 @@ const reply: LocalCommand = {
   scope: "local",
   run(context, args) {
     const { client } = context;
+    // Within a transaction a SKIP before this command still concerns what comes after EXEC.
+    const skipsNext = client.replyMode === "skip-next" || client.replyMode === "off-after-skip";
     switch ((args[2] as string).toLowerCase()) {
       case "on":
-        // Within a transaction a SKIP before it still concerns what comes after EXEC.
-        if (client.replyMode !== "skip-next") client.replyMode = "on";
+        client.replyMode = skipsNext ? "skip-next" : "on";
         // The client has another reply by now than the one that this command began with.
         client.reply.ok();
         return;
       case "off":
-        client.replyMode = "off";
+        client.replyMode = skipsNext ? "off-after-skip" : "off";
         return;
       case "skip":
-        if (client.replyMode !== "off") client.replyMode = "skip-next";
+        if (!skipsNext && client.replyMode !== "off") client.replyMode = "skip-next";
         return;
       default:
         context.reply.error(errors.syntax);

@@ -47,6 +47,12 @@ export class ClientOutput {
     this.reply = isHeard && !this.#dropped ? this.#buffer : noReply;
   }
 
+  /** The next command has been read: a SKIP before it is about this one. */
+  beginCommand(): void {
+    if (this.#mode === "skip-next") this.mode = "skip";
+    else if (this.#mode === "off-after-skip") this.mode = "off";
+  }
+
   /** Where messages go: those that CLIENT REPLY does not hold back. */
   get messages(): Reply {
     return this.#dropped ? noReply : this.#buffer;

@@ -412,7 +412,7 @@ export class Client implements ClientPort, Requester {
     const args = this.#parser.next();
     this.#pace.read(this.#parser.usedBytes);
     if (args === null && this.#parser.error !== null) this.#protocolError(this.#parser.error);
-    else if (args !== null && this.replyMode === "skip-next") this.replyMode = "skip";
+    else if (args !== null) this.#out.beginCommand();
     return args;
   }
 

@@ -40,6 +40,8 @@ const onceDifferent: Readonly<Record<string, readonly string[]>> = {
   "CLIENT REPLY SKIP in a transaction is about what comes after it": [
     "a: MULTI | CLIENT REPLY SKIP | GET a | EXEC | ECHO unheard | ECHO heard",
     "a: MULTI | CLIENT REPLY SKIP | CLIENT REPLY ON | EXEC | ECHO unheard | ECHO heard",
+    "a: MULTI | CLIENT REPLY SKIP | CLIENT REPLY OFF | CLIENT REPLY ON | EXEC | ECHO unheard | ECHO heard",
+    "a: MULTI | CLIENT REPLY SKIP | CLIENT REPLY OFF | EXEC | ECHO unheard | CLIENT REPLY ON | ECHO heard",
   ],
   "CLIENT REPLY OFF in a transaction leaves its array short of answers": [
     "a: GEOSEARCH places FROMLONLAT 8 51 BYRADIUS 1 km ASC COUNT 1",

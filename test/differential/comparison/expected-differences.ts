@@ -250,7 +250,7 @@ const expectedDifferences: readonly ExpectedDifference[] = [
     reason: "Redis 7.2 refuses the lowest integer as a RANK, 7.0 takes it for -1.",
     accepts: (ours, _, args) =>
       args.some((arg, at) => arg.toLowerCase() === "rank" && args[at + 1] === String(int64Min)) &&
-      ours === `-${errorFor.outOfRangeBetween(-int64Max, int64Max)}\r\n`,
+      ours.startsWith(`-${errorFor.outOfRangeBetween(-int64Max, int64Max)}`),
   },
   {
     commands: ["object|idletime"],

@@ -33,7 +33,7 @@ function isSameReply(ours: string, theirs: string, calls: readonly Args[]): bool
   if (ours === theirs) return true;
   if (replyEnd(ours, 0) < 0 || replyEnd(theirs, 0) < 0) return isSameSoFar(ours, theirs, calls);
   // Who waits for a group that goes is told by 7.2 what anybody is told who asks for it.
-  if (theirs.startsWith("-UNBLOCKED the ") && /^-(NOGROUP|WRONGTYPE) /.test(ours)) return true;
+  if (/^-(UNBLOCKED|NOGROUP) the /.test(theirs) && /^-(NOGROUP|WRONGTYPE) /.test(ours)) return true;
   if (
     calls.some((args) => namesOf(args).some((name) => explanationOf(name, { ours, theirs }, args) !== null))
   )

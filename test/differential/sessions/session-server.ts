@@ -17,7 +17,7 @@ interface Client {
 /** What CLIENT LIST tells of a client, by field. */
 export type ClientState = ReadonlyMap<string, string>;
 
-/** Makes hashes of sorted sets: 7.0 has another digest than 7.2 of the same scores. */
+/** Makes hashes of sorted sets: 7.0 has another digest than 7.2 of the same scores. Adding 0 takes the sign from a 0, which 7.0 keeps more often. */
 const scoresInFull = `
   for index = 0, 15 do
     redis.call('SELECT', index)
@@ -26,9 +26,9 @@ const scoresInFull = `
         local pairs, deadline = redis.call('ZRANGE', key, 0, -1, 'WITHSCORES'), redis.call('PEXPIRETIME', key)
         redis.call('DEL', key)
         for at = 1, #pairs, 2 do
-          redis.call('HSET', key, pairs[at], string.format('%.17g', tonumber(pairs[at + 1])))
+          redis.call('HSET', key, pairs[at], string.format('%.17g', tonumber(pairs[at + 1]) + 0))
         end
-        if deadline > 0 then redis.call('PEXPIREAT', key, deadline) end
+        if deadline > 0 then redis.call('PEXPIREAT', key, string.format('%.0f', math.min(deadline, 2 ^ 53))) end
       end
     end
   end`;

@@ -4,6 +4,7 @@
 import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { holdPort } from "./hold-port.ts";
 
 // Test files run side by side, and the kernel would give the port of a node that is down to another file's nodes: which
 // would then be one cluster with it. So each port given leaves a mark, and is not given again for longer than a run lasts.
@@ -38,22 +39,19 @@ function mark(port: number): boolean {
   }
 }
 
-/** The first of `count` free ports in a row. */
+/** From a node of `vlot demo` to its console. */
+const consoleDistance = 1000;
+
+/**
+ * The first of `count` free ports in a row. Every second one is of those for outgoing connections, so all are held; and so are the
+ * ports that a demo would take for its consoles.
+ */
 export function freePortRow(count: number): number {
   for (let attempt = 0; attempt < 100; attempt++) {
     const [first = 0] = freePorts(1);
     const row = Array.from({ length: count }, (_, offset) => first + offset);
-    if (row.every(isFree) && row.slice(1).every(mark)) return first;
+    const all = [...row, ...row.map((port) => port + consoleDistance).filter((port) => port <= 0xffff)];
+    if (all.slice(1).every(mark) && all.every(holdPort)) return first;
   }
   throw new Error(`there are no ${count} free ports in a row`);
-}
-
-function isFree(port: number): boolean {
-  try {
-    Bun.listen({ hostname: "127.0.0.1", port, socket: { data: () => undefined } }).stop(true);
-    return true;
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "EADDRINUSE") return false;
-    throw error;
-  }
 }

@@ -32,3 +32,12 @@ test("the reserve passes on what it cannot help with", () => {
   reserve.use(() => null);
   expect(openings()).toBe(full);
 });
+
+test("what begins something new finds the reserve filled up first", () => {
+  const reserve = new DescriptorReserve();
+  reserve.use(() => null);
+  const full = openings();
+  expect(() => reserve.use(shortOf(1000))).toThrow("EMFILE");
+  expect(openings()).toBeLessThan(full);
+  expect(reserve.leaveAlone(openings)).toBe(full);
+});

@@ -28,6 +28,12 @@ export class DescriptorReserve {
     }
   }
 
+  /** What `open` gives, which begins something new: descriptors that were lent and are free again go back to the reserve first. */
+  leaveAlone<Result>(open: () => Result): Result {
+    this.#refill();
+    return open();
+  }
+
   #refill(): void {
     try {
       while (this.#held.length < reserved) this.#held.push(openSync(nothing, "r"));

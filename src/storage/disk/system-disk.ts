@@ -88,7 +88,7 @@ export class SystemDisk implements Disk {
 
   create(path: string, sizeBytes: number): DiskFile {
     this.remove(path);
-    const fd = attempt("create", path, () => openSync(path, "wx+", fileMode));
+    const fd = attempt("create", path, () => descriptors.leaveAlone(() => openSync(path, "wx+", fileMode)));
     const file = new SystemFile(path, fd, 0);
     try {
       file.writeZeros(sizeBytes);

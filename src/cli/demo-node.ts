@@ -39,7 +39,7 @@ export interface DemoPlace {
 }
 
 /** From a node's port to that of its console. */
-const webPortOffset = 1000;
+export const webPortOffset = 1000;
 const startTimeoutMs = 15_000;
 const pollMs = 50;
 

@@ -4,6 +4,7 @@
 import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { webPortOffset } from "../../src/cli/demo-node.ts";
 import { holdPort } from "./hold-port.ts";
 
 // Test files run side by side, and the kernel would give the port of a node that is down to another file's nodes: which
@@ -39,9 +40,6 @@ function mark(port: number): boolean {
   }
 }
 
-/** From a node of `vlot demo` to its console. */
-const consoleDistance = 1000;
-
 /**
  * The first of `count` free ports in a row. Every second one is of those for outgoing connections, so all are held; and so are the
  * ports that a demo would take for its consoles.
@@ -50,7 +48,7 @@ export function freePortRow(count: number): number {
   for (let attempt = 0; attempt < 100; attempt++) {
     const [first = 0] = freePorts(1);
     const row = Array.from({ length: count }, (_, offset) => first + offset);
-    const all = [...row, ...row.map((port) => port + consoleDistance).filter((port) => port <= 0xffff)];
+    const all = [...row, ...row.map((port) => port + webPortOffset).filter((port) => port <= 0xffff)];
     if (all.slice(1).every(mark) && all.every(holdPort)) return first;
   }
   throw new Error(`there are no ${count} free ports in a row`);

@@ -24,6 +24,10 @@ export function saySame(ours: string, theirs: string, calls: readonly Args[]): b
   if (ours === theirs) return true;
   const left = inOneOrder(messagesLast(withNamesSorted(plain(ours))));
   const right = inOneOrder(messagesLast(withNamesSorted(plain(theirs))));
+  return areSameReplies(left, right, calls);
+}
+
+function areSameReplies(left: readonly string[], right: readonly string[], calls: readonly Args[]): boolean {
   return (
     left.length === right.length && left.every((reply, at) => isSameReply(reply, right[at] ?? "", calls))
   );
@@ -40,8 +44,8 @@ function isSameReply(ours: string, theirs: string, calls: readonly Args[]): bool
     return true;
   const left = elementsOf(ours);
   const right = elementsOf(theirs);
-  if (left === null || right === null || left.length !== right.length || ours[0] !== theirs[0]) return false;
-  return left.every((element, at) => isSameReply(element, right[at] ?? "", calls));
+  if (left === null || right === null || ours[0] !== theirs[0]) return false;
+  return areSameReplies(left, right, calls);
 }
 
 /**
@@ -53,9 +57,7 @@ function isSameSoFar(ours: string, theirs: string, calls: readonly Args[]): bool
   if (head === undefined || !ours.startsWith(head)) return false;
   const left = repliesIn(ours.slice(head.length));
   const right = repliesIn(theirs.slice(head.length));
-  return (
-    left.length === right.length && left.every((reply, at) => isSameReply(reply, right[at] ?? "", calls))
-  );
+  return areSameReplies(left, right, calls);
 }
 
 /** With and without a subcommand. */

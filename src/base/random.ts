@@ -19,11 +19,11 @@ export class SeededRandom implements Random {
     this.reseed(seed);
   }
 
-  /** Starts the sequence of `seed` anew, without allocating. */
-  reseed(seed: number): void {
+  /** Starts the sequence of `seed` anew, without allocating. Each 32-bit `stream` gives another sequence for the same seed. */
+  reseed(seed: number, stream = 0): void {
     this.#a = seed >>> 0;
     this.#b = Math.floor(seed / 0x1_0000_0000) >>> 0;
-    this.#c = 0x9e37_79b9;
+    this.#c = 0x9e37_79b9 ^ stream;
     this.#counter = 1;
     for (let round = 0; round < 12; round++) this.uint32();
   }

@@ -24,11 +24,13 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *    7   several shards, and slots that move between them
  *    8   followers that tell their leader how long their disks took, clusters that own different slots and become one, commands of
  *        clients that are passed on from shard to shard, users and functions that all shards have in common
+ *    9   maxmemory checked when a command is applied, commands of scripts charged by their work, 64-bit integers in Lua's libraries,
+ *        waiter ids that do not depend on the log index, commands that an operator skips
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
- * else gets into entries or frames, or changes what an old entry does, first asks `levelOf(membership)` for it.
+ * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
  */
-export const featureLevel = 8;
+export const featureLevel = 9;
 
 /** The first level at which all members take a snapshot in the place of entries. */
 export const snapshotLevel = 2;
@@ -62,6 +64,12 @@ export const neighbourLinksLevel = 8;
 
 /** The first level at which a shard notes which of its users and functions are the newest, and hears of those of others. */
 export const sharedDefinitionsLevel = 8;
+
+/** The first level at which the limits on memory and work are replicated, and checked when a command is applied. */
+export const replicatedLimitsLevel = 9;
+
+/** The first level at which waiter ids and random seeds are exact at any log index. */
+export const countedWaitersLevel = 9;
 
 /** The Redis version whose commands, replies and error texts are ours; clients choose features by it. */
 export const redisVersion = "7.2.7";

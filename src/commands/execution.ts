@@ -4,10 +4,11 @@
 
 import type { LogLevel } from "../base/logger.ts";
 import { type Random, SeededRandom } from "../base/random.ts";
+import { countedWaitersLevel } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { argsForTheRest, type Caller, type Wait, Waiter } from "../keyspace/waiters.ts";
+import { argsForTheRest, type Caller, countedIdsFrom, type Wait, Waiter } from "../keyspace/waiters.ts";
 import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { noReply } from "../resp/no-reply.ts";
@@ -66,7 +67,7 @@ export const noEvents: ExecutionEvents = {
   innerCalls: () => unheardCalls,
 };
 
-/** Commands of one entry of the log, and the waiting ones that it lets try again: their numbers are below this. */
+/** Below feature level 9, a command's seed and waiter id are `index * commandsPerEntryMax + ordinal`. */
 export const commandsPerEntryMax = 0x10_0000;
 
 /** One object for all commands, filled anew for each. Its random numbers are seeded only when a command asks for them. */
@@ -80,10 +81,11 @@ export class Execution implements DataContext {
   caller: Caller = nobody;
   readonly #events: ExecutionEvents;
   #index = 0;
-  /** Place of the running command among those of its entry. Reads must not move it: only one node runs them. */
+  /** Place of the running command among those of its entry, from 1. Reads must not move it: only one node runs them. */
   #ordinal = 0;
   #reads = 0;
-  #seed = 0;
+  /** The running command is a read. */
+  #isRead = false;
   #seeded = false;
   readonly #random = new SeededRandom(0);
   /** How many commands run within others. */
@@ -109,7 +111,10 @@ export class Execution implements DataContext {
 
   get random(): Random {
     if (!this.#seeded) {
-      this.#random.reseed(this.#seed);
+      // Reads have the negative seeds.
+      if (this.#isRead) this.#random.reseed(-this.#index, this.#reads);
+      else if (this.keyspace.level >= countedWaitersLevel) this.#random.reseed(this.#index, this.#ordinal);
+      else this.#random.reseed(this.#packedPosition);
       this.#seeded = true;
     }
     return this.#random;
@@ -132,6 +137,16 @@ export class Execution implements DataContext {
     }
     // Keys that have expired.
     if (waiters.hasReady) this.#serve();
+  }
+
+  /** The entry begun last sets the cluster's feature level. */
+  setLevel(level: number): void {
+    const { keyspace } = this;
+    const startsCounting = keyspace.level < countedWaitersLevel && level >= countedWaitersLevel;
+    keyspace.level = level;
+    if (!startsCounting) return;
+    // In a log of more than 2^32 entries the old ids are not below the new ones. Their clients ask again.
+    for (const waiter of [...keyspace.waiters.shared()]) if (waiter.id > countedIdsFrom) this.#drop(waiter);
   }
 
   /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */
@@ -164,7 +179,8 @@ export class Execution implements DataContext {
    */
   read(call: Call, reply: Reply, { nowMs, noTouch = false }: ReadOptions): number {
     this.keyspace.beginRead(nowMs, noTouch);
-    this.#seed = -this.#index * commandsPerEntryMax - ++this.#reads;
+    this.#reads++;
+    this.#isRead = true;
     this.#begin(call, reply);
     this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
     const refusal = this.#shardRefusal(call);
@@ -217,10 +233,9 @@ export class Execution implements DataContext {
 
   waitFor(wait: Wait): void {
     const retried = this.#retried;
-    const isRead = this.#seed < 0;
-    this.#waiterId = retried === null ? this.#seed : retried.id;
+    this.#waiterId = retried === null ? this.#newWaiterId() : retried.id;
     if (retried !== null) return;
-    const waiter = new Waiter(this.#waiterId, this.dbIndex, wait, isRead ? nobody : this.caller);
+    const waiter = new Waiter(this.#waiterId, this.dbIndex, wait, this.#isRead ? nobody : this.caller);
     this.keyspace.waiters.add(waiter);
   }
 
@@ -281,6 +296,17 @@ export class Execution implements DataContext {
     return flags.includes("write") && group !== "raft";
   }
 
+  #newWaiterId(): number {
+    if (this.#isRead) return -this.#reads;
+    const { level, waiters } = this.keyspace;
+    return level >= countedWaitersLevel ? waiters.nextId() : this.#packedPosition;
+  }
+
+  /** Exact up to index 2^33 only, and kept as it is for the entries of clusters below feature level 9. */
+  get #packedPosition(): number {
+    return this.#index * commandsPerEntryMax + (this.#ordinal - 1);
+  }
+
   #drop(waiter: Waiter): void {
     this.keyspace.waiters.remove(waiter);
     const { waiting } = this.#events;
@@ -292,8 +318,8 @@ export class Execution implements DataContext {
 
   #beginCommand(call: Call, reply: Reply): void {
     this.keyspace.beginCommand();
-    // Distinct for every command, as a log has fewer than 2^33 entries.
-    this.#seed = this.#index * commandsPerEntryMax + this.#ordinal++;
+    this.#ordinal++;
+    this.#isRead = false;
     this.#begin(call, reply);
     this.nowMs = this.keyspace.clockMs;
   }
@@ -354,7 +380,12 @@ export interface ReadOptions {
   readonly noTouch?: boolean;
 }
 
-/** The entry whose command became waiter `waiterId`. */
-export function indexOfWaiter(waiterId: number): number {
-  return Math.floor(waiterId / commandsPerEntryMax);
+/** Whether the command that becomes the shared waiter `waiterId` comes after `keyspace`, the state at `appliedIndex`. */
+export function isFutureWaiter(
+  waiterId: number,
+  { level, waiters }: Keyspace,
+  appliedIndex: number,
+): boolean {
+  if (level >= countedWaitersLevel) return waiterId > countedIdsFrom + waiters.issuedCount;
+  return Math.floor(waiterId / commandsPerEntryMax) > appliedIndex;
 }

@@ -47,6 +47,7 @@ import { replicationCommands } from "./server/replication.ts";
 import { roleCommands } from "./server/roles.ts";
 import { serverAdminCommands } from "./server/server-admin.ts";
 import { settingsCommands } from "./server/settings.ts";
+import { limitsCommands } from "./server/limits.ts";
 import { evictionCommands } from "./server/eviction.ts";
 import { unavailableCommands } from "./server/unavailable.ts";
 import { followingCommands } from "./raft/following.ts";
@@ -181,6 +182,7 @@ export const allCommands: readonly Command[] = [
   ...configCommands,
   ...settingsCommands,
   ...evictionCommands,
+  ...limitsCommands,
   ...followingCommands,
   ...moveEntryCommands,
   ...definitionEntryCommands,

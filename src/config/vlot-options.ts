@@ -183,6 +183,17 @@ export const vlotOptions = [
     help: "Size of the files that the log consists of. They are filled with zeros ahead of time and removed as a whole: larger means fewer of them and more disk held for longer. At most half of log-max-file-size counts.",
   },
   {
+    name: "script-max-steps",
+    group: "process",
+    type: "integer",
+    min: 10_000_000,
+    max: 1_000_000_000_000,
+    default: "5000000000",
+    when: "runtime",
+    scope: "cluster",
+    help: "Work that one script or function may do before it is stopped with an error, in steps: one Lua instruction, or the same amount of work in a command, about 5 to 10 ns. A tenth of it may pass without a call of a command. All nodes answer nobody while a script runs: the default allows half a minute to a minute.",
+  },
+  {
     name: "slowlog-log-waiting-longer-than",
     group: "process",
     type: "integer",

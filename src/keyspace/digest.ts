@@ -6,21 +6,13 @@
 //   "vlot keyspace 1 " clock " " revision " " databases "\n"
 //   per database: "db " index " " lastSequence " " size "\n"
 //   per key: sequence " " version " " deadline " " encoding " " keyLength " " valueLength " " key value "\n"
-//   then definitions, settings, waiting commands, whom the data follow, the slots of one of several shards, and which definitions are the newest, if
-//   there are any (shared-parts.ts, shard-part.ts)
+//   then each part of the state beside the keys that is present (part-table.ts): kind " " content
 //   with a collection for value, valueLength is "-", and the value is what it writes: number " " and length ":" text
 
 import type { PartWriter } from "./collections/collection.ts";
 import type { StoredKey } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
-import {
-  writeDefinitions,
-  writeEditions,
-  writeFollowing,
-  writeSettings,
-  writeWaiters,
-} from "./shared-parts.ts";
-import { writeShard } from "./shard-part.ts";
+import { stateParts } from "./part-table.ts";
 import { stringOf } from "./string-value.ts";
 import { encodingOf, isString, valueType } from "./value.ts";
 
@@ -32,29 +24,10 @@ export function digestOf(keyspace: Keyspace): string {
     writer.raw(`db ${database.index} ${database.lastSequence} ${database.size}\n`);
     for (const entry of database.storedEntries()) addEntry(writer, entry);
   }
-  if (!keyspace.definitions.isEmpty) {
-    writer.raw("definitions ");
-    for (const _ of writeDefinitions(keyspace, writer));
-  }
-  if (keyspace.settings.size > 0) {
-    writer.raw("settings ");
-    for (const _ of writeSettings(keyspace, writer));
-  }
-  if (!keyspace.waiters.shared().next().done) {
-    writer.raw("waiters ");
-    for (const _ of writeWaiters(keyspace, writer));
-  }
-  if (keyspace.following !== null) {
-    writer.raw("following ");
-    for (const _ of writeFollowing(keyspace, writer));
-  }
-  if (keyspace.shard !== null) {
-    writer.raw("shard ");
-    for (const _ of writeShard(keyspace, writer));
-  }
-  if (keyspace.editions !== null) {
-    writer.raw("editions ");
-    for (const _ of writeEditions(keyspace, writer));
+  for (const part of stateParts) {
+    if (!part.isPresent(keyspace)) continue;
+    writer.raw(`${part.kind} `);
+    for (const _ of part.write(keyspace, writer));
   }
   return writer.end();
 }

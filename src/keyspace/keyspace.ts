@@ -9,6 +9,7 @@
 // clock, so that the leader proposes clock entries until all are freed.
 
 import { assert } from "../base/assert.ts";
+import { featureLevel } from "../base/version.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { someBlocksAreScarce } from "./blocks.ts";
 import type { DataGrowth } from "./data-growth.ts";
@@ -20,6 +21,7 @@ import { type FrozenKeys, Moment } from "./frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Following } from "./following.ts";
+import { defaultLimits, type Limits } from "./limits.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shards/shard.ts";
 import { Timeline } from "./timeline.ts";
@@ -47,6 +49,13 @@ export class Keyspace {
   editions: Editions | null = null;
   /** What the cluster was told of its options, by name: texts that all replicas share and that mean nothing to the data. */
   readonly settings = new Map<string, string>();
+  /**
+   * The feature level of the newest applied membership entry, by which every replica applies a command the same way. Snapshots
+   * have it in their header. Data that no log builds follow this build's level.
+   */
+  level = featureLevel;
+  /** Replicated; what the leader has put into the log of its configuration. */
+  limits: Limits = defaultLimits;
   readonly #timeline = new Timeline();
   #isBehind = false;
   /** A database was full when the entry begun last was. */

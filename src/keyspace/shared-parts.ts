@@ -6,6 +6,7 @@ import { more } from "./collections/collection.ts";
 import { definitionKinds } from "./definitions.ts";
 import { Editions, sharedKinds } from "./editions.ts";
 import type { Keyspace } from "./keyspace.ts";
+import { evictionScopes } from "./limits.ts";
 import type { ValueType } from "./value.ts";
 import { type Wait, Waiter } from "./waiters.ts";
 
@@ -98,6 +99,34 @@ export function* writeFollowing({ following }: Keyspace, writer: PartWriter): Ge
 /** Reads what `writeFollowing` wrote into a keyspace that follows nobody. */
 export function* readFollowing(reader: PartReader, keyspace: Keyspace): PartSteps<void> {
   keyspace.following = { importer: reader.text(), position: reader.text() };
+}
+
+/** Writes the replicated limits. */
+export function* writeLimits({ limits }: Keyspace, writer: PartWriter): Generator<void, void, void> {
+  writer.number(limits.memoryBytes);
+  writer.number(evictionScopes.indexOf(limits.evicts));
+  writer.number(limits.scriptSteps);
+  yield;
+}
+
+/** Reads what `writeLimits` wrote. */
+export function* readLimits(reader: PartReader, keyspace: Keyspace): PartSteps<void> {
+  keyspace.limits = {
+    memoryBytes: reader.integer("memory limit", 0, MAX_SAFE_INTEGER),
+    evicts: evictionScopes[reader.integer("eviction scope", 0, evictionScopes.length - 1)] ?? "none",
+    scriptSteps: reader.integer("step limit", 0, MAX_SAFE_INTEGER),
+  };
+}
+
+/** Writes how many waiter ids have been issued. */
+export function* writeWaiterCount({ waiters }: Keyspace, writer: PartWriter): Generator<void, void, void> {
+  writer.number(waiters.issuedCount);
+  yield;
+}
+
+/** Reads what `writeWaiterCount` wrote. */
+export function* readWaiterCount(reader: PartReader, { waiters }: Keyspace): PartSteps<void> {
+  waiters.issuedCount = reader.integer("count of waiter ids", 0, MAX_SAFE_INTEGER);
 }
 
 /** Pauses after every text. */

@@ -7,7 +7,7 @@
 //   text       any, before their keys     a text too long for its place; see snapshot-chunk.ts
 //   keys       any                        database, then for each key, oldest first:
 //                                         form, sequence, version, deadline if any, name, value
-//   definitions, settings, waiters, following, shard, editions  after the keys, if there are any; see shared-parts.ts, shard-part.ts
+//   others     after the keys             the state beside the keys; see part-table.ts
 //   end        the last                   count of chunks before it
 //
 // Sequences and versions are differences from the key before, so most take a byte or two; each chunk starts from zero.
@@ -30,19 +30,7 @@ import { readStream } from "./collections/stream-builder.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
-import {
-  readDefinitions,
-  readEditions,
-  readFollowing,
-  readSettings,
-  readWaiters,
-  writeDefinitions,
-  writeEditions,
-  writeFollowing,
-  writeSettings,
-  writeWaiters,
-} from "./shared-parts.ts";
-import { readShard, writeShard } from "./shard-part.ts";
+import { type StatePart, stateParts } from "./part-table.ts";
 import { isString, type Value } from "./value.ts";
 
 /** Counts up when older versions would misread a chunk of a kind that they know. */
@@ -61,16 +49,6 @@ const collectionReaders: Readonly<Record<number, (reader: PartReader) => PartSte
   [forms.zset]: (reader) => SortedSetValue.read(reader),
   [forms.stream]: readStream,
 };
-
-/** What stands beside the keys, by the kind of its chunks. */
-const partReaders = {
-  definitions: readDefinitions,
-  settings: readSettings,
-  waiters: readWaiters,
-  following: readFollowing,
-  shard: readShard,
-  editions: readEditions,
-} as const;
 
 const { MAX_SAFE_INTEGER } = Number;
 
@@ -158,17 +136,8 @@ function* contentChunks(
   const first = [...headChunks(keyspace, databases, writer)];
   // These go last, but they are not kept when they change.
   const last: Uint8Array[] = [];
-  if (!keyspace.definitions.isEmpty)
-    last.push(...partChunks("definitions", writeDefinitions(keyspace, writer), writer));
-  if (keyspace.settings.size > 0)
-    last.push(...partChunks("settings", writeSettings(keyspace, writer), writer));
-  if (!keyspace.waiters.shared().next().done)
-    last.push(...partChunks("waiters", writeWaiters(keyspace, writer), writer));
-  if (keyspace.following !== null)
-    last.push(...partChunks("following", writeFollowing(keyspace, writer), writer));
-  if (keyspace.shard !== null) last.push(...partChunks("shard", writeShard(keyspace, writer), writer));
-  if (keyspace.editions !== null)
-    last.push(...partChunks("editions", writeEditions(keyspace, writer), writer));
+  for (const part of stateParts)
+    if (part.isPresent(keyspace)) last.push(...partChunks(part.kind, part.write(keyspace, writer), writer));
   yield* first;
   for (const database of databases) yield* keyChunks(database, writer);
   yield* last;
@@ -176,7 +145,7 @@ function* contentChunks(
 
 /** What `steps` write, in chunks of `kind`. */
 function* partChunks(
-  kind: keyof typeof partReaders,
+  kind: string,
   steps: Generator<void, void, void>,
   writer: ChunkWriter,
 ): Generator<Uint8Array, void, undefined> {
@@ -243,7 +212,7 @@ export class KeyspaceLoader {
   #head: Head | null = null;
   #partial: PartialKey | null = null;
   /** What is being read beside the keys, if its chunks go on. */
-  #part: { readonly kind: keyof typeof partReaders; readonly steps: PartSteps<void> } | null = null;
+  #part: { readonly kind: string; readonly steps: PartSteps<void> } | null = null;
   readonly #partsRead = new Set<string>();
   #chunkCount = 0;
   #hasEnded = false;
@@ -290,30 +259,26 @@ export class KeyspaceLoader {
         return this.#longTexts.add(reader);
       case "keys":
         return this.#loadKeys(reader, head);
-      case "definitions":
-      case "settings":
-      case "waiters":
-      case "following":
-      case "shard":
-      case "editions":
-        return this.#loadPart(reader.kind, reader);
       case "end":
         reader.integer("count of chunks", this.#chunkCount, this.#chunkCount);
         if (this.#partial !== null || this.#part !== null) throw damaged("a collection has no end");
         this.#longTexts.end();
         this.#hasEnded = true;
         return;
-      default:
-        throw new SnapshotFormatError("newer", `chunk of kind "${reader.kind}"`);
+      default: {
+        const part = stateParts.find(({ kind }) => kind === reader.kind);
+        if (part === undefined) throw new SnapshotFormatError("newer", `chunk of kind "${reader.kind}"`);
+        this.#loadPart(part, reader);
+      }
     }
   }
 
-  #loadPart(kind: keyof typeof partReaders, reader: ChunkReader): void {
+  #loadPart({ kind, read }: StatePart, reader: ChunkReader): void {
     const begun = this.#part;
     if (begun === null && this.#partsRead.has(kind)) throw damaged(`"${kind}" is there twice`);
     if (begun !== null && begun.kind !== kind) throw damaged(`"${begun.kind}" has no end`);
     this.#partsRead.add(kind);
-    const steps = begun?.steps ?? partReaders[kind](reader, this.#keyspace);
+    const steps = begun?.steps ?? read(reader, this.#keyspace);
     const isDone = (begun === null ? steps.next() : steps.next(reader)).done === true;
     this.#part = isDone ? null : { kind, steps };
   }

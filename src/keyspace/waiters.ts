@@ -6,6 +6,7 @@
 // Waiters live for one term at most: with their leader they lose the way to the client that waits, and the first entry of the
 // next leader drops them, so that no element is ever given to nobody.
 
+import { assert } from "../base/assert.ts";
 import { Heap } from "../base/heap.ts";
 import type { ValueType } from "./value.ts";
 
@@ -40,6 +41,12 @@ export interface Caller {
    */
   readonly mayRunLong: boolean;
 }
+
+/**
+ * From feature level 9 on, shared waiters are numbered consecutively above this. Before that an id was `index * 2^20 + ordinal`, which
+ * stays below this for the first 2^32 entries, so ids go on ascending across an upgrade. 2^52 more fit into a double.
+ */
+export const countedIdsFrom = 2 ** 52;
 
 /** One command that waits. */
 export class Waiter {
@@ -76,6 +83,8 @@ interface ReadyKey {
 export class Waiters {
   /** The term in which all shared waiters came. */
   term = 0;
+  /** How many ids `nextId` has given. Replicated. */
+  issuedCount = 0;
   readonly #all = new Map<number, Waiter>();
   /** By `dbIndex:key`, in the order of arrival. */
   readonly #byKey = new Map<string, Set<Waiter>>();
@@ -116,6 +125,12 @@ export class Waiters {
 
   get(id: number): Waiter | undefined {
     return this.#all.get(id);
+  }
+
+  /** The id of the next shared waiter. */
+  nextId(): number {
+    assert(this.issuedCount < Number.MAX_SAFE_INTEGER - countedIdsFrom, "fewer than 2^52 waiter ids");
+    return countedIdsFrom + ++this.issuedCount;
   }
 
   /** `waiter` has the highest id of its sort so far. */

@@ -26,7 +26,7 @@ import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
 import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { Eviction } from "./eviction.ts";
+import { LeaderLimits } from "./leader-limits.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
@@ -49,7 +49,6 @@ import { StateMachine } from "./replica/state-machine.ts";
 import { Ticks } from "./ticks.ts";
 import { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
-import { refusalOfWrite } from "./requests/write-admission.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
 
 /** Numbers of requests begin below this, which leaves enough for any life of a node. */
@@ -79,7 +78,7 @@ export class ClusterMember {
   readonly staleReads: StaleReads;
   readonly sharding: Sharding;
   readonly trace: WriteTrace;
-  readonly #eviction: Eviction;
+  readonly #limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
   /** The leader of now, or the last one known. */
@@ -135,7 +134,7 @@ export class ClusterMember {
       stateMachine: this.replica.stateMachine,
       ageMsMax: config.watch("follower-read-max-age"),
     });
-    this.#eviction = new Eviction({ ...options, member: this });
+    this.#limits = new LeaderLimits({ ...options, member: this });
     const doorOpened = (): void => this.#doorOpened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, doorOpened });
     this.#users = new UsersInForce({ ...files, ...options.events, logger });
@@ -264,7 +263,7 @@ export class ClusterMember {
           this.#users.follow(this.replica.stateMachine);
           this.followerReads.applied();
           if (this.disposition === "wait") this.#changed();
-          this.#eviction.look();
+          this.#limits.look();
           this.sharding.look();
         },
         restored: () => {
@@ -353,11 +352,7 @@ export class ClusterMember {
 
   /** The error reply to a write that must not enter the log of this leader; null for others. */
   writeRefusal(request: Request): string | null {
-    const { commands } = this.#options;
-    const { keyspace } = this.replica.stateMachine;
-    const isMemoryFull = this.#options.isMemoryFull() || this.#eviction.isStuck || keyspace.isFull;
-    const refusal = refusalOfWrite(request, { commands, level: this.level, isMemoryFull, keyspace });
-    return refusal ?? this.sharding.refusalOf(request);
+    return this.#limits.refusalOf(request) ?? this.sharding.refusalOf(request);
   }
 
   /** The feature level at which the cluster runs. */
@@ -479,7 +474,7 @@ export class ClusterMember {
     if (this.raft.canServe) for (const requester of this.#blocked.takeGone()) this.replica.forget(requester);
     this.unheard.retry();
     this.copyWaits.check();
-    this.#eviction.look();
+    this.#limits.look();
     this.sharding.look();
     this.#giveWayWhenSlow();
     raiseLevel(this, this.#options);

@@ -17,7 +17,7 @@ function answer(text: string, okCount: number): HelloAnswer {
 
 test("encodeHello() writes the commands of the file's header, byte for byte", () => {
   const plain =
-    `*6\r\n$9\r\nRAFT.PEER\r\n$1\r\n${peerVersion}\r\n$32\r\n` +
+    `*6\r\n$9\r\nRAFT.PEER\r\n$${String(peerVersion).length}\r\n${peerVersion}\r\n$32\r\n` +
     "c".repeat(32) +
     "\r\n$1\r\n5\r\n$1\r\n6\r\n$4\r\nbulk\r\n";
   expect(Buffer.from(encodeHello(hello, null)).latin1Slice()).toBe(plain);

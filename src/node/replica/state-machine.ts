@@ -7,7 +7,7 @@ import {
   type Call,
   Execution,
   type ExecutionEvents,
-  indexOfWaiter,
+  isFutureWaiter,
   noEvents,
   type ReadOptions,
 } from "../../commands/execution.ts";
@@ -17,7 +17,7 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { argsForTheRest, type Caller } from "../../keyspace/waiters.ts";
-import type { Entry, LogIndex, NodeId, Term } from "../../raft/types.ts";
+import { type Entry, levelOf, type LogIndex, type NodeId, type Term } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import {
@@ -32,7 +32,7 @@ import { type PrefetchedCall, prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
 
 /** What the state machine asks of an entry before its commands. */
-export type EntryHead = Pick<Entry, "index" | "stampMs" | "term">;
+export type EntryHead = Pick<Entry, "index" | "stampMs" | "term"> & Partial<Pick<Entry, "membership">>;
 
 /** The writes that this node has passed on to a leader, whose ends it finds in the log. */
 export interface PassedWrites {
@@ -107,6 +107,7 @@ export class StateMachine {
     keyspace.counters.takeOver(this.#keyspace.counters);
     keyspace.observer = this.#keyspace.observer;
     keyspace.frequency = this.#keyspace.frequency;
+    keyspace.level = levelOf(head.membership.membership);
     this.#keyspace = keyspace;
     this.savedRevision = keyspace.revision;
     this.#execution = new Execution(keyspace, this.#commands, this.#events);
@@ -119,12 +120,13 @@ export class StateMachine {
   }
 
   /** Starts an entry: moves the replicated clock, which ends what is due. */
-  beginEntry({ index, stampMs, term }: EntryHead): void {
+  beginEntry({ index, stampMs, term, membership = null }: EntryHead): void {
     const isNext = index === this.#begunIndex + 1 && !this.isWithinEntry;
     assert(this.isLoaded && isNext, "entries applied in order, each once");
     this.#begunIndex = index;
     this.stampMs = stampMs;
     this.#execution.beginEntry(index, stampMs, term);
+    if (membership !== null) this.#execution.setLevel(levelOf(membership));
   }
 
   /**
@@ -166,7 +168,10 @@ export class StateMachine {
 
   /** Whether `waiterId`, a number that the leader has told, still waits here, or will when this node has come as far. */
   isWaiting(waiterId: number): boolean {
-    return indexOfWaiter(waiterId) > this.appliedIndex || this.#keyspace.waiters.get(waiterId) !== undefined;
+    const keyspace = this.#keyspace;
+    return (
+      isFutureWaiter(waiterId, keyspace, this.appliedIndex) || keyspace.waiters.get(waiterId) !== undefined
+    );
   }
 
   /** The command that waits under this number, as it is to be asked again; empty when none does. */

@@ -8,7 +8,7 @@ import type { CommandTable } from "../../../src/commands/table.ts";
 import { forEachCommand } from "../../../src/node/requests/batch.ts";
 import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
-import type { LogIndex, Term } from "../../../src/raft/types.ts";
+import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";
 import { Violation } from "./violation.ts";
@@ -20,6 +20,7 @@ const keysPerComparison = 32;
 interface CommittedEntry {
   readonly stampMs: number;
   readonly term: Term;
+  readonly membership: Membership | null;
   /** Null for one without commands. */
   readonly body: Uint8Array | null;
 }
@@ -30,7 +31,7 @@ export class ReferenceState {
   /** By index: digests of the places that were compared. */
   readonly #digests = new Map<LogIndex, string>();
   /** By index, from 1. */
-  readonly #entries: CommittedEntry[] = [{ stampMs: 0, term: 0, body: null }];
+  readonly #entries: CommittedEntry[] = [{ stampMs: 0, term: 0, membership: null, body: null }];
   readonly #committed = new Map<string, number>();
   readonly #claimed = new Map<string, number>();
   /** How many states and snapshots were compared. */
@@ -48,9 +49,14 @@ export class ReferenceState {
     try {
       while (machine.appliedIndex < committedIndex && machine.appliedIndex + 1 >= log.firstIndex) {
         const index = machine.appliedIndex + 1;
-        const { kind, stampMs, term } = log.entry(index);
+        const { kind, stampMs, term, membership } = log.entry(index);
         // A copy: segments are damaged, and removed.
-        const entry = { stampMs, term, body: kind === "command" ? log.body(index).slice() : null };
+        const entry = {
+          stampMs,
+          term,
+          membership,
+          body: kind === "command" ? log.body(index).slice() : null,
+        };
         this.#entries.push(entry);
         execute(machine, entry);
         if (entry.body !== null) this.#count(entry.body);
@@ -135,8 +141,8 @@ export class ReferenceState {
   }
 }
 
-function execute(machine: StateMachine, { stampMs, term, body }: CommittedEntry): void {
-  machine.beginEntry({ index: machine.appliedIndex + 1, stampMs, term });
+function execute(machine: StateMachine, { stampMs, term, membership, body }: CommittedEntry): void {
+  machine.beginEntry({ index: machine.appliedIndex + 1, stampMs, term, membership });
   if (body !== null) machine.runBody(body);
 }
 

@@ -1,0 +1,77 @@
+// The replicated state beside the keys, one row for each part. Snapshots and digests cover the parts in this order, each only
+// when it is present, so that a build that does not know a part can read every state that lacks it.
+
+import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
+import type { Keyspace } from "./keyspace.ts";
+import { areSameLimits, defaultLimits } from "./limits.ts";
+import { readShard, writeShard } from "./shard-part.ts";
+import {
+  readDefinitions,
+  readEditions,
+  readFollowing,
+  readLimits,
+  readSettings,
+  readWaiterCount,
+  readWaiters,
+  writeDefinitions,
+  writeEditions,
+  writeFollowing,
+  writeLimits,
+  writeSettings,
+  writeWaiterCount,
+  writeWaiters,
+} from "./shared-parts.ts";
+
+export interface StatePart {
+  /** The kind of its chunks in a snapshot. */
+  readonly kind: string;
+  isPresent(keyspace: Keyspace): boolean;
+  write(keyspace: Keyspace, writer: PartWriter): Generator<void, void, void>;
+  read(reader: PartReader, keyspace: Keyspace): PartSteps<void>;
+}
+
+export const stateParts: readonly StatePart[] = [
+  {
+    kind: "definitions",
+    isPresent: ({ definitions }) => !definitions.isEmpty,
+    write: writeDefinitions,
+    read: readDefinitions,
+  },
+  {
+    kind: "settings",
+    isPresent: ({ settings }) => settings.size > 0,
+    write: writeSettings,
+    read: readSettings,
+  },
+  {
+    kind: "waiters",
+    isPresent: ({ waiters }) => waiters.shared().next().done !== true,
+    write: writeWaiters,
+    read: readWaiters,
+  },
+  {
+    kind: "following",
+    isPresent: ({ following }) => following !== null,
+    write: writeFollowing,
+    read: readFollowing,
+  },
+  { kind: "shard", isPresent: ({ shard }) => shard !== null, write: writeShard, read: readShard },
+  {
+    kind: "editions",
+    isPresent: ({ editions }) => editions !== null,
+    write: writeEditions,
+    read: readEditions,
+  },
+  {
+    kind: "limits",
+    isPresent: ({ limits }) => !areSameLimits(limits, defaultLimits),
+    write: writeLimits,
+    read: readLimits,
+  },
+  {
+    kind: "waiter-count",
+    isPresent: ({ waiters }) => waiters.issuedCount > 0,
+    write: writeWaiterCount,
+    read: readWaiterCount,
+  },
+];

@@ -5,7 +5,7 @@ import { explainedWaitsLevel, sessionsLevel, sharedSettingsLevel, snapshotLevel 
 import { usersOf } from "../commands/acl/users.ts";
 import type { ExecutionEvents } from "../commands/execution.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
-import { Transport, type TransportListener } from "../peer/transport.ts";
+import { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
 import {
   levelOf,
@@ -32,6 +32,7 @@ import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
+import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
 import { ProxyOrigin } from "./followers/proxy-origin.ts";
 import { ProxyTarget } from "./followers/proxy-target.ts";
 import { ReadIndexService } from "./followers/read-index-service.ts";
@@ -78,6 +79,8 @@ export class ClusterMember {
   readonly staleReads: StaleReads;
   readonly sharding: Sharding;
   readonly trace: WriteTrace;
+  readonly readIndexService: ReadIndexService;
+  readonly ticks: Ticks;
   readonly #limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
@@ -89,9 +92,7 @@ export class ClusterMember {
   readonly #blocked: BlockedRequests;
   readonly #followerMode: () => "redirect" | "proxy" | "auto";
   readonly #users: UsersInForce;
-  readonly #readIndexService: ReadIndexService;
   readonly #relocation: Relocation;
-  readonly #ticks: Ticks;
   #members: readonly Member[] = [];
   #loading: Loading | null = null;
   /** What the log last said of this node's part. */
@@ -99,7 +100,6 @@ export class ClusterMember {
   readonly #dataLoading: DataLoading;
   /** When a leader with a slow disk may ask another node to lead. */
   #giveWayDueMs = 0;
-  #toldOfRemoval = false;
   #stopped = false;
 
   constructor(options: ClusterMemberOptions) {
@@ -127,7 +127,7 @@ export class ClusterMember {
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
-    this.#ticks = new Ticks({ ...options, member: this, look: () => this.#look() });
+    this.ticks = new Ticks({ ...options, member: this, look: () => this.#look() });
     this.staleReads = new StaleReads({
       ...options,
       raft: this.raft,
@@ -164,7 +164,7 @@ export class ClusterMember {
     this.#followerMode = config.watch("follower-mode");
     config.onChange("follower-mode", () => this.#changed());
     this.followerReads = new FollowerReads(this, clock);
-    this.#readIndexService = new ReadIndexService(this, clock);
+    this.readIndexService = new ReadIndexService(this, clock);
     followOptions(config, this.raft, linkOptions);
     onLinksEncrypted(config, () => this.#stopped || this.transport.closePlainLinks());
   }
@@ -210,11 +210,11 @@ export class ClusterMember {
     const { clusterId, nodeId } = identity;
     return new Transport(
       { ...this.#options, clusterId, nodeId, options: linkOptions, clusterLevel: () => this.level },
-      this.#listener(),
+      peerListenerOf({ ...this.#options, member: this }),
       {
         recordsOf: (from, to) =>
           from >= log.firstIndex && to <= log.lastIndex ? log.records(from, to) : null,
-        isKnown: (id) => this.#standingOf(id),
+        isKnown: (id) => membershipStateOf(this.raft, id),
       },
       this.exchange,
     );
@@ -259,7 +259,7 @@ export class ClusterMember {
           this.proxyOrigin.applied();
           this.wake();
           this.#dataLoading.applied();
-          this.#ticks.forWaiters();
+          this.ticks.forWaiters();
           this.#users.follow(this.replica.stateMachine);
           this.followerReads.applied();
           if (this.disposition === "wait") this.#changed();
@@ -285,7 +285,7 @@ export class ClusterMember {
     this.#loadSnapshot();
     this.replica.begin();
     this.#changed();
-    this.#ticks.tick();
+    this.ticks.tick();
   }
 
   /** Reads the state that the log goes on from; what follows is applied after that. */
@@ -309,7 +309,7 @@ export class ClusterMember {
   /** Ends all work; nothing is sent, written or answered any more. */
   stop(): void {
     this.#stopped = true;
-    this.#ticks.stop();
+    this.ticks.stop();
     this.#loading?.cancel();
     this.exchange.stop();
     this.lending.stop();
@@ -318,6 +318,10 @@ export class ClusterMember {
     this.#relocation.stop();
     this.replica.stop();
     this.transport.stop();
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
   }
 
   get snapshots(): SnapshotStore {
@@ -388,82 +392,10 @@ export class ClusterMember {
     this.#changed();
   }
 
-  #listener(): TransportListener {
-    const { logger } = this.#options;
-    return {
-      message: this.trace.hearing((message, records: Uint8Array | null) => {
-        if (records !== null) this.wake();
-        this.replica.receive(message, records);
-        if (!this.#ticks.isCatchingUp) this.staleReads.heard(message);
-        this.#ticks.heard();
-      }),
-      peerConnected: (id, channel) => {
-        this.wake();
-        if (channel === "bulk") this.raft.peerReachable(id);
-        // It could not be reached when it was removed.
-        if (channel === "control" && this.#standingOf(id) === "removed")
-          this.transport.sendRemovedNotice(id, this.raft.commitIndex);
-        this.replica.settle();
-        // Commands that could not be passed on are held for this.
-        if (channel === "proxy") this.#options.events.changed();
-      },
-      peerDisconnected: (id, channel, direction) => this.#linkLost(id, channel, direction),
-      proxyRequests: (session, items) => {
-        this.wake();
-        this.proxyTarget.receive(session, items);
-      },
-      proxySessionClosed: (session) => this.proxyTarget.sessionClosed(session),
-      proxyResponses: (from, responses) => {
-        this.proxyOrigin.receive(from, responses);
-        this.#options.events.repliesWritten();
-      },
-      readIndexAsked: (session, question) => {
-        this.wake();
-        this.#readIndexService.receive(session, question);
-      },
-      readIndexAnswered: (from, answer) => {
-        this.followerReads.receive(from, answer);
-        this.#options.events.repliesWritten();
-      },
-      proxyLinkDown: (id) => {
-        this.followerReads.linkLost(id);
-        this.proxyOrigin.linkLost(id);
-        this.#options.events.repliesWritten();
-      },
-      removedFromCluster: (by, index) => {
-        // Each of the others says so, again and again.
-        if (!this.#toldOfRemoval)
-          logger.notice(`Node ${by} says that this node was removed from the cluster (entry ${index})`);
-        this.#toldOfRemoval = true;
-        this.#options.events.removed();
-      },
-    };
-  }
-
   #send(message: Message): void {
     if (message.kind === "TimeoutNow") this.#successorId = message.to;
     if (message.kind === "InstallSnapshot") this.exchange.deliver(message);
     else this.transport.send(message);
-  }
-
-  #linkLost(id: NodeId, channel: string, direction: string): void {
-    if (this.#stopped) return;
-    this.wake();
-    if (direction === "outgoing") {
-      this.raft.peerUnreachable(id);
-    } else if (channel === "control" && id === this.raft.leaderId) {
-      this.#options.logger.notice(`The connection from the leader, node ${id}, is lost`);
-      this.raft.leaderUnreachable(this.#options.clock.monotonicMs());
-      this.#ticks.hurry();
-    }
-    this.replica.settle();
-  }
-
-  #standingOf(id: NodeId): "member" | "unknown" | "removed" {
-    if (this.raft.membership.members.some((member) => member.id === id)) return "member";
-    const committed = this.raft.committedMembership;
-    const gone = committed.usedIds.includes(id) && !committed.members.some((member) => member.id === id);
-    return gone ? "removed" : "unknown";
   }
 
   // ── Time ────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -500,7 +432,7 @@ export class ClusterMember {
 
   /** Something is wanted of this node: it looks at its clocks as often as it is configured to. Cheap. */
   wake(): void {
-    this.#ticks.wake();
+    this.ticks.wake();
   }
 
   /**
@@ -532,7 +464,7 @@ export class ClusterMember {
     this.#noticeMembers();
     this.administration.leaderMayHaveChanged();
     this.followerReads.changed();
-    this.#readIndexService.settle();
+    this.readIndexService.settle();
     const before = this.disposition;
     this.disposition = this.#currentDisposition();
     if (before !== this.disposition) this.proxyTarget.standingChanged();

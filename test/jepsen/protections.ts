@@ -39,9 +39,9 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/replica/replica.ts",
-        find: "      this.#runner.runRequests(proposal.requests, untilMs);\n",
+        find: "      this.#runner.runRequests(requests, untilMs);\n",
         replace:
-          "      if (this.raft.canServe) for (const each of proposal.requests) if (each.isWrite) this.submitWrite(each);\n      this.#runner.runRequests(proposal.requests, untilMs);\n",
+          "      if (this.raft.canServe) for (const each of requests) if (each.isWrite) this.submitWrite(each);\n      this.#runner.runRequests(requests, untilMs);\n",
       },
     ],
   },

@@ -23,15 +23,15 @@ import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import { EntryRunner } from "./entry-runner.ts";
 import { Fullness } from "./fullness.ts";
 import { GroupCommit } from "../requests/group-commit.ts";
-import { type Batch, Intake } from "../requests/intake.ts";
+import { Intake } from "../requests/intake.ts";
 import type { LogRoom } from "./log-room.ts";
 import { LogSync } from "./log-sync.ts";
 import { LogTime } from "./log-time.ts";
-import { Proposal, ProposalQueue } from "../requests/proposal-queue.ts";
+import { Proposer } from "./proposer.ts";
 import { Reads } from "./reads.ts";
 import { holds, readEntries } from "./received-entries.ts";
 import type { ReplicaOptions, ReceivedSnapshot, ReplicaEvents } from "./replica-options.ts";
-import { answerUnknown, answerWithError, takeBackWrites } from "../requests/refusals.ts";
+import { answerUnknown } from "../requests/refusals.ts";
 import type { Request, Requester } from "../requests/request.ts";
 import { RoundWatch } from "../requests/round-watch.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -40,9 +40,6 @@ import type { SyncStatistics } from "./sync-statistics.ts";
 /** Longest stretch of applying before other work gets its turn, but for one long command; the second while a leader waits for a sync. */
 const applySliceMs = 10;
 const awaitedApplySliceMs = 1;
-
-/** To write and send a batch of such a size keeps a leader busy for a good part of an election timeout. */
-const largeBatchBytes = 16 * 1024 * 1024;
 
 export class Replica {
   readonly raft: Raft;
@@ -65,7 +62,7 @@ export class Replica {
   readonly #events: ReplicaEvents;
 
   readonly #intake = new Intake();
-  readonly #proposals = new ProposalQueue();
+  readonly #proposer: Proposer;
   readonly #blocked: BlockedRequests;
   readonly #runner: EntryRunner;
   readonly #holdsWrites: () => boolean;
@@ -75,11 +72,6 @@ export class Replica {
   #ledTerm: Term = 0;
   /** The one before, until it is certain that nothing of it can follow; else 0. */
   #lastLedTerm: Term = 0;
-  /** Since when nothing is to be hoped for the proposals: this node was deposed, or logs are full, at this commit index. */
-  #hopelessSinceMs = 0;
-  #hopelessAtIndex: LogIndex = 0;
-  /** The commit index at which proposals were refused because too much waits for a majority; -1 when they are not. */
-  #throttledAtIndex: LogIndex = -1;
   readonly #fullness: Fullness;
   /** While the core decides about it. */
   #receivedSnapshot: ReceivedSnapshot | null = null;
@@ -116,6 +108,17 @@ export class Replica {
     this.roundWatch = new RoundWatch({ ...options, wake: () => this.#schedule() });
     const wake = (): void => this.#schedule();
     this.reads = new Reads({ ...options, intake: this.#intake, roundWatch: this.roundWatch, wake });
+    this.#proposer = new Proposer({
+      ...options,
+      intake: this.#intake,
+      groupCommit: this.#groupCommit,
+      fullness: this.#fullness,
+      reads: this.reads,
+      time: this.#time,
+      reserve: (bodyBytes) => this.#ask((room) => room.admits(bodyBytes)) === true,
+      handleReady: () => this.#handleReady(),
+      wake,
+    });
     this.#runner = new EntryRunner({
       ...options,
       reads: this.reads,
@@ -126,12 +129,12 @@ export class Replica {
 
   /** Entries proposed here that have not been applied, with clients that wait for them. */
   get pendingProposals(): number {
-    return this.#proposals.count;
+    return this.#proposer.pendingCount;
   }
 
   /** This node leads, and so many writes wait for a majority that no more are taken until something commits. */
   get isThrottled(): boolean {
-    return this.#ledTerm !== 0 && this.#throttledAtIndex === this.raft.commitIndex;
+    return this.#ledTerm !== 0 && this.#proposer.isThrottled;
   }
 
   /** This node's log takes no commands for want of space on the disk. */
@@ -152,7 +155,7 @@ export class Replica {
   finishEntry(): void {
     if (!this.stateMachine.isWithinEntry) return;
     this.#runner.goOn(Infinity);
-    this.#answerRefusedBatches();
+    this.#proposer.answerRefusedBatches();
     this.#schedule();
   }
 
@@ -276,7 +279,7 @@ export class Replica {
     this.raft.tick(nowMs);
     this.#handleReady();
     this.#expireDueKeys();
-    this.#giveUpHopeless(nowMs);
+    this.#proposer.giveUpStalled(nowMs, this.#ledTerm !== 0);
     this.#blocked.tick(nowMs, this.raft.leaderId !== noNode, this.#config.get("leader-wait-timeout"));
     this.#schedule();
   }
@@ -302,10 +305,10 @@ export class Replica {
   #turn(): void {
     if (this.#hasFailed()) return;
     // For the reason for which they were refused, which may be gone.
-    this.#answerRefused();
+    this.#proposer.answerRefusedWrites();
     this.#fullness.look();
     this.reads.start(!this.#fullness.refusesWrites);
-    this.#flushBatches();
+    this.#proposer.flush();
     this.#handleReady();
     this.sync.begin();
     this.#apply();
@@ -317,48 +320,9 @@ export class Replica {
     this.log.prepareAhead();
   }
 
-  // ── Writes ──────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  #flushBatches(): void {
-    const intake = this.#intake;
-    // Only a full batch has another behind it in the same turn; nothing is left of either when the first is taken back.
-    for (let more = true; more && !intake.isBatchEmpty;) {
-      if (this.#holdsWrites() || !this.#groupCommit.mayPropose(intake.batchSizeBytes)) return;
-      if (intake.batchSizeBytes >= largeBatchBytes) {
-        this.raft.beat();
-        this.#handleReady();
-        // In a turn of its own, so that the others hear this node's signs of life between the one and the other.
-        if (intake.encodeLate()) return this.#schedule();
-      }
-      const hasRoom = this.#hasRoomFor(intake.batchSizeBytes);
-      more = intake.isBatchFull;
-      const batch = intake.takeBatch();
-      if (hasRoom) this.#propose(batch);
-      else this.#refuseBatch(batch.requests);
-      intake.clear();
-    }
-  }
-
-  #propose({ kind, record, requests }: Batch): void {
-    const proposed = this.raft.propose(kind, this.#time.nowMs(), record);
-    if (proposed === "no-room" || proposed === "majority-full") {
-      this.#fullness.look();
-      return this.#refuseBatch(requests);
-    }
-    if (typeof proposed === "string") {
-      if (proposed === "too-much-uncommitted") this.#throttledAtIndex = this.raft.commitIndex;
-      this.#events.changed();
-      // Nor what came after it: each requester's writes keep their order.
-      return takeBackWrites([...requests, ...this.#intake.takeAll()]);
-    }
-    this.#groupCommit.proposed(proposed.index, record?.length ?? 0);
-    this.#proposals.push(new Proposal(proposed.index, proposed.term, requests));
-    this.#handleReady();
-  }
-
   /** Once the earliest deadline has passed, moves the replicated clock, also when nobody writes. True if it shall move. */
   #expireDueKeys(): boolean {
-    if (!this.raft.canServe || !this.#proposals.isEmpty || this.#fullness.refusesWrites) return false;
+    if (!this.raft.canServe || this.pendingProposals > 0 || this.#fullness.refusesWrites) return false;
     if (!this.stateMachine.isLoaded) return false;
     const isDue = this.stateMachine.nextDeadlineMs <= this.#time.nowMs();
     if (isDue) this.#intake.requestClock();
@@ -391,7 +355,7 @@ export class Replica {
       if (first !== undefined) {
         if (first.index <= this.log.lastIndex) {
           this.#events.truncating();
-          this.#proposals.overwrittenFrom(first.index);
+          this.#proposer.overwrittenFrom(first.index);
         }
         this.log.append(ready.entries);
         this.#room.keepReserve(this.raft.membership);
@@ -419,7 +383,7 @@ export class Replica {
     received.install();
     this.stateMachine.restore(received.state);
     answerUnknown({ requests: this.#runner.abandon(), refusal: null });
-    for (const proposal of this.#proposals.takeAll()) answerUnknown(proposal);
+    this.#proposer.giveUpAll();
     this.#events.restored();
   }
 
@@ -435,6 +399,18 @@ export class Replica {
     this.#events.failed(error);
   }
 
+  /** Asks for room and tells the core what there is; null when the disk failed and this node stops. */
+  #ask<Answer>(question: (room: LogRoom) => Answer): Answer | null {
+    try {
+      return question(this.#room);
+    } catch (error) {
+      this.#fail(error);
+      return null;
+    } finally {
+      this.raft.setRoom(this.#room.room, this.#clock.monotonicMs());
+    }
+  }
+
   #noticeRole(): void {
     const ledTerm = this.raft.role === "leader" ? this.raft.currentTerm : 0;
     if (ledTerm === this.#ledTerm) return;
@@ -446,8 +422,7 @@ export class Replica {
     // What was not proposed can be done again; what was has an outcome that only the log will tell.
     this.reads.takeBackAll();
     this.stateMachine.dropReads();
-    takeBackWrites(this.#intake.takeAll());
-    this.#hopelessSinceMs = this.#clock.monotonicMs();
+    this.#proposer.deposed();
     this.#takeBackBlocked();
   }
 
@@ -465,7 +440,7 @@ export class Replica {
         if (entry === null) return;
         this.#applyEntry(entry, untilMs);
       } else this.#runner.goOn(untilMs);
-      if (!machine.isWithinEntry) this.#answerRefusedBatches();
+      if (!machine.isWithinEntry) this.#proposer.answerRefusedBatches();
       if (this.#clock.monotonicMs() >= untilMs && machine.appliedIndex < target) {
         this.syncs.applyThrottled++;
         this.#schedule();
@@ -495,10 +470,9 @@ export class Replica {
     const { index } = entry;
     const machine = this.stateMachine;
     machine.beginEntry(entry);
-    this.#answerOverwritten(index, entry.term);
-    const proposal = this.#proposals.takeApplied(index, entry.term);
-    if (proposal !== null) {
-      this.#runner.runRequests(proposal.requests, untilMs);
+    const requests = this.#proposer.takeRequestsOf(index, entry.term);
+    if (requests !== null) {
+      this.#runner.runRequests(requests, untilMs);
     } else if (entry.kind === "command") this.#runner.runBody(index, untilMs);
   }
 
@@ -526,73 +500,5 @@ export class Replica {
     const endRead = (waiterId: number): boolean => this.stateMachine.endRead(waiterId, how);
     const submitWrite = (request: Request): boolean => this.submitWrite(request);
     this.#blocked.unblock(requester, how, { endRead, submitWrite }, done);
-  }
-
-  // ── Writes that come to nothing ─────────────────────────────────────────────────────────────────────────────────
-
-  #answerOverwritten(index: LogIndex, term: Term): void {
-    for (;;) {
-      const proposal = this.#proposals.takeOverwritten(index, term);
-      if (proposal === null) return;
-      answerUnknown(proposal);
-    }
-  }
-
-  /**
-   * Long after leadership was lost, or the logs of a majority became full, nobody has told what became of the writes: say
-   * just that. A read behind one of them goes unanswered too.
-   */
-  #giveUpHopeless(nowMs: number): void {
-    const { commitIndex } = this.raft;
-    const mayHope = !this.#fullness.refusesWrites || commitIndex !== this.#hopelessAtIndex;
-    if (this.#ledTerm !== 0 && mayHope) {
-      this.#hopelessSinceMs = nowMs;
-      this.#hopelessAtIndex = commitIndex;
-      return;
-    }
-    if (this.#proposals.isEmpty || this.stateMachine.isWithinEntry) return;
-    if (nowMs - this.#hopelessSinceMs < this.#config.get("leader-wait-timeout")) return;
-    for (const proposal of this.#proposals.takeAll()) answerUnknown(proposal);
-    this.reads.giveUpBeyond(commitIndex);
-    this.#events.repliesWritten();
-  }
-
-  // ── Writes that nobody can store ────────────────────────────────────────────────────────────────────────────────
-
-  /** Has this leader's log room for a batch of `bodyBytes`, and those of a majority for any? */
-  #hasRoomFor(bodyBytes: number): boolean {
-    const { refusesWrites } = this.#fullness;
-    if (!refusesWrites && this.#ask((room) => room.admits(bodyBytes)) === true) return true;
-    this.#fullness.look();
-    return false;
-  }
-
-  /** Asks for room and tells the core what there is; null when the disk failed and this node stops. */
-  #ask<Answer>(question: (room: LogRoom) => Answer): Answer | null {
-    try {
-      return question(this.#room);
-    } catch (error) {
-      this.#fail(error);
-      return null;
-    } finally {
-      this.raft.setRoom(this.#room.room, this.#clock.monotonicMs());
-    }
-  }
-
-  #answerRefused(): void {
-    const refused = this.#fullness.takeRefused();
-    if (refused.length > 0) answerWithError(refused, this.#fullness.error());
-  }
-
-  /** Refuses a batch, behind what its requesters wrote before. */
-  #refuseBatch(requests: readonly Request[]): void {
-    this.#proposals.push(new Proposal(this.raft.lastIndex, 0, requests, this.#fullness.error()));
-    this.#answerRefusedBatches();
-  }
-
-  #answerRefusedBatches(): void {
-    if (this.stateMachine.isWithinEntry) return;
-    let refused: Proposal | null;
-    while ((refused = this.#proposals.takeRefused()) !== null) answerUnknown(refused);
   }
 }

@@ -1,0 +1,183 @@
+// Turns a leader's batches of writes into log entries, and keeps the requests of each entry until the entry is applied. It also answers
+// the writes that are never applied here: those refused for lack of disk space, overwritten by another leader, or of unknown outcome.
+
+import type { Clock } from "../../base/clock.ts";
+import type { Config } from "../../config/config.ts";
+import type { Raft } from "../../raft/raft.ts";
+import type { LogIndex, Term } from "../../raft/types.ts";
+import type { GroupCommit } from "../requests/group-commit.ts";
+import type { Batch, Intake } from "../requests/intake.ts";
+import { Proposal, ProposalQueue } from "../requests/proposal-queue.ts";
+import { answerUnknown, answerWithError, takeBackWrites } from "../requests/refusals.ts";
+import type { Request } from "../requests/request.ts";
+import type { Fullness } from "./fullness.ts";
+import type { LogTime } from "./log-time.ts";
+import type { Reads } from "./reads.ts";
+import type { ReplicaEvents } from "./replica-options.ts";
+import type { StateMachine } from "./state-machine.ts";
+
+export interface ProposerOptions {
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly raft: Raft;
+  readonly stateMachine: StateMachine;
+  readonly intake: Intake;
+  readonly groupCommit: GroupCommit;
+  readonly fullness: Fullness;
+  readonly reads: Reads;
+  readonly time: LogTime;
+  readonly events: Pick<ReplicaEvents, "changed" | "repliesWritten">;
+  /** As in ReplicaOptions. */
+  readonly holdsWrites: () => boolean;
+  /** Reserves space in this node's log for a batch; false when there is none. */
+  readonly reserve: (bodyBytes: number) => boolean;
+  /** Stores and sends what the core has ready. */
+  readonly handleReady: () => void;
+  /** Asks for another turn. */
+  readonly wake: () => void;
+}
+
+/** To write and send a batch of such a size keeps a leader busy for a good part of an election timeout. */
+const largeBatchBytes = 16 * 1024 * 1024;
+
+export class Proposer {
+  readonly #options: ProposerOptions;
+  readonly #proposals = new ProposalQueue();
+  /** Since when the proposals cannot commit, because this node was deposed or logs are full, and the commit index at that time. */
+  #stalledSinceMs = 0;
+  #stalledAtIndex: LogIndex = 0;
+  /** The commit index at which proposals were refused because too much waits for a majority; -1 when they are not. */
+  #throttledAtIndex: LogIndex = -1;
+
+  constructor(options: ProposerOptions) {
+    this.#options = options;
+  }
+
+  /** Entries proposed here that have not been applied, with clients that wait for them. */
+  get pendingCount(): number {
+    return this.#proposals.count;
+  }
+
+  /** So many writes wait for a majority that no more are taken until something commits. */
+  get isThrottled(): boolean {
+    return this.#throttledAtIndex === this.#options.raft.commitIndex;
+  }
+
+  /** Proposes the writes gathered so far, unless the group commit holds them back. */
+  flush(): void {
+    const { groupCommit, handleReady, holdsWrites, intake, raft, wake } = this.#options;
+    // Only a full batch has another behind it in the same turn; nothing is left of either when the first is taken back.
+    for (let more = true; more && !intake.isBatchEmpty;) {
+      if (holdsWrites() || !groupCommit.mayPropose(intake.batchSizeBytes)) return;
+      if (intake.batchSizeBytes >= largeBatchBytes) {
+        raft.beat();
+        handleReady();
+        // In a turn of its own, so that the others hear this node's signs of life between the one and the other.
+        if (intake.encodeLate()) return wake();
+      }
+      const hasRoom = this.#hasRoomFor(intake.batchSizeBytes);
+      more = intake.isBatchFull;
+      const batch = intake.takeBatch();
+      if (hasRoom) this.#propose(batch);
+      else this.#refuseBatch(batch.requests);
+      intake.clear();
+    }
+  }
+
+  #propose({ kind, record, requests }: Batch): void {
+    const { events, fullness, groupCommit, handleReady, intake, raft, time } = this.#options;
+    const proposed = raft.propose(kind, time.nowMs(), record);
+    if (proposed === "no-room" || proposed === "majority-full") {
+      fullness.look();
+      return this.#refuseBatch(requests);
+    }
+    if (typeof proposed === "string") {
+      if (proposed === "too-much-uncommitted") this.#throttledAtIndex = raft.commitIndex;
+      events.changed();
+      // Nor what came after it: each requester's writes keep their order.
+      return takeBackWrites([...requests, ...intake.takeAll()]);
+    }
+    groupCommit.proposed(proposed.index, record?.length ?? 0);
+    this.#proposals.push(new Proposal(proposed.index, proposed.term, requests));
+    handleReady();
+  }
+
+  /**
+   * The entry of `term` at `index` is about to be applied. Answers the proposals that it replaced, and returns the requests that wait
+   * for it; null when it was not proposed here.
+   */
+  takeRequestsOf(index: LogIndex, term: Term): readonly Request[] | null {
+    let overwritten: Proposal | null;
+    while ((overwritten = this.#proposals.takeOverwritten(index, term)) !== null) answerUnknown(overwritten);
+    return this.#proposals.takeApplied(index, term)?.requests ?? null;
+  }
+
+  // ── Writes of unknown outcome ───────────────────────────────────────────────────────────────────────────────────
+
+  /** The log continues from `index` with another leader's entries. */
+  overwrittenFrom(index: LogIndex): void {
+    this.#proposals.overwrittenFrom(index);
+  }
+
+  /** This node no longer leads: writes that were not proposed yet may be sent elsewhere. */
+  deposed(): void {
+    takeBackWrites(this.#options.intake.takeAll());
+    this.#stalledSinceMs = this.#options.clock.monotonicMs();
+  }
+
+  /** Tells the requesters of all proposals that their outcome is unknown. */
+  giveUpAll(): void {
+    for (const proposal of this.#proposals.takeAll()) answerUnknown(proposal);
+  }
+
+  /**
+   * Long after leadership was lost, or the logs of a majority became full, nobody has told what became of the writes: say
+   * just that. A read behind one of them goes unanswered too.
+   */
+  giveUpStalled(nowMs: number, isLeading: boolean): void {
+    const { config, events, fullness, raft, reads, stateMachine } = this.#options;
+    const { commitIndex } = raft;
+    const mayCommit = !fullness.refusesWrites || commitIndex !== this.#stalledAtIndex;
+    if (isLeading && mayCommit) {
+      this.#stalledSinceMs = nowMs;
+      this.#stalledAtIndex = commitIndex;
+      return;
+    }
+    if (this.#proposals.isEmpty || stateMachine.isWithinEntry) return;
+    if (nowMs - this.#stalledSinceMs < config.get("leader-wait-timeout")) return;
+    this.giveUpAll();
+    reads.giveUpBeyond(commitIndex);
+    events.repliesWritten();
+  }
+
+  // ── Writes that nobody can store ────────────────────────────────────────────────────────────────────────────────
+
+  /** Has this leader's log room for a batch of `bodyBytes`, and those of a majority for any? */
+  #hasRoomFor(bodyBytes: number): boolean {
+    const { fullness, reserve } = this.#options;
+    if (!fullness.refusesWrites && reserve(bodyBytes)) return true;
+    fullness.look();
+    return false;
+  }
+
+  /** Answers the writes that were refused as they came in. */
+  answerRefusedWrites(): void {
+    const { fullness } = this.#options;
+    const refused = fullness.takeRefused();
+    if (refused.length > 0) answerWithError(refused, fullness.error());
+  }
+
+  /** Refuses a batch, behind what its requesters wrote before. */
+  #refuseBatch(requests: readonly Request[]): void {
+    const { fullness, raft } = this.#options;
+    this.#proposals.push(new Proposal(raft.lastIndex, 0, requests, fullness.error()));
+    this.answerRefusedBatches();
+  }
+
+  /** Answers the refused batches that have no open proposal before them. */
+  answerRefusedBatches(): void {
+    if (this.#options.stateMachine.isWithinEntry) return;
+    let refused: Proposal | null;
+    while ((refused = this.#proposals.takeRefused()) !== null) answerUnknown(refused);
+  }
+}

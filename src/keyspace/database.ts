@@ -71,6 +71,11 @@ export class Database {
     return this.#keys.deadlines.size;
   }
 
+  /** See `Keyspace.dataBytes`. */
+  get dataBytes(): number {
+    return this.#lastSequence === 0 ? 0 : this.#keys.dataBytes;
+  }
+
   /** What keys and values take of memory, but for objects. */
   get storedBytes(): number {
     const { order, records, rows } = this.#keys;
@@ -386,6 +391,7 @@ export class Database {
     if (stored.rawEncoded) keys.records.setRaw(row, true);
     if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
     if (typeof value === "object") this.#placeFields(new KeyEntry(keys, row, key));
+    keys.records.measure();
     return true;
   }
 

@@ -2,13 +2,15 @@
 // users of ACL. What a text means is the affair of those who define it; whoever needs a compiled form keeps that himself and
 // makes it anew when the revision of its kind has moved.
 
+import { definitionBytes } from "./collections/data-size.ts";
+
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules. */
 export type DefinitionKind = "script" | "library" | "user";
 
 /** In the order of a snapshot. New kinds are added at the end. */
 export const definitionKinds: readonly DefinitionKind[] = ["script", "library", "user"];
 
-/** All operations are O(1) but `clear`, `entries`, and `totalBytes`. */
+/** All operations are O(1) but `clear` and `entries`. */
 export class Definitions {
   readonly #texts: Readonly<Record<DefinitionKind, Map<string, string>>> = {
     script: new Map(),
@@ -16,11 +18,17 @@ export class Definitions {
     user: new Map(),
   };
   readonly #revisions: Record<DefinitionKind, number> = { script: 0, library: 0, user: 0 };
+  #dataBytes = 0;
   /** Hears of every change. */
   readonly #changed: (kind: DefinitionKind, name: string) => void;
 
   constructor(changed: (kind: DefinitionKind, name: string) => void = () => undefined) {
     this.#changed = changed;
+  }
+
+  /** Their share of `Keyspace.dataBytes`. */
+  get dataBytes(): number {
+    return this.#dataBytes;
   }
 
   get(kind: DefinitionKind, name: string): string | undefined {
@@ -29,6 +37,7 @@ export class Definitions {
 
   /** Defines `name`, or gives it another text; its place in the order of definition stays. */
   set(kind: DefinitionKind, name: string, text: string): void {
+    this.#dataBytes += bytesOf(name, text) - bytesOf(name, this.get(kind, name));
     this.#texts[kind].set(name, text);
     this.#revisions[kind]++;
     this.#changed(kind, name);
@@ -36,6 +45,7 @@ export class Definitions {
 
   /** False when there was none. */
   delete(kind: DefinitionKind, name: string): boolean {
+    this.#dataBytes -= bytesOf(name, this.get(kind, name));
     const isGone = this.#texts[kind].delete(name);
     if (isGone) {
       this.#revisions[kind]++;
@@ -46,6 +56,7 @@ export class Definitions {
 
   clear(kind: DefinitionKind): void {
     const names = [...this.#texts[kind].keys()];
+    for (const name of names) this.#dataBytes -= bytesOf(name, this.get(kind, name));
     this.#texts[kind].clear();
     this.#revisions[kind]++;
     for (const name of names) this.#changed(kind, name);
@@ -72,4 +83,8 @@ export class Definitions {
   get isEmpty(): boolean {
     return definitionKinds.every((kind) => this.#texts[kind].size === 0);
   }
+}
+
+function bytesOf(name: string, text: string | undefined): number {
+  return text === undefined ? 0 : definitionBytes + name.length + text.length;
 }

@@ -120,6 +120,11 @@ export class KeyEntry implements WrittenKey {
     this.store.records.writeString(this.row, output);
   }
 
+  /** See `sizeOfKey`; without the expiry time. */
+  get recordBytes(): number {
+    return this.store.records.dataBytesOf(this.row);
+  }
+
   /** What name and value take of memory, looking at up to `samples` elements of a collection. */
   memoryBytes(samples: number): number {
     return this.store.records.memoryOf(this.row, samples);

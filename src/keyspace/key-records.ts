@@ -19,6 +19,7 @@ import {
   restingForms,
   typeAtRest,
 } from "./collections/collection-at-rest.ts";
+import { integerBytes, keyBytes } from "./collections/data-size.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { packMemory, textMemory } from "./collections/memory.ts";
 import { KeyRows } from "./key-rows.ts";
@@ -27,7 +28,7 @@ import { Objects } from "./objects.ts";
 import { RowQueue } from "./row-queue.ts";
 import { classFor, placeBytesFor, placeBytesMax } from "./size-classes.ts";
 import { lengthOf, StringBuffer, type StringValue } from "./string-value.ts";
-import { type Value, type ValueType, valueType } from "./value.ts";
+import { dataBytesOf, type Value, type ValueType, valueType } from "./value.ts";
 
 /** A value that is no text or number. */
 export type ObjectValue = Exclude<Value, string | number>;
@@ -58,11 +59,18 @@ const loopCharsMax = 16;
 export class KeyRecords {
   readonly rows = new KeyRows();
   readonly #blocks = new Blocks();
-  readonly #objects = new Objects<Value>();
+  readonly #objects = new Objects<Value>(dataBytesOf);
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
   /** Rows of collections that may be able to rest. */
   readonly #awake = new RowQueue(awakeMax);
+  /** The part of `dataBytes` that is not the objects'. */
+  #recordBytes = 0;
+
+  /** The sum of {@link dataBytesOf} all keys. Not to be read while a command is changing a value. */
+  get dataBytes(): number {
+    return this.#recordBytes + this.#objects.dataBytes;
+  }
 
   /** What names and values take, but for objects. */
   get totalBytes(): number {
@@ -93,6 +101,7 @@ export class KeyRecords {
   create(row: number, name: string, value: Value, mayRest = false): void {
     const isLong = name.length > nameBytesMax;
     if (isLong) this.#longNames.set(row, name);
+    this.#recordBytes += keyBytes + name.length;
     const record = this.#write(row, isLong ? isApart : name.length, value, mayRest);
     if (!isLong) writeText(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
   }
@@ -110,6 +119,7 @@ export class KeyRecords {
     } else if (typeof value === "string" && kind === textKind && staysInPlace(head, value)) {
       const from = (at << 2) + headBytes + nameLengthOf(head);
       writeText(this.#blocks.bytes[record >>> placeBits]!, from, value);
+      this.#recordBytes += value.length - (head >>> textShift);
       words[at + 1] = (head & 0xffff & ~rawFlag) | (value.length << textShift);
     } else this.#rewrite(row, value);
   }
@@ -118,6 +128,7 @@ export class KeyRecords {
   delete(row: number): void {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
+    this.#recordBytes -= this.#bytesInRecord(row, head);
     if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
     if (((head >>> nameShift) & nameMask) === isApart) this.#longNames.delete(row);
     this.#blocks.free(record);
@@ -152,7 +163,7 @@ export class KeyRecords {
   valueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
-    if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
+    if (kind === objectKind) return this.#objects.use(this.#objectPlaceOf(record));
     if (kind === textKind) return this.#textOf(record);
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
@@ -164,6 +175,7 @@ export class KeyRecords {
   seenValueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
+    if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
     return kind > 0 && kind <= restingKinds ? awoken(kind, this.#packOf(record)) : this.valueOf(row);
   }
 
@@ -230,6 +242,20 @@ export class KeyRecords {
     const words = this.#blocks.words[record >>> placeBits]!;
     const at = ((record & placeMask) << 2) + 1;
     words[at] = isRaw ? words[at]! | rawFlag : words[at]! & ~rawFlag;
+  }
+
+  /** The key's share of `Keyspace.dataBytes`, without its expiry time. */
+  dataBytesOf(row: number): number {
+    const record = this.rows.recordOf(row);
+    const head = this.#headOf(record);
+    const bytes = this.#bytesInRecord(row, head);
+    if ((head & kindMask) !== objectKind) return bytes;
+    return bytes + dataBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
+  }
+
+  /** Measures the objects that were used since `dataBytes` was last read, so that no single read has many to measure. */
+  measure(): void {
+    this.#objects.measure();
   }
 
   /** What name and value take, looking at up to `samples` elements of a collection. One that can rest counts as if it did. */
@@ -319,6 +345,7 @@ export class KeyRecords {
       else words[at + 2] = this.#objects.add(value);
       if (typeof value === "object" && !(value instanceof StringBuffer)) this.#awake.push(row);
     }
+    this.#recordBytes += valueBytesIn(words[at + 1]!);
     this.rows.setRecord(row, record);
     return record;
   }
@@ -327,6 +354,7 @@ export class KeyRecords {
   #rewrite(row: number, value: Value, mayRest = false): void {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
+    this.#recordBytes -= valueBytesIn(head);
     if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(old)));
     const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayRest);
     const from = this.#nameFrom(old);
@@ -339,6 +367,12 @@ export class KeyRecords {
     this.#blocks.free(old);
   }
 
+  /** What a key adds to `#recordBytes`. */
+  #bytesInRecord(row: number, head: number): number {
+    const length = (head >>> nameShift) & nameMask;
+    return keyBytes + (length === isApart ? this.#longNames.get(row)!.length : length) + valueBytesIn(head);
+  }
+
   #headOf(record: number): number {
     return this.#blocks.words[record >>> placeBits]![((record & placeMask) << 2) + 1]!;
   }
@@ -348,7 +382,7 @@ export class KeyRecords {
   }
 
   #objectAt(record: number): ObjectValue | null {
-    const value = this.#objects.get(this.#objectPlaceOf(record));
+    const value = this.#objects.use(this.#objectPlaceOf(record));
     return typeof value === "object" ? value : null;
   }
 
@@ -393,6 +427,11 @@ function fourChars(text: string, at: number): number {
 function nameLengthOf(head: number): number {
   const length = (head >>> nameShift) & nameMask;
   return length === isApart ? 0 : length;
+}
+
+/** `dataBytesOf` a value that is in its record; 0 for an object. */
+function valueBytesIn(head: number): number {
+  return (head & kindMask) === integerKind ? integerBytes : head >>> textShift;
 }
 
 /** How long a record is in which the value rests; 0 when it cannot. */

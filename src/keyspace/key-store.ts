@@ -7,6 +7,7 @@
 // What they no longer need is given back by `tidy`, which is to be called between commands, again and again: it moves records and rows, and
 // puts small collections to rest. Nobody may keep the number of a row meanwhile, but an entry of `FieldDeadlines`.
 
+import { expiryBytes } from "./collections/data-size.ts";
 import { HashValue } from "./collections/hash-value.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { KeyEntry } from "./key-entry.ts";
@@ -31,6 +32,11 @@ export class KeyStore {
   readonly table = new KeyTable(this.records);
   readonly order = new KeyOrder(this.rows);
   readonly deadlines = new DeadlineHeap(this.rows);
+
+  /** See `Keyspace.dataBytes`. */
+  get dataBytes(): number {
+    return this.records.dataBytes + this.deadlines.size * expiryBytes;
+  }
 
   /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayRest`: nobody uses the value any more. */
   place(row: number, key: string, value: Value, mayRest = false): void {
@@ -62,6 +68,7 @@ export class KeyStore {
     const { records, rows } = this;
     const drowsy = Math.ceil(records.awakeCount / drowsiness);
     records.rest(isIdle || records.isRestless ? countMax : Math.min(countMax, drowsy));
+    records.measure();
     const hasMovedRecords = records.tidy(countMax);
     const hasMovedRows = rows.tidy(countMax, (from, to) => this.#renumber(from, to));
     const hasMovedChunks = this.order.tidy(countMax);

@@ -108,6 +108,16 @@ export class Keyspace {
     return this.#timeline.revision;
   }
 
+  /**
+   * The size of the data: `sizeOfKey` of every stored key, plus the definitions. It follows from replicated state alone
+   * (collections/data-size.ts), so commands may be refused by it. O(1). To be read between commands, which may be those of a script.
+   */
+  get dataBytes(): number {
+    let bytes = this.definitions.dataBytes;
+    for (let index = 0; index < this.databases.length; index++) bytes += this.databases[index]!.dataBytes;
+    return bytes;
+  }
+
   /** What the blocks of all databases take of memory. */
   get storedBytes(): number {
     return this.databases.reduce((bytes, { storedBytes }) => bytes + storedBytes, 0);

@@ -2,8 +2,7 @@
 // keyspace, but this only by a full collection, for which the runtime sees no reason in a process that shrinks. Like that memory the count
 // is the whole process's, and nothing that replicas share depends on it.
 
-import { lengthOf } from "./string-value.ts";
-import { isString, type Value } from "./value.ts";
+import { dataBytesOf, type Value } from "./value.ts";
 
 let totalBytes = 0;
 
@@ -14,5 +13,5 @@ export function bytesLeftBehind(): number {
 
 /** A value that lay in no block is its key's no more. */
 export function leaveValue(value: Value): void {
-  totalBytes += isString(value) ? lengthOf(value) : value.memoryBytes(1);
+  totalBytes += dataBytesOf(value);
 }

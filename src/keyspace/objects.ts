@@ -1,42 +1,82 @@
 // Values that are objects, or too long for a block, by number. In pages: when the runtime looks for young garbage, it reads again all of
 // an array into which something new was put.
+//
+// Their total size is kept here too. Commands change objects in place, and not every change is reported to the database: a ZADD that adds
+// nothing may still convert a listpack. So a value leaves the total when it is handed out, and is measured again when the total is read.
 
 const pageShift = 10;
 const pageMask = (1 << pageShift) - 1;
 
+/** In place of the size of a value that is not in the total. */
+const unmeasured = -1;
+
 export class Objects<Value> {
+  readonly #sizeOf: (value: Value) => number;
   readonly #pages: (Value | number)[][] = [];
+  /** What each value adds to `#measuredBytes`, in pages like the values. */
+  readonly #sizes: number[][] = [];
+  /** The numbers whose size is `unmeasured`, each once. Some may have been freed since. */
+  readonly #unmeasured: number[] = [];
+  #measuredBytes = 0;
   #fresh = 0;
   /** The first number that was given back; in its place stands the next. -1 for none. */
   #free = -1;
   #used = 0;
 
+  /** `sizeOf` takes O(1). No value is a number. */
+  constructor(sizeOf: (value: Value) => number) {
+    this.#sizeOf = sizeOf;
+  }
+
+  /** The sum of the sizes of all values. O(1) for each value that was added or handed out since the last call. */
+  get dataBytes(): number {
+    if (this.#unmeasured.length > 0) this.measure();
+    return this.#measuredBytes;
+  }
+
   add(value: Value): number {
     this.#used++;
     let at = this.#free;
-    if (at < 0) at = this.#fresh++;
-    else this.#free = Number(this.#pages[at >>> pageShift]![at & pageMask]!);
+    if (at < 0) {
+      at = this.#fresh++;
+      (this.#sizes[at >>> pageShift] ??= [])[at & pageMask] = 0;
+    } else this.#free = Number(this.#pages[at >>> pageShift]![at & pageMask]!);
     const page = (this.#pages[at >>> pageShift] ??= []);
     page[at & pageMask] = value;
+    this.#forgetSize(at);
     return at;
   }
 
+  /** The value, not to be changed. */
   get(at: number): Value {
     return this.#pages[at >>> pageShift]![at & pageMask] as Value;
   }
 
-  set(at: number, value: Value): void {
-    this.#pages[at >>> pageShift]![at & pageMask] = value;
+  /** The value, which may be changed until the total is next read. */
+  use(at: number): Value {
+    this.#forgetSize(at);
+    return this.get(at);
   }
 
   /** Returns the value that had the number. */
   delete(at: number): Value {
-    const value = this.get(at);
+    const value = this.use(at);
     this.#pages[at >>> pageShift]![at & pageMask] = this.#free;
     this.#free = at;
     this.#used--;
     if (this.#used === 0 && this.#pages.length > 1) this.#giveBack();
     return value;
+  }
+
+  /** Brings the total up to date. Nobody is in the midst of changing a value. */
+  measure(): void {
+    while (this.#unmeasured.length > 0) {
+      const at = this.#unmeasured.pop()!;
+      const value = this.#pages[at >>> pageShift]![at & pageMask]!;
+      const size = typeof value === "number" ? 0 : this.#sizeOf(value);
+      this.#sizes[at >>> pageShift]![at & pageMask] = size;
+      this.#measuredBytes += size;
+    }
   }
 
   /** Lets go of a page, whose values it shows to `leave`; false when there are no more. None is asked for any more. */
@@ -46,9 +86,20 @@ export class Objects<Value> {
     return page !== undefined;
   }
 
+  #forgetSize(at: number): void {
+    const sizes = this.#sizes[at >>> pageShift]!;
+    const size = sizes[at & pageMask]!;
+    if (size === unmeasured) return;
+    sizes[at & pageMask] = unmeasured;
+    this.#measuredBytes -= size;
+    this.#unmeasured.push(at);
+  }
+
   /** Nothing is left: once all collections rest, nobody needs the pages. */
   #giveBack(): void {
     this.#pages.length = 0;
+    this.#sizes.length = 0;
+    this.#unmeasured.length = 0;
     this.#fresh = 0;
     this.#free = -1;
   }

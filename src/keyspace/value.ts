@@ -3,6 +3,7 @@
 
 import { parseInt64, parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import type { Collection, CollectionEncoding, CollectionType } from "./collections/collection.ts";
+import { integerBytes } from "./collections/data-size.ts";
 import type { StoredKey } from "./key-entry.ts";
 import { StringBuffer, type StringValue } from "./string-value.ts";
 
@@ -34,6 +35,12 @@ export function isString(value: Value): value is StringValue {
 /** As TYPE names it. */
 export function valueType(value: Value): ValueType {
   return isString(value) ? "string" : value.type;
+}
+
+/** Its share of `Keyspace.dataBytes`. A string counts its length, whether it is a text or a buffer at the moment. O(1). */
+export function dataBytesOf(value: Value): number {
+  if (typeof value === "number") return integerBytes;
+  return typeof value === "string" || value instanceof StringBuffer ? value.length : value.dataBytes;
 }
 
 /** A value of its own that equals `value`, for COPY. O(n) but for strings. */

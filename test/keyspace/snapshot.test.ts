@@ -84,8 +84,8 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
     const stream = new StreamValue();
     const group = new StreamGroup("group", { ms: 5, seq: 2n ** 63n }, null);
     const consumers = ["a", "b", "c"].map((name) => new StreamConsumer(name, 1_700_000_000_000));
-    for (const consumer of consumers) group.consumers.add(consumer);
-    stream.groups.add(group);
+    for (const consumer of consumers) group.addConsumer(consumer);
+    stream.addGroup(group);
     for (let ms = 1; ms <= 30_000; ms++) {
       const id = { ms, seq: 0 };
       stream.append(id, ["field", `value ${ms}`, "other", "x".repeat(ms % 100)]);

@@ -22,8 +22,8 @@ function payloadWithTime(seenMs: number): Buffer {
   const stream = new StreamValue();
   stream.append({ ms: 1, seq: 1 }, ["a", "b"]);
   const group = new StreamGroup("group", minStreamId, 0);
-  group.consumers.add(new StreamConsumer("consumer", seenMs));
-  stream.groups.add(group);
+  group.addConsumer(new StreamConsumer("consumer", seenMs));
+  stream.addGroup(group);
   return Buffer.from(dumpOf(stream) ?? "", "latin1");
 }
 

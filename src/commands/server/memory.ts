@@ -2,14 +2,15 @@
 // asked, so what Redis tells of its own has no counterpart here and is left out.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { memoryOfKey } from "../../keyspace/key-memory.ts";
+import { replicatedLimitsLevel } from "../../base/version.ts";
+import { memoryOfKey, sizeOfKey } from "../../keyspace/key-memory.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, ContainerCommand, DataCommand, LocalCommand } from "../command.ts";
 import type { MemoryFigures } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
 
-/** As many elements of a collection are looked at unless SAMPLES says otherwise. */
+/** Below feature level 9, as many elements of a collection are looked at unless SAMPLES says otherwise. */
 const samplesByDefault = 5;
 
 /** From here on DOCTOR looks closer, and complains. */
@@ -24,7 +25,7 @@ const usage = {
   summary: "Estimates how many bytes of memory a key and its value take.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(N) with N elements to look at",
+  complexity: "O(1)",
   arity: -3,
   flags: ["readonly"],
   keySpecs: [oneKey(2, "RO")],
@@ -32,7 +33,7 @@ const usage = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", token: "SAMPLES", optional: true },
   ],
-  run({ db, reply }, args) {
+  run({ db, keyspace, reply }, args) {
     let samples: number | bigint = samplesByDefault;
     for (let at = 3; at < args.length; at += 2) {
       if (args[at]?.toLowerCase() !== "samples" || at + 1 === args.length) return reply.error(errors.syntax);
@@ -43,6 +44,7 @@ const usage = {
     }
     const entry = db.peek(args[2] ?? "");
     if (entry === undefined) reply.nil();
+    else if (keyspace.level >= replicatedLimitsLevel) reply.integer(sizeOfKey(entry));
     else reply.integer(memoryOfKey(entry, samples === 0 ? Infinity : Number(samples)));
   },
 } as const satisfies DataCommand;

@@ -23,8 +23,6 @@ import type { Change } from "../../shards/change-record.ts";
 /** A piece holds so many keys at most, and is full with so many bytes: to write one into the log must hold up nobody. */
 export const pieceKeysMax = 1000;
 const pieceBytesMax = 256 * 1024;
-/** More samples of a collection tell little more of its size. */
-const memorySamples = 5;
 
 export interface Piece {
   readonly texts: readonly string[];
@@ -83,7 +81,7 @@ class PieceMaker {
   add(dbIndex: number, entry: KeyEntry): void {
     this.count++;
     this.#copied[dbIndex]?.add(entry);
-    this.#bytes += entry.memoryBytes(memorySamples);
+    this.#bytes += entry.recordBytes;
   }
 
   addGone(dbIndex: number, key: string): void {

@@ -13,7 +13,7 @@ export function consumerOf(
   let consumer = group.consumers.find({ name });
   if (consumer === undefined) {
     consumer = new StreamConsumer(name, nowMs);
-    group.consumers.add(consumer);
+    group.addConsumer(consumer);
     db.notice(key, "xgroup-createconsumer");
   }
   consumer.seenMs = nowMs;

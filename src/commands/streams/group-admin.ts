@@ -104,10 +104,9 @@ const destroy = {
     const entry = findCollection(context, args[2]!, StreamValue);
     if (entry === null) return;
     if (entry === undefined) return reply.error(errors.groupNeedsKey);
-    const { groups } = entry.value;
-    const found = groups.find({ name: args[3]! });
+    const found = entry.value.groups.find({ name: args[3]! });
     if (found === undefined) return reply.integer(0);
-    groups.delete(found);
+    entry.value.deleteGroup(found);
     context.db.changed(entry);
     reply.integer(1);
   },
@@ -239,7 +238,7 @@ function createGroup(context: DataContext, args: readonly string[]): void {
   if (id === null) return reply.error(errors.streamIdInvalid);
   const stream = entry?.value ?? new StreamValue();
   if (stream.groups.find({ name }) !== undefined) return reply.error(errors.groupExists);
-  stream.groups.add(new StreamGroup(name, id, options.entriesRead));
+  stream.addGroup(new StreamGroup(name, id, options.entriesRead));
   keepCollection(context, keyName, entry, stream);
   reply.ok();
 }

@@ -17,6 +17,8 @@ export interface Collection {
   readonly size: number;
   /** Its key must go, since nothing is left in it. */
   readonly isSpent: boolean;
+  /** Its share of `Keyspace.dataBytes`; see data-size.ts. For one that can be packed into a record, its bytes there. O(1). */
+  readonly dataBytes: number;
   /** An equal value that shares nothing that changes. O(n). */
   copy(): Collection;
   /**
@@ -24,7 +26,7 @@ export interface Collection {
    * after every few numbers and texts: the writer may begin a new chunk there. It must not change meanwhile.
    */
   write(writer: PartWriter): Generator<void, void, void>;
-  /** About how many bytes of memory it takes, looking at up to `samples` elements. */
+  /** For MEMORY USAGE below feature level 9: about how much memory it takes, looking at up to `samples` elements. */
   memoryBytes(samples: number): number;
 }
 

@@ -5,9 +5,11 @@
 // added; in a table the last field takes the place of one that is removed.
 
 import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
+import { fieldExpiriesBytes, fieldExpiryBytes } from "./data-size.ts";
 import { type TextOutput, textAt, writeTextAt } from "./listpack-entry.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
 import {
+  bytesOfPack,
   copyOfPack,
   emptyListpack,
   endOf,
@@ -66,6 +68,13 @@ export class HashValue implements Collection {
 
   get isSpent(): boolean {
     return this.size === 0;
+  }
+
+  get dataBytes(): number {
+    const bytes = this.#pack === null ? this.#table!.dataBytes : bytesOfPack(this.#pack);
+    return this.#deadlines === null
+      ? bytes
+      : bytes + fieldExpiriesBytes + this.#deadlines.size * fieldExpiryBytes;
   }
 
   /** See `StringTable.hasRoomFor`. */

@@ -29,6 +29,14 @@ export function lengthOf(node: Node): number {
   return typeof node === "string" ? 1 : entryCount(node);
 }
 
+/** Where Redis begins and ends the entries of a listpack. */
+export const packFrameBytes = 7;
+
+/** What its elements take; splitting and joining nodes does not change the sum. */
+export function elementBytesOf(node: Node): number {
+  return typeof node === "string" ? node.length : bytesOfPack(node) - packFrameBytes;
+}
+
 /** A node of its own for `text`. */
 export function nodeOf(text: string): Node {
   if (text.length > nodeBytesMax) return text;

@@ -3,8 +3,10 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
+import { nodeBytes } from "./data-size.ts";
 import {
   distancesTo,
+  elementBytesOf,
   hasRoom,
   joinedNode,
   joinedNodes,
@@ -15,6 +17,7 @@ import {
   nodeBytesMax,
   nodeOf,
   nodeWithout,
+  packFrameBytes,
   writeElements,
 } from "./list-nodes.ts";
 import { soughtText, textAt, type TextOutput } from "./listpack-entry.ts";
@@ -34,13 +37,12 @@ import {
 } from "./listpack.ts";
 import { packMemory, textMemory } from "./memory.ts";
 
-/** Where Redis begins and ends the entries of a listpack. */
-const packFrameBytes = 7;
-
 export class ListValue implements Collection {
   readonly type = "list";
   #nodes: Node[] = [];
   #size = 0;
+  /** The sum of `elementBytesOf` all nodes. */
+  #elementBytes = 0;
   /** Redis would have begun a quicklist, and not gone back: what OBJECT ENCODING tells. */
   #isLong = false;
 
@@ -49,6 +51,7 @@ export class ListValue implements Collection {
     const list = new ListValue();
     list.#nodes.push(pack);
     list.#size = entryCount(pack);
+    list.#elementBytes = elementBytesOf(pack);
     return list;
   }
 
@@ -70,30 +73,24 @@ export class ListValue implements Collection {
     return this.#size === 0;
   }
 
+  get dataBytes(): number {
+    return this.#elementBytes + (this.pack === null ? this.#nodes.length * nodeBytes : packFrameBytes);
+  }
+
   /**
    * To be called before texts of `bytes` in all are added in one go: takes the form that Redis gives the list then. For that it
    * counts no more of them than their chars, so a listpack may grow past its limit, until the next time.
    */
   expect(bytes: number): void {
-    if (this.#isLong) return;
-    // There are several nodes only after such a time.
-    let total = packFrameBytes + bytes;
-    for (let at = 0; at < this.#nodes.length; at++) {
-      const node = this.#nodes[at]!;
-      total += typeof node === "string" ? node.length : bytesOfPack(node) - packFrameBytes;
-    }
-    this.#isLong = total > nodeBytesMax;
+    if (!this.#isLong) this.#isLong = packFrameBytes + this.#elementBytes + bytes > nodeBytesMax;
   }
 
   pushFront(text: string): void {
     this.#size += 1;
     const node = this.#nodes[0];
-    if (typeof node === "object" && hasRoom(node, text)) {
-      this.#nodes[0] = insertEntry(node, firstEntry, text);
-      return;
-    }
+    if (typeof node === "object" && hasRoom(node, text)) return this.#insertInto(0, firstEntry, text);
     this.#trim(0);
-    this.#nodes.unshift(nodeOf(text));
+    this.#nodes.unshift(this.#newNode(text));
   }
 
   pushBack(text: string): void {
@@ -101,7 +98,7 @@ export class ListValue implements Collection {
     const last = this.#nodes.length - 1;
     if (this.#appendTo(last, text)) return;
     this.#trim(last);
-    this.#nodes.push(nodeOf(text));
+    this.#nodes.push(this.#newNode(text));
   }
 
   /** The list is not empty. */
@@ -143,7 +140,7 @@ export class ListValue implements Collection {
     const { nodeIndex, within } = this.#find(index);
     const node = this.#nodes[nodeIndex]!;
     if (typeof node !== "string" && hasRoom(node, text)) {
-      this.#nodes[nodeIndex] = replaceEntry(node, entryAt(node, within), text);
+      this.#replaceNode(nodeIndex, elementBytesOf(node), replaceEntry(node, entryAt(node, within), text));
       return this.#noteShrinking();
     }
     this.insertAt(index, text);
@@ -156,17 +153,15 @@ export class ListValue implements Collection {
     const { nodeIndex, within } = this.#find(index);
     const node = this.#nodes[nodeIndex]!;
     this.#size += 1;
-    if (typeof node === "object" && hasRoom(node, text)) {
-      this.#nodes[nodeIndex] = insertEntry(node, entryAt(node, within), text);
-      return;
-    }
+    if (typeof node === "object" && hasRoom(node, text))
+      return this.#insertInto(nodeIndex, entryAt(node, within), text);
     if (typeof node === "string" || within === 0) {
-      if (!this.#appendTo(nodeIndex - 1, text)) this.#nodes.splice(nodeIndex, 0, nodeOf(text));
+      if (!this.#appendTo(nodeIndex - 1, text)) this.#nodes.splice(nodeIndex, 0, this.#newNode(text));
       return;
     }
     const rest = removeEntries(copyOfPack(node), firstEntry, within);
     this.#nodes[nodeIndex] = removeEntries(node, entryAt(node, within), entryCount(rest));
-    this.#nodes.splice(nodeIndex + 1, 0, nodeOf(text), rest);
+    this.#nodes.splice(nodeIndex + 1, 0, this.#newNode(text), rest);
     this.#join(nodeIndex, nodeIndex + 3);
   }
 
@@ -187,9 +182,10 @@ export class ListValue implements Collection {
     for (let step = 0; step < nodes.length && removed < limit; step++) {
       const at = fromBack ? nodes.length - 1 - step : step;
       const length = lengthOf(nodes[at]!);
+      const oldBytes = elementBytesOf(nodes[at]!);
       const rest = nodeWithout(nodes[at]!, sought, limit - removed, fromBack);
       if (lengthOf(rest) === length) continue;
-      nodes[at] = rest;
+      this.#replaceNode(at, oldBytes, rest);
       removed += length - lengthOf(rest);
       from = Math.min(from, at);
       to = Math.max(to, at + 1);
@@ -205,6 +201,7 @@ export class ListValue implements Collection {
     const copy = new ListValue();
     copy.#nodes = this.#nodes.map((node) => (typeof node === "string" ? node : copyOfPack(node)));
     copy.#size = this.#size;
+    copy.#elementBytes = this.#elementBytes;
     copy.#isLong = this.#isLong;
     return copy;
   }
@@ -234,6 +231,7 @@ export class ListValue implements Collection {
       if (node === null || lengthOf(node) === 0) throw reader.damage("a node of a list is none");
       list.#nodes.push(node);
       list.#size += lengthOf(node);
+      list.#elementBytes += elementBytesOf(node);
     }
     return list;
   }
@@ -264,8 +262,27 @@ export class ListValue implements Collection {
   #appendTo(nodeIndex: number, text: string): boolean {
     const node = this.#nodes[nodeIndex];
     if (typeof node !== "object" || !hasRoom(node, text)) return false;
-    this.#nodes[nodeIndex] = insertEntry(node, endOf(node), text);
+    this.#insertInto(nodeIndex, endOf(node), text);
     return true;
+  }
+
+  /** Inserts `text` at `offset` of a node that is a pack. */
+  #insertInto(nodeIndex: number, offset: number, text: string): void {
+    const pack = this.#nodes[nodeIndex] as Listpack;
+    this.#replaceNode(nodeIndex, elementBytesOf(pack), insertEntry(pack, offset, text));
+  }
+
+  /** Packs change in place, so the caller takes `oldBytes` before the change. */
+  #replaceNode(nodeIndex: number, oldBytes: number, node: Node): void {
+    this.#elementBytes += elementBytesOf(node) - oldBytes;
+    this.#nodes[nodeIndex] = node;
+  }
+
+  /** A node for `text`, which the caller adds to the others. */
+  #newNode(text: string): Node {
+    const node = nodeOf(text);
+    this.#elementBytes += elementBytesOf(node);
+    return node;
   }
 
   /** Takes from a node at an end, if there is one, the room to grow: the next elements come into another. */
@@ -288,7 +305,10 @@ export class ListValue implements Collection {
     let at = nodeIndex;
     if (within > 0) left -= this.#cut(at++, within, left);
     let end = at;
-    while (left > 0 && lengthOf(nodes[end]!) <= left) left -= lengthOf(nodes[end++]!);
+    for (; left > 0 && lengthOf(nodes[end]!) <= left; end++) {
+      left -= lengthOf(nodes[end]!);
+      this.#elementBytes -= elementBytesOf(nodes[end]!);
+    }
     if (end > at) nodes.splice(at, end - at);
     if (left > 0) this.#cut(at, 0, left);
     this.#joinWithNext(at);
@@ -300,7 +320,7 @@ export class ListValue implements Collection {
   #cut(nodeIndex: number, within: number, count: number): number {
     const pack = this.#nodes[nodeIndex] as Listpack;
     const removed = Math.min(count, entryCount(pack) - within);
-    this.#nodes[nodeIndex] = removeEntries(pack, entryAt(pack, within), removed);
+    this.#replaceNode(nodeIndex, elementBytesOf(pack), removeEntries(pack, entryAt(pack, within), removed));
     return removed;
   }
 

@@ -1,5 +1,5 @@
-// What MEMORY USAGE tells beside the bytes that collections count themselves, from what the runtime was measured to take
-// (test/bench/memory.ts): for collections of ten to a million elements it is within a quarter of that.
+// What MEMORY USAGE tells below feature level 9, beside the bytes that collections count themselves. Scripts in the log may have stored
+// its answers, so these figures stay as they are. From that level on it answers by data-size.ts.
 
 import type { StoredString } from "../string-value.ts";
 

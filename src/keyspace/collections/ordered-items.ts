@@ -8,6 +8,9 @@ import { assert } from "../../base/assert.ts";
 
 const rowLengthMax = 512;
 
+/** Items that only their owner adds and deletes. */
+export type ReadonlyItems<Key, Item extends Key> = Omit<OrderedItems<Key, Item>, "add" | "delete">;
+
 /** `Key` is the fields that `compare` looks at; no two items have the same. */
 export class OrderedItems<Key, Item extends Key> {
   /** Below, at or above 0 as the first key is before, at or behind the second. */

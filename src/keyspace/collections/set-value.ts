@@ -6,9 +6,10 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
-import type { Integers } from "./integer-row.ts";
+import { integerRowBytes, type Integers } from "./integer-row.ts";
 import { textAt, type TextOutput, writeTextAt } from "./listpack-entry.ts";
 import {
+  bytesOfPack,
   copyOfPack,
   emptyListpack,
   endOf,
@@ -80,6 +81,11 @@ export class SetValue implements Collection {
 
   get isSpent(): boolean {
     return this.size === 0;
+  }
+
+  get dataBytes(): number {
+    if (this.#integers !== null) return integerRowBytes(this.#integers);
+    return this.#pack === null ? this.#table!.dataBytes : bytesOfPack(this.#pack);
   }
 
   /** See `StringTable.hasRoomFor`. */

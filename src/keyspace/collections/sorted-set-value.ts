@@ -8,8 +8,10 @@
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
+import { treeBytes, treeElementBytes } from "./data-size.ts";
 import { numberAt, textAt, type TextOutput, writeTextAt } from "./listpack-entry.ts";
 import {
+  bytesOfPack,
   copyOfPack,
   emptyListpack,
   endOf,
@@ -67,6 +69,12 @@ export class SortedSetValue implements Collection {
 
   get isSpent(): boolean {
     return this.size === 0;
+  }
+
+  get dataBytes(): number {
+    if (this.#pack !== null) return bytesOfPack(this.#pack);
+    const { members } = this.#table!;
+    return members.dataBytes + treeBytes + members.size * treeElementBytes;
   }
 
   /** See `StringTable.hasRoomFor`. */

@@ -75,7 +75,7 @@ export class StreamBuilder {
     this.#group = new StreamGroup(name, lastId, entriesRead);
     if (this.#stream.groups.find(this.#group) !== undefined)
       throw this.#damage("a group of a stream is there twice");
-    this.#stream.groups.add(this.#group);
+    this.#stream.addGroup(this.#group);
   }
 
   /** An entry that is pending in the last group. */
@@ -93,7 +93,7 @@ export class StreamBuilder {
     consumer.activeMs = activeMs;
     if (this.#group === null || this.#group.consumers.find(consumer) !== undefined)
       throw this.#damage("a consumer is there twice, or without a group");
-    this.#group.consumers.add(consumer);
+    this.#group.addConsumer(consumer);
     this.#consumer = consumer;
   }
 

@@ -1,7 +1,8 @@
 // The consumer groups of a stream: what each has been given, and which of it none of its consumers has acknowledged yet.
 
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import { OrderedItems } from "./ordered-items.ts";
+import { pendingEntryBytes, streamReaderBytes } from "./data-size.ts";
+import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
 
 export interface Named {
@@ -47,6 +48,11 @@ export class StreamConsumer implements Named {
   }
 }
 
+/** The sum of `dataBytes` of a stream's groups, which each of them keeps up to date. */
+export interface GroupsSize {
+  bytes: number;
+}
+
 /** A group; its consumers share the entries of the stream among them. */
 export class StreamGroup implements Named {
   readonly name: string;
@@ -54,24 +60,55 @@ export class StreamGroup implements Named {
   lastId: StreamId;
   /** How many entries were ever added up to `lastId`; null when that cannot be told. */
   entriesRead: Uint64 | null;
-  readonly pending = new OrderedItems<StreamId, PendingEntry>(compareIds);
-  readonly consumers = new OrderedItems<Named, StreamConsumer>(compareNames);
+  readonly #pending = new OrderedItems<StreamId, PendingEntry>(compareIds);
+  readonly #consumers = new OrderedItems<Named, StreamConsumer>(compareNames);
+  #dataBytes: number;
+  /** The size of all groups of its stream; null until it is in one. */
+  #total: GroupsSize | null = null;
 
   constructor(name: string, lastId: StreamId, entriesRead: Uint64 | null) {
     this.name = name;
     this.lastId = lastId;
     this.entriesRead = entriesRead;
+    this.#dataBytes = streamReaderBytes + name.length;
+  }
+
+  get pending(): ReadonlyItems<StreamId, PendingEntry> {
+    return this.#pending;
+  }
+
+  get consumers(): ReadonlyItems<Named, StreamConsumer> {
+    return this.#consumers;
+  }
+
+  /** With its consumers and pending entries; see `Collection.dataBytes`. */
+  get dataBytes(): number {
+    return this.#dataBytes;
+  }
+
+  /** Adds its size to `total`, and every later change of it. */
+  countIn(total: GroupsSize): void {
+    this.#total = total;
+    total.bytes += this.#dataBytes;
+  }
+
+  /** Adds a consumer whose name is not inside, and who has no pending entries. */
+  addConsumer(consumer: StreamConsumer): void {
+    this.#consumers.add(consumer);
+    this.#grow(streamReaderBytes + consumer.name.length);
   }
 
   /** Adds an entry that is not pending to those of `consumer`. */
   addPending(entry: PendingEntry): void {
-    this.pending.add(entry);
+    this.#pending.add(entry);
+    this.#grow(pendingEntryBytes);
     entry.consumer.pending.add(entry);
   }
 
   /** Takes out an entry that is pending. */
   deletePending(entry: PendingEntry): void {
-    this.pending.delete(entry);
+    this.#pending.delete(entry);
+    this.#grow(-pendingEntryBytes);
     entry.consumer.pending.delete(entry);
   }
 
@@ -85,8 +122,9 @@ export class StreamGroup implements Named {
 
   /** Removes a consumer that is inside, and what is pending with it. */
   deleteConsumer(consumer: StreamConsumer): void {
-    for (const entry of consumer.pending.from()) this.pending.delete(entry);
-    this.consumers.delete(consumer);
+    for (const entry of consumer.pending.from()) this.#pending.delete(entry);
+    this.#consumers.delete(consumer);
+    this.#grow(-(streamReaderBytes + consumer.name.length + consumer.pending.size * pendingEntryBytes));
   }
 
   copy(): StreamGroup {
@@ -94,12 +132,17 @@ export class StreamGroup implements Named {
     for (const { name, seenMs, activeMs } of this.consumers.from()) {
       const consumer = new StreamConsumer(name, seenMs);
       consumer.activeMs = activeMs;
-      copy.consumers.add(consumer);
+      copy.addConsumer(consumer);
     }
     for (const entry of this.pending.from()) {
       const consumer = copy.consumers.find(entry.consumer)!;
       copy.addPending(new PendingEntry(entry, consumer, entry.deliveredMs, entry.deliveryCount));
     }
     return copy;
+  }
+
+  #grow(bytes: number): void {
+    this.#dataBytes += bytes;
+    if (this.#total !== null) this.#total.bytes += bytes;
   }
 }

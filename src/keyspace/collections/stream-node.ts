@@ -10,6 +10,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { addToUint64, differenceOf, type Uint64 } from "../../base/numbers/uint64.ts";
 import { integerAt, isInteger, isText, isThisInteger, textAt } from "./listpack-entry.ts";
+import { nodeBytes } from "./data-size.ts";
 import {
   appendEntries,
   bytesOfPack,
@@ -77,6 +78,11 @@ export class StreamNode implements StreamId {
   /** All of its bytes; not to be changed, and good until the node changes. */
   get bytes(): Uint8Array {
     return this.#pack.subarray(0, bytesOfPack(this.#pack));
+  }
+
+  /** See `Collection.dataBytes`. */
+  get dataBytes(): number {
+    return nodeBytes + bytesOfPack(this.#pack);
   }
 
   get memoryBytes(): number {

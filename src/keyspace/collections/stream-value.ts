@@ -5,9 +5,10 @@ import { assert } from "../../base/assert.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { addToUint64, lowerHalfOf, type Uint64, upperHalfOf } from "../../base/numbers/uint64.ts";
 import type { Collection, PartWriter } from "./collection.ts";
-import { OrderedItems } from "./ordered-items.ts";
+import { streamBytes } from "./data-size.ts";
+import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { emptyRadixTreeSize, radixNodesFor } from "./radix-tree-size.ts";
-import { compareNames, type Named, type StreamGroup } from "./stream-group.ts";
+import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./stream-group.ts";
 import { compareIds, maxStreamId, minStreamId, type StreamId } from "./stream-id.ts";
 import { type EntryPlace, StreamNode } from "./stream-node.ts";
 
@@ -39,8 +40,11 @@ export class StreamValue implements Collection {
   maxDeletedId = minStreamId;
   /** How many entries were ever added, or what XSETID has put in its place. */
   entriesAdded: Uint64 = 0;
-  readonly groups = new OrderedItems<Named, StreamGroup>(compareNames);
+  readonly #groups = new OrderedItems<Named, StreamGroup>(compareNames);
+  readonly #groupsSize: GroupsSize = { bytes: 0 };
   readonly #nodes = new OrderedItems<StreamId, StreamNode>(compareIds);
+  /** The sum of `dataBytes` of the nodes. */
+  #nodesBytes = 0;
   #radixTreeSize = emptyRadixTreeSize;
   #size = 0;
   #firstId = minStreamId;
@@ -51,6 +55,14 @@ export class StreamValue implements Collection {
 
   get isSpent(): boolean {
     return false;
+  }
+
+  get dataBytes(): number {
+    return streamBytes + this.#nodesBytes + this.#groupsSize.bytes;
+  }
+
+  get groups(): ReadonlyItems<Named, StreamGroup> {
+    return this.#groups;
   }
 
   /** Of the first entry; 0-0 when there is none. */
@@ -83,7 +95,9 @@ export class StreamValue implements Collection {
       node = StreamNode.for(id, fields);
       this.#insertNode(node);
     }
+    const oldBytes = node.dataBytes;
     node.append(id, fields);
+    this.#nodesBytes += node.dataBytes - oldBytes;
     this.#size += 1;
     if (this.#size === 1) this.#firstId = id;
     this.lastId = id;
@@ -95,6 +109,18 @@ export class StreamValue implements Collection {
     this.#insertNode(node);
     this.#size += node.size;
     if (this.#size === node.size) this.#findFirst();
+  }
+
+  /** Adds a group whose name is not inside. */
+  addGroup(group: StreamGroup): void {
+    this.#groups.add(group);
+    group.countIn(this.#groupsSize);
+  }
+
+  /** Removes a group that is inside; it is not changed afterwards. */
+  deleteGroup(group: StreamGroup): void {
+    this.#groups.delete(group);
+    this.#groupsSize.bytes -= group.dataBytes;
   }
 
   /** The entries in `[from, to]`, in order. The stream must not change meanwhile. O(log n) to begin. */
@@ -139,7 +165,7 @@ export class StreamValue implements Collection {
     const place = node && placeOf(node, id);
     if (node === undefined || place === undefined) return false;
     if (node.size === 1) this.#removeNode(node);
-    else node.delete([place]);
+    else this.#deleteFrom(node, [place]);
     this.#size -= 1;
     if (compareIds(id, this.maxDeletedId) > 0) this.maxDeletedId = { ms: id.ms, seq: id.seq };
     if (compareIds(id, this.#firstId) === 0) this.#findFirst();
@@ -170,7 +196,7 @@ export class StreamValue implements Collection {
   copy(): StreamValue {
     const copy = new StreamValue();
     for (const node of this.#nodes.from()) copy.appendNode(node.copy());
-    for (const group of this.groups.from()) copy.groups.add(group.copy());
+    for (const group of this.groups.from()) copy.addGroup(group.copy());
     copy.lastId = this.lastId;
     copy.maxDeletedId = this.maxDeletedId;
     copy.entriesAdded = this.entriesAdded;
@@ -206,7 +232,7 @@ export class StreamValue implements Collection {
     let groupBytes = 0;
     for (const group of this.groups.from())
       groupBytes += (1 + group.consumers.size) * readerBytes + group.pending.size * pendingBytes;
-    return Math.round(streamBytes + this.#nodes.size * perNode + groupBytes);
+    return Math.round(ownBytes + this.#nodes.size * perNode + groupBytes);
   }
 
   /** The node where `id` is, if it is anywhere: the last that begins at or before it, or the first. */
@@ -217,11 +243,19 @@ export class StreamValue implements Collection {
   #insertNode(node: StreamNode): void {
     this.#radixTreeSize += radixNodesFor(this.#nodes, node);
     this.#nodes.add(node);
+    this.#nodesBytes += node.dataBytes;
   }
 
   #removeNode(node: StreamNode): void {
     this.#nodes.delete(node);
+    this.#nodesBytes -= node.dataBytes;
     this.#radixTreeSize -= radixNodesFor(this.#nodes, node);
+  }
+
+  #deleteFrom(node: StreamNode, entries: readonly EntryPlace[]): void {
+    const oldBytes = node.dataBytes;
+    node.delete(entries);
+    this.#nodesBytes += node.dataBytes - oldBytes;
   }
 
   /** Deletes from the beginning of a node what is not to stay; some of it does. */
@@ -235,7 +269,7 @@ export class StreamValue implements Collection {
       if (stays) break;
       if (!entry.isDeleted) doomed.push(entry);
     }
-    node.delete(doomed);
+    this.#deleteFrom(node, doomed);
     this.#size -= doomed.length;
   }
 
@@ -258,8 +292,8 @@ export function textBytesOf(texts: readonly string[]): number {
   return total;
 }
 
-/** What the stream itself takes in memory; a group or a consumer; a pending entry with its places in two lists. */
-const streamBytes = 450;
+/** For `memoryBytes`: what the stream itself takes; a group or a consumer; a pending entry with its places in two lists. */
+const ownBytes = 450;
 const readerBytes = 400;
 const pendingBytes = 105;
 

@@ -9,6 +9,7 @@
 // one. They follow from the order of additions and removals alone, never from the hash: replicas agree on them, whatever
 // the seed of each.
 
+import { tableBytes, tableElementBytes } from "./data-size.ts";
 import { HashIndex } from "./hash-index.ts";
 import type { TextOutput } from "./listpack-entry.ts";
 import { hashOf } from "./string-hash.ts";
@@ -68,6 +69,11 @@ export class StringTable {
     // All pages are as long as the first.
     const pageBytes = this.#pages.length * this.#pages[0]!.length * 4;
     return this.#texts.memoryBytes + this.#index.memoryBytes + pageBytes;
+  }
+
+  /** See `Collection.dataBytes`. */
+  get dataBytes(): number {
+    return tableBytes + this.#size * tableElementBytes + this.#texts.dataBytes;
   }
 
   /** `position` is in `[0, size)`, here and below. */

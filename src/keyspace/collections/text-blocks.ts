@@ -11,6 +11,7 @@
 // owner moves what is in sparse blocks, a few records with each change: `beginLeaving`, `isLeaving`, `copyOut`, `leave`.
 
 import { assert } from "../../base/assert.ts";
+import { longTextBytes } from "./data-size.ts";
 import type { TextOutput } from "./listpack-entry.ts";
 import { hashOf, hashOfBytes } from "./string-hash.ts";
 import { textLimits } from "./text-limits.ts";
@@ -40,7 +41,6 @@ const loopCharsMax = 64;
 
 /** What a block takes beside its bytes. */
 const blockObjectBytes = 120;
-const stringObjectBytes = 40;
 
 const noBytes = Buffer.allocUnsafeSlow(0);
 
@@ -74,6 +74,11 @@ export class TextBlocks {
   /** All bytes of memory. O(1). */
   get memoryBytes(): number {
     return this.#totalBytes + this.#longBytes + this.#blocks.length * blockObjectBytes;
+  }
+
+  /** What the texts and values take without dead bytes and spare capacity: the same on every replica. */
+  get dataBytes(): number {
+    return this.#contentBytes + this.#longBytes;
   }
 
   /** There is so much that one more command may be too much. */
@@ -366,7 +371,7 @@ export class TextBlocks {
   #writeLong(block: Buffer, at: number, text: string): void {
     const number = this.#freeLongTexts.pop() ?? this.#longTexts.length;
     this.#longTexts[number] = text;
-    this.#longBytes += stringObjectBytes + text.length;
+    this.#longBytes += longTextBytes + text.length;
     block[at] = longHead;
     block.writeUInt32LE(number, at + 1);
   }
@@ -379,7 +384,7 @@ export class TextBlocks {
   #releaseLong(block: Buffer, at: number): void {
     if (block[at] !== longHead) return;
     const number = block.readUInt32LE(at + 1);
-    this.#longBytes -= stringObjectBytes + this.#longTexts[number]!.length;
+    this.#longBytes -= longTextBytes + this.#longTexts[number]!.length;
     this.#longTexts[number] = "";
     this.#freeLongTexts.push(number);
   }

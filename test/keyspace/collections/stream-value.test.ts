@@ -127,10 +127,10 @@ test("groups and what is pending in them are copied and read back", () => {
   const counts: Uint64[] = [1, 2 ** 53 - 1, uint64Max];
   for (const name of ["b", "a", ""]) {
     const group = new StreamGroup(name, { ms: 5, seq: uint64Max }, name === "a" ? null : 7);
-    stream.groups.add(group);
+    stream.addGroup(group);
     for (const consumerName of ["y", "x"]) {
       const consumer = new StreamConsumer(consumerName, 1000);
-      group.consumers.add(consumer);
+      group.addConsumer(consumer);
       if (name === "") continue;
       consumer.activeMs = 900;
       for (const [at, count] of counts.entries())

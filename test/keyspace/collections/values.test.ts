@@ -8,6 +8,7 @@ import { soughtText } from "../../../src/keyspace/collections/listpack-entry.ts"
 import { ListValue } from "../../../src/keyspace/collections/list-value.ts";
 import { SetValue } from "../../../src/keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../../src/keyspace/collections/sorted-set-value.ts";
+import { recountValue } from "../recount.ts";
 import { fromParts, partsOf } from "./parts.ts";
 import { awkwardText, commonText } from "./texts.ts";
 
@@ -20,8 +21,9 @@ function readBack<Value extends Collection>(
 ): Value[] {
   const parts = partsOf(value);
   const copies = [1, 7, 1_000_000].map((size) => fromParts(parts, read, size));
-  for (const copy of copies)
-    expect([copy.encoding, copy.memoryBytes(5)]).toEqual([value.encoding, expect.any(Number)]);
+  const expected = [value.encoding, recountValue(value)];
+  for (const each of [value, value.copy(), ...copies])
+    expect([each.encoding, each.dataBytes]).toEqual(expected);
   return copies;
 }
 

@@ -1,0 +1,76 @@
+// The size of the data, counted from the elements and with the formula's terms spelled out: it shares no counter with the keyspace.
+
+import { HashValue } from "../../src/keyspace/collections/hash-value.ts";
+import { integerRow } from "../../src/keyspace/collections/integer-row.ts";
+import { ListValue } from "../../src/keyspace/collections/list-value.ts";
+import { SetValue } from "../../src/keyspace/collections/set-value.ts";
+import { SortedSetValue } from "../../src/keyspace/collections/sorted-set-value.ts";
+import { StreamValue } from "../../src/keyspace/collections/stream-value.ts";
+import { definitionKinds } from "../../src/keyspace/definitions.ts";
+import type { StoredKey } from "../../src/keyspace/key-entry.ts";
+import type { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { stringOf } from "../../src/keyspace/string-value.ts";
+import { isString, type Value } from "../../src/keyspace/value.ts";
+import { partsOf } from "./collections/parts.ts";
+
+export function recount({ databases, definitions }: Keyspace): number {
+  let bytes = 0;
+  for (const database of databases) for (const entry of database.storedEntries()) bytes += recountKey(entry);
+  for (const kind of definitionKinds)
+    for (const [name, text] of definitions.entries(kind)) bytes += 96 + name.length + text.length;
+  return bytes;
+}
+
+export function recountKey({ key, value, expireAtMs }: StoredKey): number {
+  return 72 + key.length + (expireAtMs === 0 ? 0 : 12) + recountValue(value);
+}
+
+export function recountValue(value: Value): number {
+  if (typeof value === "number") return 8;
+  if (isString(value)) return stringOf(value).length;
+  if (value instanceof ListValue) return listBytes(value);
+  if (value instanceof StreamValue) return streamBytes(value);
+  if (value instanceof SetValue && value.integers !== null) return integerRow(value.integers).length;
+  const texts = partsOf(value)
+    .flat()
+    .filter((part) => typeof part === "string");
+  if (value instanceof HashValue) {
+    const expiries = value.deadlines === null ? 0 : 800 + 250 * [...value.deadlines.entries()].length;
+    return (
+      expiries +
+      (value.encoding === "hashtable" ? tableBytes(texts.slice(0, 2 * value.size), 2) : texts[0]!.length)
+    );
+  }
+  if (value.encoding === "listpack") return texts[0]!.length;
+  return tableBytes(texts, 1) + (value instanceof SortedSetValue ? 1800 + 34 * texts.length : 0);
+}
+
+function listBytes(list: ListValue): number {
+  const nodes = partsOf(list).slice(1) as [isAlone: number, text: string][];
+  if (list.encoding === "listpack" && nodes.length === 1 && nodes[0]![0] === 0) return nodes[0]![1].length;
+  return nodes.reduce((sum, [isAlone, text]) => sum + 200 + text.length - (isAlone === 1 ? 0 : 7), 0);
+}
+
+/** `texts` has `width` of them for each element. */
+function tableBytes(texts: readonly string[], width: number): number {
+  let bytes = 1400;
+  for (let at = 0; at < texts.length; at += width) {
+    let record = 0;
+    for (const { length } of texts.slice(at, at + width)) {
+      record += length > 1023 ? 5 : length + (length > 127 ? 2 : 1);
+      if (length > 1023) bytes += 40 + length;
+    }
+    bytes += 28 + Math.ceil(record / 4) * 4;
+  }
+  return bytes;
+}
+
+function streamBytes(stream: StreamValue): number {
+  let bytes = 600;
+  for (const node of stream.nodes()) bytes += 200 + node.bytes.length;
+  for (const group of stream.groups.from()) {
+    bytes += 400 + group.name.length + 120 * [...group.pending.from()].length;
+    for (const consumer of group.consumers.from()) bytes += 400 + consumer.name.length;
+  }
+  return bytes;
+}

@@ -18,10 +18,7 @@ import type { ServerOptions } from "./server/server-options.ts";
 import { Shutdown } from "./server/shutdown.ts";
 import type { Security } from "./tls/security.ts";
 
-export interface ServingNodeOptions extends Omit<
-  ClusterNodeOptions,
-  "events" | "excessBytes" | "isMemoryFull"
-> {
+export interface ServingNodeOptions extends Omit<ClusterNodeOptions, "events"> {
   /** Null without one. */
   readonly configFile: string | null;
   /** Clients that there are file descriptors for. */
@@ -66,8 +63,6 @@ export class ServingNode {
     const { config, configFile, clock, logger, random, commands, events } = options;
     this.node = new ClusterNode({
       ...options,
-      isMemoryFull: () => this.server.isMemoryFull,
-      excessBytes: () => this.server.excessBytes,
       executedFor: (nodeId, request) => this.server.executedFor(nodeId, request),
       events: {
         changed: () => {

@@ -305,6 +305,9 @@ export interface AccessPort {
 
 /** What the process takes of memory. */
 export interface MemoryFigures {
+  /** The replicated size of the data. */
+  readonly dataBytes: number;
+  /** Data, buffers, the script engine and garbage. */
   readonly usedBytes: number;
   /** The most there ever was of the same. */
   readonly peakBytes: number;

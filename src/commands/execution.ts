@@ -8,6 +8,7 @@ import { countedWaitersLevel } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { isOutOfMemory } from "../keyspace/memory-limit.ts";
 import { argsForTheRest, type Caller, countedIdsFrom, type Wait, Waiter } from "../keyspace/waiters.ts";
 import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
@@ -17,6 +18,7 @@ import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
+import { MemoryGuard, outOfMemoryRefusal } from "./memory-guard.ts";
 import { refusalByShard, slotOfCall, type SlottedCall, touchesForeignKeys } from "./shards/ownership.ts";
 import type { CommandTable } from "./table.ts";
 import { mayHaveNews } from "./waiting/news.ts";
@@ -80,6 +82,9 @@ export class Execution implements DataContext {
   nowMs = 0;
   caller: Caller = nobody;
   readonly #events: ExecutionEvents;
+  readonly #memory: MemoryGuard;
+  /** The running command is logged, and there is a memory limit. */
+  #isLimited = false;
   #index = 0;
   /** Place of the running command among those of its entry, from 1. Reads must not move it: only one node runs them. */
   #ordinal = 0;
@@ -106,6 +111,7 @@ export class Execution implements DataContext {
     this.keyspace = keyspace;
     this.commands = commands;
     this.#events = events;
+    this.#memory = new MemoryGuard(keyspace);
     this.db = keyspace.db(0);
   }
 
@@ -154,7 +160,8 @@ export class Execution implements DataContext {
     this.#beginCommand(call, reply);
     const refusal = this.#isBarred(call.command) ? errors.following : this.#shardRefusal(call);
     if (refusal !== null) reply.error(refusal);
-    else this.#perform(call.command, call.args);
+    else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
+    else this.#performWithinLimit(call);
     const waiterId = this.#waiterId;
     if (this.keyspace.waiters.hasReady) this.#serve();
     return waiterId;
@@ -221,6 +228,7 @@ export class Execution implements DataContext {
       if (this.#isBarred(command)) reply.error(errors.following);
       else if (shard !== null && touchesForeignKeys(shard, command, args))
         reply.error(shardErrors.keyOfOtherShard);
+      else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#perform(command, args);
     } finally {
       this.#depth--;
@@ -271,6 +279,26 @@ export class Execution implements DataContext {
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  #performWithinLimit(call: Call): void {
+    const { command, args, caller } = call;
+    if (isOutOfMemory(this.keyspace, this.keyspace.limits)) {
+      const refusal = outOfMemoryRefusal(call, this.commands);
+      if (refusal !== null) return this.reply.error(refusal);
+      if (command.runsOthers === true) this.caller = { ...caller, noMemory: true };
+    }
+    this.#memory.begin();
+    // A live import has to start over when one of its commands fails. It is refused as a whole, before it begins.
+    this.#isLimited = command.bringsData !== true;
+    this.#perform(command, args);
+    this.#isLimited = false;
+    this.#memory.end(args);
+  }
+
+  #performUnlessGrowing(command: DataCommand, args: readonly string[]): void {
+    const hasRun = this.#memory.runUnlessGrowing(command, () => this.#perform(command, args));
+    if (!hasRun) this.reply.error(errors.outOfMemory);
+  }
 
   /** Every replica refuses the same, as it follows from what the collections hold. */
   #perform(command: DataCommand, args: readonly string[]): void {

@@ -8,7 +8,7 @@
 import type { Random } from "../base/random.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import type { KeyEntry } from "./key-entry.ts";
-import { memoryOfKey } from "./key-memory.ts";
+import { sizeOfKey } from "./key-memory.ts";
 import type { Keyspace } from "./keyspace.ts";
 
 /** Redis' words. */
@@ -28,7 +28,7 @@ export interface EvictionWish {
   readonly random: Random;
   /** Wall clock, for access frequencies. */
   readonly nowMs: number;
-  /** So much memory is to become free, by the estimate of MEMORY USAGE, at the cost of `countMax` keys at most. */
+  /** So much memory is to become free, at the cost of `countMax` keys at most. */
   readonly bytes: number;
   readonly countMax: number;
 }
@@ -48,8 +48,6 @@ interface Candidate {
 
 /** How many keys go at most after one comparison. */
 const groupSize = 32;
-/** Elements of a collection that are looked at for its size. */
-const memorySamples = 5;
 /** Above any time in milliseconds that a clock will show. */
 const frequencyWeight = 2 ** 42;
 
@@ -72,7 +70,7 @@ export function chooseVictims(keyspace: Keyspace, wish: EvictionWish): Victims[]
       // Drawn twice, or before.
       if (chosen.has(entry.id)) continue;
       chosen.add(entry.id);
-      bytes += memoryOfKey(entry, memorySamples);
+      bytes += sizeOfKey(entry);
       const own = victims.get(dbIndex);
       if (own === undefined) victims.set(dbIndex, { dbIndex, keys: [entry.key] });
       else own.keys.push(entry.key);

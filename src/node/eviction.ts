@@ -2,22 +2,21 @@
 // data are beyond the limit, chooses keys, and has the log remove them on all nodes. Clients' writes are not held up for that: the
 // removal goes into the log with those that come next, so the data are beyond the limit by what one or two entries bring.
 //
-// One removal is under way at a time, and the next is reckoned when it has been applied: what was removed already is never chosen
-// twice, and nothing goes for memory that has yet to come back from the runtime (server/memory-limit.ts).
+// Where that is too much, the replicas evict by themselves (commands/memory-guard.ts).
+//
+// One removal is under way at a time, and the next is chosen when it has been applied: no key is chosen twice.
 
-import { sharedSettingsLevel } from "../base/version.ts";
 import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
 import { AccessFrequency } from "../keyspace/access-frequency.ts";
 import { chooseVictims, type EvictionPolicy, type Victims } from "../keyspace/eviction.ts";
+import type { Limits } from "../keyspace/limits.ts";
+import { excessBytes, hasEvictableKeys } from "../keyspace/memory-limit.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
 
-export interface EvictionOptions extends Pick<
-  ClusterMemberOptions,
-  "clock" | "config" | "excessBytes" | "logger" | "random"
-> {
+export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {
   readonly member: Pick<ClusterMember, "disposition" | "level" | "replica">;
 }
 
@@ -29,8 +28,6 @@ const samplesMax = 64;
 const keysPerEntryMax = 10_000;
 
 export class Eviction {
-  /** The data are beyond the limit, and the policy leaves nothing to evict: commands that need memory are to be refused. */
-  isStuck = false;
   readonly #options: EvictionOptions;
   readonly #policy: () => EvictionPolicy | "noeviction";
   #openCount = 0;
@@ -44,17 +41,16 @@ export class Eviction {
   }
 
   /** Has keys removed if there has to be room. To be called when entries have been applied, and now and then. */
-  look(): void {
+  look(limits: Limits): void {
     const policy = this.#policy();
     if (policy === "noeviction" || this.#openCount > 0) return;
-    const { member, excessBytes, random, clock, config } = this.#options;
-    const mayEvict = member.disposition === "serve" && member.level >= sharedSettingsLevel;
-    const excess = mayEvict ? excessBytes() : 0;
+    const { member, random, clock, config } = this.#options;
     const { keyspace } = member.replica.stateMachine;
+    const excess = member.disposition === "serve" ? excessBytes(keyspace, limits) : 0;
     const nowMs = clock.wallMs();
     keyspace.counters.noteShortage(excess > 0, nowMs);
-    if (excess === 0) return this.#setStuck(false);
-    const limitBytes = config.get("maxmemory");
+    if (excess === 0 || !hasEvictableKeys(keyspace, limits)) return;
+    const limitBytes = limits.memoryBytes;
     const wish = {
       policy,
       samples: Math.min(config.get("maxmemory-samples"), samplesMax),
@@ -63,10 +59,7 @@ export class Eviction {
       bytes: excess + limitBytes * reserveShare,
       countMax: keysAtOnce(config.get("maxmemory-eviction-tenacity"), excess / limitBytes),
     };
-    // Another server's data are to be all there when the cluster is promoted.
-    const victims = keyspace.following === null ? chooseVictims(keyspace, wish) : [];
-    this.#setStuck(victims.length === 0);
-    for (const chosen of victims) this.#remove(chosen, keyspace.revision);
+    for (const chosen of chooseVictims(keyspace, wish)) this.#remove(chosen, keyspace.revision);
   }
 
   #remove({ dbIndex, keys }: Victims, revision: number): void {
@@ -78,18 +71,8 @@ export class Eviction {
     if (!this.#options.member.replica.submitWrite(request)) this.#openCount--;
   }
 
-  #setStuck(isStuck: boolean): void {
-    if (isStuck === this.isStuck) return;
-    this.isStuck = isStuck;
-    const { logger } = this.#options;
-    if (isStuck)
-      logger.warning(`Refusing commands that need memory: ${this.#policy()} leaves no key to evict`);
-    else logger.notice("Taking all commands again: there is memory");
-  }
-
   #followPolicy(): void {
     const { clock, config, member } = this.#options;
-    this.isStuck = false;
     const { keyspace } = member.replica.stateMachine;
     keyspace.counters.noteShortage(false, clock.wallMs());
     if (!this.#policy().endsWith("lfu")) keyspace.frequency = null;

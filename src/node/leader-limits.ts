@@ -1,17 +1,22 @@
 // What a leader does about the limits on memory and work. It writes its configured limits to the log whenever the replicated ones
 // differ, has keys evicted, and refuses writes before they reach the log when their refusal is already certain.
 
-import { replicatedLimitsLevel } from "../base/version.ts";
+import { humanBytes } from "../base/numbers/human-bytes.ts";
+import { replicatedLimitsLevel, sharedSettingsLevel } from "../base/version.ts";
 import { limitsArgs, limitsCommand } from "../commands/server/limits.ts";
 import type { Config } from "../config/config.ts";
 import { areSameLimits, type Limits } from "../keyspace/limits.ts";
+import { isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
 import { refusalOfWrite } from "./requests/write-admission.ts";
 
-export type LeaderLimitsOptions = EvictionOptions & Pick<ClusterMemberOptions, "commands" | "isMemoryFull">;
+export type LeaderLimitsOptions = EvictionOptions & Pick<ClusterMemberOptions, "commands" | "logger">;
+
+/** Data that hover around the limit must not fill the node's log with lines about it. */
+const reportIntervalMs = 10_000;
 
 export class LeaderLimits {
   readonly #options: LeaderLimitsOptions;
@@ -19,6 +24,9 @@ export class LeaderLimits {
   #configured: Limits;
   /** The newest limits on their way through the log; null when none are. */
   #proposed: Limits | null = null;
+  /** What the node's log said last, and when it may say something else. */
+  #isReportedFull = false;
+  #nextReportMs = 0;
 
   constructor(options: LeaderLimitsOptions) {
     const { config } = options;
@@ -35,7 +43,8 @@ export class LeaderLimits {
   /** To be called when entries have been applied, and periodically. */
   look(): void {
     this.#replicateLimits();
-    this.#eviction.look();
+    this.#eviction.look(this.#usable);
+    this.#report();
   }
 
   /** The error reply to a write that must not enter the log; null for others. */
@@ -44,8 +53,30 @@ export class LeaderLimits {
     this.#replicateLimits();
     const { commands, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
-    const isMemoryFull = this.#options.isMemoryFull() || this.#eviction.isStuck || keyspace.isFull;
+    const isMemoryFull = isOutOfMemory(keyspace, this.#usable);
     return refusalOfWrite(request, { commands, level: member.level, isMemoryFull, keyspace });
+  }
+
+  /** The configured limits, without eviction while a member's build is too old for it. */
+  get #usable(): Limits {
+    const limits = this.#configured;
+    return this.#options.member.level >= sharedSettingsLevel ? limits : { ...limits, evicts: "none" };
+  }
+
+  #report(): void {
+    const { clock, config, logger, member } = this.#options;
+    const { keyspace } = member.replica.stateMachine;
+    const limits = this.#usable;
+    const isFull = isOutOfMemory(keyspace, limits);
+    if (isFull === this.#isReportedFull || member.disposition !== "serve") return;
+    if (clock.monotonicMs() < this.#nextReportMs) return;
+    this.#isReportedFull = isFull;
+    this.#nextReportMs = clock.monotonicMs() + reportIntervalMs;
+    const figures = `the data take ${humanBytes(usedMemory(keyspace))}, maxmemory is ${humanBytes(limits.memoryBytes)}`;
+    if (!isFull) return logger.notice(`Accepting all commands again: ${figures}`);
+    logger.warning(
+      `Refusing commands that need memory: ${figures}, and ${config.get("maxmemory-policy")} leaves no key to evict. Delete keys or raise maxmemory.`,
+    );
   }
 
   #replicateLimits(): void {

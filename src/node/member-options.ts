@@ -47,10 +47,6 @@ export interface ClusterMemberOptions extends Pick<SparingOptions, "areTogether"
   readonly featureLevel: number;
   /** Left out where nobody has started nodes of other shards beside this one. */
   readonly siblings?: Siblings | undefined;
-  /** This node has more data than maxmemory allows. */
-  readonly isMemoryFull: () => boolean;
-  /** Bytes of them that keys have to go for; 0 where none are evicted. */
-  readonly excessBytes: () => number;
   /** Told of requests that were executed here for clients of other nodes. */
   readonly executedFor?: ProxyTargetOptions["executed"];
   readonly events: MemberEvents;

@@ -16,6 +16,7 @@ import type {
 import type { CommandDurations, LatencyPort, SlowLogPort } from "../commands/diagnosis/ports.ts";
 import type { BufferLimits } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { usedMemory } from "../keyspace/memory-limit.ts";
 import type { Request } from "../node/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import { keepAlive } from "../peer/sockets/keep-alive.ts";
@@ -35,7 +36,7 @@ import { infoText, type ServerFigures } from "./metrics/info.ts";
 import { raftInfoText } from "./metrics/info-raft.ts";
 import { ownMachine } from "./metrics/machine.ts";
 import { Listeners } from "./listeners.ts";
-import { MemoryLimit } from "./memory-limit.ts";
+import { GarbageLimit } from "./garbage-limit.ts";
 import { type Memory, type MemoryUsage, processMemory } from "./metrics/memory-usage.ts";
 import type { ClientSocket, PeerConnection } from "./client/peer-connection.ts";
 import { TlsEntrance } from "./tls-entrance.ts";
@@ -77,7 +78,7 @@ export class Server implements ServerPort, ClientHost {
   readonly #startedAtMs: number;
   readonly #memory: Memory;
   readonly #startMemoryBytes: number;
-  readonly #memoryLimit: MemoryLimit;
+  readonly #garbageLimit: GarbageLimit;
   #listeners: Listeners<Client | null> | null = null;
   #entrance: TlsEntrance | null = null;
   #nextClientId = 1;
@@ -100,21 +101,12 @@ export class Server implements ServerPort, ClientHost {
       (node) => this.#addressOf(node),
     );
     this.statistics = new Statistics(options.commands, slowCommands);
-    this.#memoryLimit = new MemoryLimit({
+    this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
-      logger: options.logger,
       limitBytes: config.watch("maxmemory"),
-      evicts: () => config.get("maxmemory-policy") !== "noeviction" && options.cluster.sharesSettings,
-      keyspace: () => options.cluster.keyspace,
-      isLeading: () => options.cluster.leading,
-      appliedIndex: () => options.status.raftStatus().log.lastAppliedIndex,
-      collect: () => {
-        this.#memory.collect();
-        return this.#memoryUsage();
-      },
+      overheadBytes: () => this.#memoryUsage().used - this.#usedMemory,
+      collect: () => this.#memory.collect(),
     });
-    for (const name of ["maxmemory", "maxmemory-policy"] as const)
-      config.onChange(name, () => this.#memoryLimit.limitChanged(this.#memoryUsage().used));
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
     this.statistics.latencyTracked = config.get("latency-tracking");
     this.outputLimits = config.watch("client-output-buffer-limit");
@@ -240,11 +232,12 @@ export class Server implements ServerPort, ClientHost {
 
   memory(): MemoryFigures {
     const { used, rss } = this.#memoryUsage();
-    this.statistics.noteMemory(used);
+    this.statistics.noteMemory(this.#usedMemory, used);
     const { databases } = this.#options.status.keyspaceStatus();
     return {
       usedBytes: used,
-      peakBytes: this.statistics.peakMemoryBytes,
+      dataBytes: this.#options.cluster.keyspace?.dataBytes ?? 0,
+      peakBytes: this.statistics.peakProcessBytes,
       startBytes: this.#startMemoryBytes,
       residentBytes: rss,
       clientBytes: this.#figures().clientBytes,
@@ -261,14 +254,9 @@ export class Server implements ServerPort, ClientHost {
     this.#memory.collect();
   }
 
-  /** The data take more than maxmemory: commands that need memory are to be refused. Looked at by a leader only. */
-  get isMemoryFull(): boolean {
-    return this.#memoryLimit.isExceeded;
-  }
-
-  /** Bytes by which the data are beyond maxmemory, where keys are evicted. */
-  get excessBytes(): number {
-    return this.#memoryLimit.excessBytes;
+  /** `used_memory`. */
+  get #usedMemory(): number {
+    return usedMemory(this.#options.cluster.keyspace);
   }
 
   get slowLog(): SlowLogPort {
@@ -480,22 +468,17 @@ export class Server implements ServerPort, ClientHost {
 
   // ── Housekeeping ────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** A part of the housekeeping: finds out whether there are more data than maxmemory allows. */
-  checkMemory(): MemoryUsage {
-    const usage = this.#memoryUsage();
-    this.#memoryLimit.check(usage.used);
-    return usage;
-  }
-
   #keepHouse(): void {
     const pauseMs = this.#isResting ? restMs : housekeepingMs;
     const dueMs = this.clock.monotonicMs() + pauseMs;
     this.#housekeeping = this.clock.after(pauseMs, () => {
       const nowMs = this.clock.monotonicMs();
       this.#memory.collectYoung();
-      const { used, files, rss } = this.checkMemory();
+      this.#garbageLimit.check();
+      const { used, files, rss } = this.#memoryUsage();
       this.#memory.collectOld(used - (this.#options.cluster.keyspace?.storedBytes ?? 0));
-      this.statistics.sample(nowMs, used);
+      this.statistics.sample(nowMs);
+      this.statistics.noteMemory(this.#usedMemory, used);
       this.messaging.tellOfNodes();
       this.statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);
       this.statistics.slowCommands.latency.note("aof-fsync-always", this.#options.status.takeLongestSyncMs());
@@ -557,7 +540,7 @@ export class Server implements ServerPort, ClientHost {
       messaging: this.messaging,
       peerConnections: this.#peerConnections,
       maxClients: this.#clientCountMax,
-      startMemoryBytes: this.#startMemoryBytes,
+      usedMemoryBytes: this.#usedMemory,
       maxMemoryBytes: config.get("maxmemory"),
       maxMemoryPolicy: config.get("maxmemory-policy"),
       latencyPercentiles: this.#options.config.get("latency-tracking-info-percentiles"),

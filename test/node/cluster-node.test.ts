@@ -208,8 +208,6 @@ function emptyNode(expectedNodes = 0): { node: ClusterNode; disk: MemoryDisk; fa
     directory: "/data",
     commands,
     snapshotWorker: new StepwiseWorker({ clock, disk, commands, stepMs: () => 1 }),
-    isMemoryFull: () => false,
-    excessBytes: () => 0,
     advertised: () => ({ host: "n2", port: 6379 }),
     events: {
       changed: () => undefined,

@@ -64,17 +64,16 @@ const stats = {
   run({ cluster, reply, server }) {
     if (cluster.isLoading) return reply.error(errors.loading);
     const memory = server.memory();
-    const { usedBytes, peakBytes, startBytes, residentBytes, clientBytes, keyCount } = memory;
-    const grownBytes = Math.max(0, usedBytes - startBytes);
-    const dataBytes = Math.max(0, grownBytes - clientBytes);
+    const { dataBytes, usedBytes, peakBytes, startBytes, residentBytes, clientBytes, keyCount } = memory;
+    const grownBytes = Math.max(dataBytes, usedBytes - startBytes);
     const integers: readonly (readonly [string, number])[] = [
       ["peak.allocated", peakBytes],
       ["total.allocated", usedBytes],
       ["startup.allocated", startBytes],
       ["clients.normal", clientBytes],
-      ["overhead.total", usedBytes - dataBytes],
+      ["overhead.total", Math.max(0, usedBytes - dataBytes)],
       ["keys.count", keyCount],
-      ["keys.bytes-per-key", keyCount === 0 ? 0 : Math.floor(grownBytes / keyCount)],
+      ["keys.bytes-per-key", keyCount === 0 ? 0 : Math.floor(dataBytes / keyCount)],
       ["dataset.bytes", dataBytes],
       ["fragmentation.bytes", residentBytes - usedBytes],
     ];

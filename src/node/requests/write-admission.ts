@@ -1,22 +1,23 @@
 // Whether a leader may take a write into the log: all nodes have to understand it, and there has to be memory for what it brings.
-// The leader judges its own memory, once, before the entry: what is in the log every replica executes, however much it has.
+// From feature level 9 on every replica checks maxmemory when it applies the command; the check here only keeps writes out of the log
+// that would be refused anyway. Below that level it is the only one.
 
-import { sessionsLevel, sharedSettingsLevel } from "../../base/version.ts";
+import { replicatedLimitsLevel, sessionsLevel, sharedSettingsLevel } from "../../base/version.ts";
 import type { DataCommand } from "../../commands/command.ts";
-import { transactionOf } from "../../commands/transactions/execute.ts";
+import { needsMemory, outOfMemoryRefusal } from "../../commands/memory-guard.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
-import { errorFor, errors } from "../../resp/errors.ts";
+import { errorFor } from "../../resp/errors.ts";
 import type { Request } from "./request.ts";
 
 export interface Admission {
   readonly commands: CommandTable;
   /** The feature level at which the cluster runs. */
   readonly level: number;
-  /** This node has more data than maxmemory allows. */
+  /** The applied data exceed maxmemory, and nothing can be evicted. */
   readonly isMemoryFull: boolean;
-  readonly keyspace: Pick<Keyspace, "databases">;
+  readonly keyspace: Pick<Keyspace, "databases" | "isFull">;
 }
 
 /** The caller of a command that runs others, before it is admitted. What no log keeps may take what this build allows. */
@@ -37,17 +38,15 @@ export function refusalOfWrite(
   if (level >= sessionsLevel && command.waits?.(args) === true) request.caller = { ...request.caller };
   const goesByLevel = command.runsOthers === true || command.goesByLevel === true;
   if (level >= sharedSettingsLevel && goesByLevel) request.caller = { ...request.caller, mayRunLong: true };
-  if (refusal !== null || !isMemoryFull) return refusal;
-  const isShort = ({ flags, fills }: DataCommand, words: readonly string[]): boolean =>
-    flags.includes("denyoom") || (fills !== undefined && keyspace.databases[fills(words)]?.isFull === true);
-  if (command.runsOthers !== true) return isShort(command, args) ? errors.outOfMemory : null;
-  request.caller = { ...request.caller, noMemory: true };
-  const calls = command.internal === true ? (transactionOf(args)?.calls ?? []) : [];
-  const needsMemory = calls.some((call) => {
-    const found = commands.lookup(call.args);
-    return found.kind === "command" && found.command.scope === "data" && isShort(found.command, call.args);
+  if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
+  const isCheckedLater = level >= replicatedLimitsLevel && !keyspace.isFull;
+  // The client's earlier writes may yet free memory.
+  if (isCheckedLater && request.requester.pendingWrites > 0) return null;
+  if (command.runsOthers === true && !isCheckedLater) request.caller = { ...request.caller, noMemory: true };
+  return outOfMemoryRefusal(request, commands, (call) => {
+    const filled = call.command.fills?.(call.args);
+    return needsMemory(call) || (filled !== undefined && keyspace.databases[filled]?.isFull === true);
   });
-  return needsMemory ? errorFor.transactionDiscarded(errors.outOfMemory) : null;
 }
 
 /** The error reply to the write `command` while the cluster runs at a level that does not have it; null when it does. */

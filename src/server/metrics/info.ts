@@ -7,6 +7,7 @@ import { redisVersion, vlotVersion } from "../../base/version.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../node/status.ts";
+import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { raftSections } from "./info-raft.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
 import type { MachineFigures } from "./machine.ts";
@@ -45,7 +46,8 @@ export interface ServerFigures {
   readonly inputBytesMax: number;
   readonly outputBytesMax: number;
   readonly clientBytes: number;
-  readonly startMemoryBytes: number;
+  /** The replicated size of the data, which maxmemory limits. */
+  readonly usedMemoryBytes: number;
   /** 0 for no limit. */
   readonly maxMemoryBytes: number;
   readonly maxMemoryPolicy: string;
@@ -161,8 +163,9 @@ function clients(figures: ServerFigures): readonly Field[] {
 }
 
 function memory(figures: ServerFigures, statistics: Statistics, mappedBytes: number): readonly Field[] {
-  const { used, rss } = memoryUsage(mappedBytes);
-  statistics.noteMemory(used);
+  const used = figures.usedMemoryBytes;
+  const { used: processBytes, rss } = memoryUsage(mappedBytes);
+  statistics.noteMemory(used, processBytes);
   const peak = statistics.peakMemoryBytes;
   const total = totalmem();
   return [
@@ -173,15 +176,18 @@ function memory(figures: ServerFigures, statistics: Statistics, mappedBytes: num
     ["used_memory_peak", peak],
     ["used_memory_peak_human", humanBytes(peak)],
     ["used_memory_peak_perc", `${((used / peak) * 100).toFixed(2)}%`],
-    ["used_memory_startup", figures.startMemoryBytes],
+    ["used_memory_startup", emptyKeyspaceBytes],
+    ["used_memory_dataset", used - emptyKeyspaceBytes],
+    ["used_memory_process", processBytes],
+    ["used_memory_process_human", humanBytes(processBytes)],
     ["total_system_memory", total],
     ["total_system_memory_human", humanBytes(total)],
     ["maxmemory", figures.maxMemoryBytes],
     ["maxmemory_human", humanBytes(figures.maxMemoryBytes)],
     ["maxmemory_policy", figures.maxMemoryPolicy],
-    ["mem_fragmentation_ratio", (rss / used).toFixed(2)],
-    ["mem_fragmentation_bytes", rss - used],
-    ["mem_not_counted_for_evict", 0],
+    ["mem_fragmentation_ratio", (rss / processBytes).toFixed(2)],
+    ["mem_fragmentation_bytes", rss - processBytes],
+    ["mem_not_counted_for_evict", Math.max(0, processBytes - used)],
     ["mem_replication_backlog", 0],
     ["mem_total_replication_buffers", 0],
     ["mem_clients_normal", figures.clientBytes],

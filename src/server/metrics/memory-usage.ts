@@ -1,4 +1,4 @@
-// What the process takes of memory, for INFO and maxmemory.
+// What the process takes of memory, for INFO and the collection of garbage.
 
 import { readFileSync } from "node:fs";
 import { fullGC } from "bun:jsc";
@@ -10,11 +10,6 @@ import { collectYoungGarbage } from "./young-garbage.ts";
 export interface MemoryUsage {
   /** Objects, and the texts and buffers that belong to them. While the data grow it lags behind by up to a third; garbage counts. */
   readonly used: number;
-  /**
-   * The same without the gaps between objects, which new ones will fill: true right after a collection only. What was removed here and
-   * there leaves so many gaps that `used` hardly falls.
-   */
-  readonly live: number;
   /** Resident set size. */
   readonly rss: number;
   /** What of that is as it is in files: the executable's code, the log. */
@@ -34,7 +29,7 @@ export interface Memory {
 }
 
 const oldGarbage = new OldGarbage();
-let lastKnown: MemoryUsage = { used: 0, live: 0, rss: 0, files: 0 };
+let lastKnown: MemoryUsage = { used: 0, rss: 0, files: 0 };
 
 /**
  * `mappedBytes` are those of files mapped into memory, which the runtime counts as buffers. Asking the system opens a file: when
@@ -43,11 +38,11 @@ let lastKnown: MemoryUsage = { used: 0, live: 0, rss: 0, files: 0 };
 export function memoryUsage(mappedBytes: number): MemoryUsage {
   try {
     // Not heapUsed: that learns of a file that was just mapped, or of many new texts, only with the next collection.
-    const { external, heapTotal, heapUsed, rss } = process.memoryUsage();
+    const { external, heapTotal, rss } = process.memoryUsage();
     const files = Math.floor(rss * fileShare());
     // The runtime goes on counting files that are not mapped any more; the system does not.
     const used = Math.min(heapTotal + Math.max(0, external - mappedBytes), rss - files);
-    lastKnown = { used, live: Math.min(used, heapUsed - mappedBytes), rss, files };
+    lastKnown = { used, rss, files };
   } catch (error) {
     if (!isSystemError(error)) throw error;
   }

@@ -46,7 +46,9 @@ export class Statistics {
   netOutputBytes = 0;
   readsProcessed = 0;
   writesProcessed = 0;
+  /** The highest `used_memory`, and the most that the process has used. */
   peakMemoryBytes = 0;
+  peakProcessBytes = 0;
   /** latency-tracking: whether each command's durations are kept for Latencystats. */
   latencyTracked = true;
   readonly commands: CommandLedger;
@@ -75,14 +77,13 @@ export class Statistics {
     if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.note(caller, command, args, tookMs);
   }
 
-  /** To be called at regular times, with the bytes of memory in use. */
-  sample(nowMs: number, usedBytes: number): void {
+  /** To be called at regular times. */
+  sample(nowMs: number): void {
     const elapsedMs = nowMs - this.#sampledAtMs;
     this.#sampledAtMs = nowMs;
     this.commandRate.sample(this.commandsProcessed, elapsedMs);
     this.inputRate.sample(this.netInputBytes, elapsedMs);
     this.outputRate.sample(this.netOutputBytes, elapsedMs);
-    this.noteMemory(usedBytes);
   }
 
   /** No client has sent or received anything since the oldest sample. */
@@ -90,7 +91,8 @@ export class Statistics {
     return this.inputRate.perSecond === 0 && this.outputRate.perSecond === 0;
   }
 
-  noteMemory(usedBytes: number): void {
+  noteMemory(usedBytes: number, processBytes: number): void {
+    if (processBytes > this.peakProcessBytes) this.peakProcessBytes = processBytes;
     if (usedBytes > this.peakMemoryBytes) this.peakMemoryBytes = usedBytes;
   }
 
@@ -107,6 +109,7 @@ export class Statistics {
     this.readsProcessed = 0;
     this.writesProcessed = 0;
     this.peakMemoryBytes = 0;
+    this.peakProcessBytes = 0;
     this.commands.reset();
   }
 }

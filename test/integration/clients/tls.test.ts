@@ -109,7 +109,7 @@ scenario("connections that are over leave no memory behind", 60, async (place) =
   const tls = authority.client();
   const memory = async (): Promise<readonly [objects: number, resident: number]> => {
     await node.ask("MEMORY", "PURGE");
-    const used = /^used_memory:(\d+)/m.exec(String(await node.ask("INFO", "memory")))?.[1];
+    const used = /^used_memory_process:(\d+)/m.exec(String(await node.ask("INFO", "memory")))?.[1];
     return [Number(used), node.residentBytes];
   };
   const growth = async (): Promise<readonly [objects: number, resident: number]> => {

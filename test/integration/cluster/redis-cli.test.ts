@@ -111,7 +111,7 @@ scenario("a node that leaves its cluster keeps nothing of the data in memory", 6
   const [first, second] = nodes as [VlotProcess, VlotProcess];
   const usedBytes = async (): Promise<number> => {
     await second.ask("MEMORY", "PURGE");
-    return Number(/used_memory:(\d+)/.exec(String(await second.ask("INFO", "memory")))?.[1]);
+    return Number(/used_memory_process:(\d+)/.exec(String(await second.ask("INFO", "memory")))?.[1]);
   };
   const beforeBytes = await usedBytes();
   const elements = Array.from({ length: 500 }, (_, at) => String(at).padStart(50_000, "x"));

@@ -34,7 +34,6 @@ scenario("a cache stays at its limit: keys go that nobody uses, on all nodes the
   await cache.call("SUBSCRIBE", "__redis__:invalidate");
   const firstInvalid = cache.next();
 
-  // The machine may be slow, so that memory is looked at rarely: it goes on until keys have gone, and half as much again.
   let written = 0;
   const used = Array.from({ length: 100 }, (_, at) => `k:${at}`);
   const writeMore = async (): Promise<void> => {
@@ -52,8 +51,8 @@ scenario("a cache stays at its limit: keys go that nobody uses, on all nodes the
   });
 
   const kept = Number(await client.ask("DBSIZE"));
-  expect(kept * valueBytes).toBeWithin(roomBytes / 2, roomBytes * 1.2);
-  expect(Number(await infoField(client, "memory", "used_memory"))).toBeLessThan(1.6 * limit);
+  expect(kept * valueBytes).toBeWithin(roomBytes * 0.9, roomBytes * 1.1);
+  expect(Number(await infoField(client, "memory", "used_memory"))).toBeLessThan(1.1 * limit);
   expect(await client.ask("EXISTS", ...used)).toBeGreaterThanOrEqual(95);
   const aKey = expect.stringMatching(/^k:\d+$/);
   expect(plain(await firstEvicted)).toEqual(["message", "__keyevent@0__:evicted", aKey]);
@@ -67,7 +66,6 @@ scenario("where the policy leaves nothing to evict, what needs memory is refused
   for (let at = 0; at < 40; at++) await client.ask("SET", `lasting:${at}`, "x".repeat(1_000_000));
   for (let at = 0; at < 20; at++)
     await client.ask("SET", `passing:${at}`, "x".repeat(1_000_000), "EX", "1000");
-  await client.call("MEMORY", "PURGE");
   const limit = Number(await infoField(client, "memory", "used_memory")) - 30_000_000;
   await client.ask("CONFIG", "SET", "maxmemory", String(limit), "maxmemory-policy", "volatile-ttl");
   await until("a refusal", async () =>

@@ -1,5 +1,10 @@
 import { expect, test } from "bun:test";
-import { collectionsLevel, sessionsLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
+import {
+  collectionsLevel,
+  replicatedLimitsLevel,
+  sessionsLevel,
+  sharedSettingsLevel,
+} from "../../../src/base/version.ts";
 import { nobody } from "../../../src/commands/execution.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { refusalOfWrite } from "../../../src/node/requests/write-admission.ts";
@@ -38,4 +43,16 @@ test("a command that does something else since a level has a caller in the log, 
     });
     expect(request.caller.mayRunLong).toBe(true);
   }
+});
+
+function refusalAt(level: number, pendingWrites: number): string | null {
+  const requester = new RecordingRequester();
+  requester.pendingWrites = pendingWrites;
+  return refusalOfWrite(requester.request("SET k v"), { commands, level, isMemoryFull: true, keyspace });
+}
+
+test("with full memory a write is refused early, unless the replicas check it and its client's earlier writes may free some", () => {
+  expect(refusalAt(replicatedLimitsLevel, 0)).toStartWith("OOM ");
+  expect(refusalAt(replicatedLimitsLevel, 1)).toBeNull();
+  expect(refusalAt(replicatedLimitsLevel - 1, 1)).toStartWith("OOM ");
 });

@@ -6,10 +6,10 @@ import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { sharedSettingsLevel } from "../../../src/base/version.ts";
 import { followArgs } from "../../../src/commands/raft/following.ts";
+import { usedMemory } from "../../../src/keyspace/memory-limit.ts";
 import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
-import { VirtualMemory } from "../world/virtual-memory.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 
 const limitBytes = 60_000;
@@ -132,9 +132,7 @@ class CacheLoad {
 
 /** What the data of each node take. */
 function dataBytes(world: VirtualWorld): number[] {
-  return world.running.map(
-    ({ process }) => new VirtualMemory(() => process?.node.keyspace ?? null).usage().live,
-  );
+  return world.running.map(({ process }) => usedMemory(process?.node.keyspace ?? null));
 }
 
 function evictedKeys(world: VirtualWorld): number[] {
@@ -162,15 +160,14 @@ testHistories("replicas stay equal and small while keys are evicted and leaders 
   for (const load of loads) load.sending = false;
   faults.end();
   world.settle();
-  // The last leader may have to find out first how much there is.
   world.runUntil("its data to fit", () => {
     const leader = world.running.findIndex(({ process }) => process?.node.leading === true);
     return (dataBytes(world)[leader] ?? Infinity) <= limitBytes;
   });
   world.settle();
   expect(Math.min(...dataBytes(world))).toBeGreaterThan(limitBytes / 2);
-  // Equal collections take more or less on others, by what was deleted in them there and has yet to be given back.
-  expect(Math.max(...dataBytes(world))).toBeLessThan(limitBytes * 1.05);
+  expect(new Set(dataBytes(world)).size).toBe(1);
+  expect(Math.max(...dataBytes(world))).toBeLessThanOrEqual(limitBytes);
   const sum = (of: (load: CacheLoad) => number): number => loads.reduce((total, load) => total + of(load), 0);
   return {
     evicted: Math.max(...evictedKeys(world)) / 50,

@@ -10,7 +10,6 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Config } from "../../../src/config/config.ts";
 import { findOption } from "../../../src/config/options.ts";
-import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { ClusterNode } from "../../../src/node/cluster-node.ts";
 import type { Siblings } from "../../../src/node/member-options.ts";
 import type { Server } from "../../../src/server/server.ts";
@@ -19,7 +18,7 @@ import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { StepwiseWorker } from "../../node/snapshots/stepwise-worker.ts";
 import { type MemoryDisk, PowerCut } from "../../storage/memory-disk.ts";
-import { VirtualMemory } from "./virtual-memory.ts";
+import { virtualMemory } from "./virtual-memory.ts";
 import type { Station, VirtualNetwork } from "./virtual-network.ts";
 import type { EndHandlers, VirtualEnd } from "./virtual-stream.ts";
 import { type MachineClocks, VirtualClock, type VirtualTime } from "./virtual-time.ts";
@@ -30,8 +29,6 @@ export type Settings = Readonly<Record<string, string>>;
 export const virtualPort = 6379;
 /** Where each machine has its data. */
 export const dataPath = "/data";
-/** As often as the executable does. */
-const memoryLookMs = 250;
 const allCommands = new CommandTable();
 
 export interface ProcessOptions {
@@ -125,7 +122,7 @@ export class VirtualProcess implements Station {
       areTogether: ({ members }) => members.length > 2 && options.seed % 3 === 0,
       snapshotWorker: this.snapshotWorker,
       clientsPossible: Number.POSITIVE_INFINITY,
-      memory: new VirtualMemory(() => (this.config.get("maxmemory") === 0 ? null : this.#keyspace)),
+      memory: virtualMemory,
       machine: () => ({
         processors: 1,
         openFilesMax: null,
@@ -153,15 +150,6 @@ export class VirtualProcess implements Station {
       const { network, isForPeersOnly } = this.#options;
       network.listen(this, (end) => this.#accept(end), isForPeersOnly);
       this.#startNode();
-      if (this.#options.settings["maxmemory"] !== undefined) this.#watchMemory();
-    });
-  }
-
-  /** All of the server's housekeeping that matters here: there are no sockets to look after. */
-  #watchMemory(): void {
-    this.clock.after(memoryLookMs, () => {
-      this.server.checkMemory();
-      this.#watchMemory();
     });
   }
 
@@ -188,11 +176,6 @@ export class VirtualProcess implements Station {
     }
     this.#step(callback);
   };
-
-  /** Null before the process has data: it may be asked for while it is being put together. */
-  get #keyspace(): Keyspace | null {
-    return (this.node as ClusterNode | undefined)?.keyspace ?? null;
-  }
 
   get isStandingStill(): boolean {
     return this.#delayed !== null;

@@ -377,7 +377,7 @@ export class ProxyOrigin implements PassedWrites {
     }
     if (response.kind === "reply" && oldest.reply === null && isAwaited(oldest, response.bytes)) {
       // Should this node be long in coming as far, its client gets that all the same.
-      oldest.reply = response.bytes.slice();
+      oldest.reply = new Uint8Array(response.bytes);
       return;
     }
     this.#takeOldest(client);

@@ -304,6 +304,15 @@ describe("ProxyOrigin with a command whose client looks at this node", () => {
     expect([origin.client.pendingProxied, origin.proxy.outstandingCount]).toEqual([0, 0]);
   });
 
+  test("keeps a copy of the leader's answer, whose buffer the link uses again", () => {
+    const origin = tracingOriginWith(line);
+    const bytes = Buffer.from("+OK\r\n");
+    origin.proxy.receive(leader, [{ kind: "reply", requestId: origin.sent[0].requestId, bytes }]);
+    bytes.fill(0);
+    origin.proxy.linkLost(leader);
+    expect(origin.client.events).toEqual([`${line}: +OK`]);
+  });
+
   test("passes on an error at once, and what is known when this node is long in coming as far", () => {
     const origin = tracingOriginWith(line, line);
     origin.reply(0, "-ERR no");

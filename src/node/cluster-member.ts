@@ -4,6 +4,7 @@
 import { explainedWaitsLevel, sessionsLevel, sharedSettingsLevel, snapshotLevel } from "../base/version.ts";
 import { usersOf } from "../commands/acl/users.ts";
 import type { ExecutionEvents } from "../commands/execution.ts";
+import { noStanding } from "../peer/heartbeats/busy-messages.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
@@ -44,6 +45,7 @@ import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
 import { type Loading, loadState } from "./replica/state-loader.ts";
 import { Sharding } from "./shards/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
+import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";
 import { StateMachine } from "./replica/state-machine.ts";
@@ -60,6 +62,7 @@ interface Noted {
   readonly leaderId: NodeId;
   readonly currentTerm: Term;
   readonly isFull: boolean;
+  readonly isTermDurable: boolean;
 }
 
 export class ClusterMember {
@@ -96,10 +99,9 @@ export class ClusterMember {
   #members: readonly Member[] = [];
   #loading: Loading | null = null;
   /** What the log last said of this node's part. */
-  #noted: Noted = { role: null, leaderId: noNode, currentTerm: 0, isFull: false };
+  #noted: Noted = { role: null, leaderId: noNode, currentTerm: 0, isFull: false, isTermDurable: true };
   readonly #dataLoading: DataLoading;
-  /** When a leader with a slow disk may ask another node to lead. */
-  #giveWayDueMs = 0;
+  readonly #slowDiskHandover: SlowDiskHandover;
   #stopped = false;
 
   constructor(options: ClusterMemberOptions) {
@@ -134,6 +136,7 @@ export class ClusterMember {
       stateMachine: this.replica.stateMachine,
       ageMsMax: config.watch("follower-read-max-age"),
     });
+    this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: this.replica });
     this.#limits = new LeaderLimits({ ...options, member: this });
     const doorOpened = (): void => this.#doorOpened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, doorOpened });
@@ -408,7 +411,7 @@ export class ClusterMember {
     this.copyWaits.check();
     this.#limits.look();
     this.sharding.look();
-    this.#giveWayWhenSlow();
+    this.#slowDiskHandover.tick();
     raiseLevel(this, this.#options);
     this.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
     this.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
@@ -433,25 +436,6 @@ export class ClusterMember {
   /** Something is wanted of this node: it looks at its clocks as often as it is configured to. Cheap. */
   wake(): void {
     this.ticks.wake();
-  }
-
-  /**
-   * A leader whose disk keeps a sync waiting lets another node lead: it takes no further writes meanwhile, and its
-   * heartbeats, which need no disk, would keep it leader for as long as that lasts.
-   */
-  #giveWayWhenSlow(): void {
-    const { clock, config, logger } = this.#options;
-    const patienceMs = config.get("election-timeout");
-    const { overdueMs } = this.replica.sync;
-    const nowMs = clock.monotonicMs();
-    if (this.raft.role !== "leader" || overdueMs < patienceMs || nowMs < this.#giveWayDueMs) return;
-    // Should nobody take over, this leader serves on for a while before it asks again.
-    this.#giveWayDueMs = nowMs + 2 * patienceMs;
-    if (this.raft.transferLeadership(noNode, nowMs) !== null) return;
-    logger.warning(
-      `A sync of the log is overdue by ${Math.round(overdueMs)} ms: another node is asked to lead`,
-    );
-    this.settle();
   }
 
   // ── Conclusions ─────────────────────────────────────────────────────────────────────────────────────────────────
@@ -501,9 +485,11 @@ export class ClusterMember {
     const noted = this.#noted;
     const isFull = this.replica.isDiskFull;
     const isSame = role === noted.role && leaderId === noted.leaderId && currentTerm === noted.currentTerm;
-    if (isSame && isFull === noted.isFull) return;
-    this.#noted = { role, leaderId, currentTerm, isFull };
-    this.transport.setStanding({ term: currentTerm, leaderId, isFull });
+    const isTermDurable = this.replica.hardStateWriter.durableTerm === currentTerm;
+    if (isSame && isFull === noted.isFull && isTermDurable === noted.isTermDurable) return;
+    this.#noted = { role, leaderId, currentTerm, isFull, isTermDurable };
+    // The heartbeat thread must not speak in a term that a crash could undo.
+    this.transport.setStanding(isTermDurable ? { term: currentTerm, leaderId, isFull } : noStanding);
     if (isSame) return;
     this.wake();
     if (leaderId !== noNode) this.lastLeaderId = leaderId;

@@ -70,6 +70,7 @@ export function raftStatusOf(
       syncAverageMicros: replica?.syncs.averageMicros ?? 0,
       syncTotalMicros: replica?.syncs.totalMicros ?? 0,
       syncSteps: replica?.syncs.steps() ?? [],
+      slowSyncs: slowSyncsOf(member, nowMs),
       longWait: longWaitOf(member, nowMs),
     },
     snapshot: snapshotOf(member, nowMs),
@@ -87,6 +88,12 @@ export function raftStatusOf(
       applyThrottled: replica?.syncs.applyThrottled ?? 0,
     },
   };
+}
+
+function slowSyncsOf(member: ShownMember | null, nowMs: number): RaftStatus["log"]["slowSyncs"] {
+  if (member === null) return null;
+  const { hardStateWriter, sync, syncs } = member.replica;
+  return syncs.slowSyncs(Math.max(sync.pendingMs, hardStateWriter.pendingMs), nowMs);
 }
 
 function longWaitOf(member: ShownMember | null, nowMs: number): RaftStatus["log"]["longWait"] {

@@ -5,6 +5,7 @@ import type { LeaderHistory } from "./leader-history.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";
 import type { ScriptStatus } from "../commands/scripting/status.ts";
 import type { LongWait } from "./requests/long-waits.ts";
+import type { SlowSyncs } from "./replica/sync-statistics.ts";
 import type { LinkState } from "../peer/outgoing-link.ts";
 import type { LogIndex, NodeId, Role, Term } from "../raft/types.ts";
 
@@ -85,6 +86,8 @@ export interface LogStatus {
   readonly syncTotalMicros: number;
   /** How many syncs took no longer than so many microseconds each. */
   readonly syncSteps: readonly (readonly [micros: number, count: number])[];
+  /** Null unless the latest sync, of the log or of term and vote, was slow. */
+  readonly slowSyncs: SlowSyncs | null;
   /** What the last write waited for that took long to be committed by this leader; null when there was none. */
   readonly longWait: (LongWait & { readonly agoMs: number }) | null;
 }

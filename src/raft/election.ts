@@ -15,6 +15,7 @@ import { noNode } from "./types.ts";
 
 /** Figure 3.1, Followers and Candidates: if the election timeout elapses, start an election. */
 export function tickElection(state: RaftState): void {
+  if (state.savingVoteSinceMs !== null) return;
   // The only voter needs nobody's consent, so it does not wait; unless a leader that is about to leave is still at it.
   const isDue = state.nowMs >= state.electionDeadlineMs;
   if (!isDue && !(state.memberships.selfIsOnlyVoter && !state.hearsLeader)) return;
@@ -91,6 +92,8 @@ export function isDisruptive(state: RaftState, request: RequestVote): boolean {
 
 /** RequestVote RPC, receiver implementation; a higher term has been adopted before, except by PreVote. */
 export function handleRequestVote(state: RaftState, request: RequestVote): void {
+  // This candidate's own RequestVote leaves after the sync. A refusal could overtake it, and cost the other node a sync for the term alone.
+  if (request.preVote && state.role === "candidate" && state.savingVoteSinceMs !== null) return;
   const voteGranted = request.preVote ? wouldVote(state, request) : mayVote(state, request);
   if (voteGranted && !request.preVote) {
     if (state.votedFor !== request.from) state.voteFor(request.from);

@@ -7,6 +7,7 @@ import { AssertionError } from "../base/assert.ts";
 import type { Raft } from "./raft.ts";
 import type {
   Entry,
+  HardState,
   LogIndex,
   Membership,
   MembershipRecord,
@@ -264,8 +265,12 @@ export class ClusterInvariants {
     return this.#leaders.get(term);
   }
 
-  /** Node `id` lost what it held in memory; what it had promised still binds it. */
-  restarted(id: NodeId): void {
+  /**
+   * Node `id` lost what it held in memory; what it had promised still binds it. `durable` is the term and vote that were on its disk, for a
+   * node that saves them in the background: it has told nobody of later ones.
+   */
+  restarted(id: NodeId, durable: HardState | null = null): void {
+    if (durable !== null) this.#votes.set(id, { term: durable.currentTerm, votedFor: durable.votedFor });
     this.#nodes.delete(id);
     this.#commits.delete(id);
   }

@@ -14,10 +14,9 @@
 //    lease.ts            reads without asking            promise.ts          what followers owe for that
 //    invariants.ts       what must hold whatever happens
 //
-// Contract of `ready()`: it hands its contents over. Before the next call of any kind into the core, the node has stored
-// the hard state durably, put the snapshot in the place of the log that it passed as `LogView`, and appended the entries to
-// it, dropping what they overwrite.
-// Syncing the entries, sending, applying and answering may follow later, in the order that `Ready` names.
+// Contract of `ready()`: it hands its contents over. Before the next call of any kind into the core, the node has put the
+// snapshot in the place of the log that it passed as `LogView`, and appended the entries to it, dropping what they overwrite.
+// Syncing the hard state and the entries, sending, applying and answering may follow later, in the order that `Ready` names.
 
 import { assert } from "../base/assert.ts";
 import { acknowledgeStable, reportRoom, sendAcknowledgement } from "./append-entries.ts";
@@ -274,6 +273,22 @@ export class Raft {
     else acknowledgeStable(state);
   }
 
+  /**
+   * Tells whether a change of term or vote is on its way to the disk in the background. No election times out meanwhile: its messages have
+   * not left yet.
+   */
+  setSavingVote(isSaving: boolean, nowMs: number): void {
+    const state = this.#state;
+    state.advanceTo(nowMs);
+    if (isSaving) state.savingVoteSinceMs ??= state.nowMs;
+    else state.voteSaved();
+  }
+
+  /** As told last by `setSavingVote`. */
+  get isSavingVote(): boolean {
+    return this.#state.savingVoteSinceMs !== null;
+  }
+
   /** Everything up to `index` has been applied to the state machine. */
   applied(index: LogIndex): void {
     const state = this.#state;
@@ -522,7 +537,8 @@ export class Raft {
   /** When `tick` next has something to do, in milliseconds on the monotonic clock, if nothing is heard until then. */
   get wakeAtMs(): number {
     const state = this.#state;
-    if (state.role !== "leader") return Math.max(state.electionDeadlineMs, state.promise.endMs);
+    if (state.role !== "leader")
+      return this.isSavingVote ? Infinity : Math.max(state.electionDeadlineMs, state.promise.endMs);
     const heardUntilMs = state.peers.majorityHeardMs(state.nowMs) + state.tuning.electionTimeoutMs;
     const dueMs = Math.min(state.heartbeatDueMs, heardUntilMs);
     return state.transferTarget !== noNode ? Math.min(dueMs, state.transferDeadlineMs) : dueMs;

@@ -18,10 +18,7 @@ export function becomeFollower(state: RaftState, term: Term, leaderId: NodeId): 
   if (term > state.currentTerm) state.enterTerm(term);
   state.role = "follower";
   state.leaderId = leaderId;
-  if (leaderId !== noNode) {
-    state.campaigns = 0;
-    state.promise.leaderElected(term);
-  }
+  if (leaderId !== noNode) state.leaderEstablished();
   state.leaderHeardMs = -Infinity;
   state.matchedIndex = state.commitIndex;
   state.acknowledgedIndex = 0;
@@ -40,9 +37,9 @@ export function becomePreCandidate(state: RaftState): void {
 
 /** Figure 3.1, Candidates: increment currentTerm, vote for self, reset election timer. */
 export function becomeCandidate(state: RaftState): void {
-  beginCampaign(state, "candidate");
   state.enterTerm(state.currentTerm + 1);
   state.voteFor(state.id);
+  beginCampaign(state, "candidate");
 }
 
 function beginCampaign(state: RaftState, role: "pre-candidate" | "candidate"): void {
@@ -62,8 +59,7 @@ function beginCampaign(state: RaftState, role: "pre-candidate" | "candidate"): v
 export function becomeLeader(state: RaftState): void {
   forgetCampaignAndLeadership(state);
   state.role = "leader";
-  state.campaigns = 0;
-  state.promise.leaderElected(state.currentTerm);
+  state.leaderEstablished();
   state.leaderId = state.id;
   state.termStartIndex = state.log.lastIndex + 1;
   state.ledSinceMs = state.nowMs;

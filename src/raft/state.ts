@@ -30,6 +30,8 @@ const firstCampaignFraction = 8;
 const fullPatience = 2;
 /** And so many longer does one that led in vain: long enough for a full one to ask twice. */
 const inVainPatience = 4;
+/** After failed elections, timeouts grow to at most so many election timeouts. */
+const backoffTimeoutsMax = 4;
 
 export class RaftState {
   readonly id: NodeId;
@@ -61,6 +63,10 @@ export class RaftState {
   leaderHeardMs = -Infinity;
   /** Campaigns since a leader was last known. */
   campaigns = 0;
+  /** Terms entered since a leader was last known. All but the current one had an election that failed. */
+  termsWithoutLeader = 0;
+  /** Since when a change of term or vote is on its way to the disk; null when none is. The election timer is paused meanwhile. */
+  savingVoteSinceMs: number | null = null;
   /** This node led last and could commit nothing (`stepAsideInVain`); until something commits others go first. */
   ledInVain = false;
   /** When to ask for an election unless a leader is heard or a vote granted before. */
@@ -150,7 +156,8 @@ export class RaftState {
    */
   resetElectionDeadline(): void {
     const { electionTimeoutMs } = this.tuning;
-    this.#setElectionDeadline(electionTimeoutMs, Math.ceil(electionTimeoutMs / 2));
+    const timeoutMs = Math.max(electionTimeoutMs, this.backoffMs);
+    this.#setElectionDeadline(timeoutMs, Math.ceil(timeoutMs / 2));
     if (this.ledInVain) this.electionDeadlineMs += inVainPatience * electionTimeoutMs;
     else if (this.isFull) this.electionDeadlineMs += fullPatience * electionTimeoutMs;
   }
@@ -162,8 +169,30 @@ export class RaftState {
   resetCampaignDeadline(): void {
     const { electionTimeoutMs } = this.tuning;
     const soonMs = Math.ceil(electionTimeoutMs / firstCampaignFraction) * 2 ** Math.min(this.campaigns, 10);
-    const timeoutMs = Math.min(electionTimeoutMs, soonMs);
+    // PreVote needs no disk: a node that was cut off keeps asking at the usual pace.
+    const backoffMs = this.role === "candidate" ? this.backoffMs : 0;
+    const timeoutMs = Math.max(Math.min(electionTimeoutMs, soonMs), backoffMs);
     this.#setElectionDeadline(timeoutMs, timeoutMs);
+  }
+
+  /**
+   * The least time that candidates and voters give the election of the current term: 0 for the first one, half an election timeout
+   * after one failure, and twice as long after each further one. Otherwise votes that take longer than the timeout would never count.
+   */
+  get backoffMs(): number {
+    if (this.termsWithoutLeader <= 1) return 0;
+    const timeouts = Math.min(2 ** (this.termsWithoutLeader - 3), backoffTimeoutsMax);
+    return Math.ceil(timeouts * this.tuning.electionTimeoutMs);
+  }
+
+  /**
+   * Term and vote are durable, and the messages that waited for them have left. The election timer continues, with as much extra time as
+   * the save took: the other nodes' disks may be as slow.
+   */
+  voteSaved(): void {
+    const tookMs = this.nowMs - (this.savingVoteSinceMs ?? this.nowMs);
+    this.savingVoteSinceMs = null;
+    this.electionDeadlineMs += tookMs + Math.min(tookMs, backoffTimeoutsMax * this.tuning.electionTimeoutMs);
   }
 
   #setElectionDeadline(timeoutMs: number, spreadMs: number): void {
@@ -221,8 +250,16 @@ export class RaftState {
 
   enterTerm(term: Term): void {
     this.currentTerm = term;
+    this.termsWithoutLeader++;
     this.votedFor = noNode;
     this.hardStateChanged = true;
+  }
+
+  /** The current term has a leader, this node or another. */
+  leaderEstablished(): void {
+    this.campaigns = 0;
+    this.termsWithoutLeader = 0;
+    this.promise.leaderElected(this.currentTerm);
   }
 
   voteFor(id: NodeId): void {

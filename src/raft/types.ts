@@ -219,7 +219,8 @@ export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
  * What the node must do next, in this order: store `hardState` durably if there is one; put `snapshot`, if there is one,
  * durably in the place of the whole log and of the state machine's state; append `entries` to the log (dropping what they
  * overwrite) and start their sync; send `messages`; apply up to `commitIndex`; answer the reads of rounds up to
- * `confirmedRound`. One object is reused: it is valid until the next call into the core.
+ * `confirmedRound`. The hard state may be synced in the background, if the messages wait for it and no entry or snapshot gets to the disk
+ * before its term. One object is reused: it is valid until the next call into the core.
  */
 export interface Ready {
   readonly hardState: HardState | null;

@@ -303,7 +303,7 @@ export class DataDirectory {
 
   /**
    * Notes on disk how far the log is safe, so that recovery can tell a torn end from damage there. One small write and
-   * two syncs, and only if something changed: for an orderly stop, and with `done` in the background for an idle node. `commitIndex` is the
+   * one sync, and only if something changed: for an orderly stop, and with `done` in the background for an idle node. `commitIndex` is the
    * core's.
    */
   checkpoint(commitIndex: LogIndex, done?: SyncEnded): void {

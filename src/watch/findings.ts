@@ -49,16 +49,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     ];
   const away = members.filter(({ isAway }) => isAway);
   const majority = Math.floor(members.length / 2) + 1;
-  if (members.length - away.length >= majority)
-    return [
-      {
-        severity: "down",
-        text: "There is no leader, though a majority of the nodes answers: reads and writes wait.",
-        advice:
-          "An election takes about a second. If this stays, the nodes cannot reach each other: look at their logs, and at the network between them.",
-        command: "",
-      },
-    ];
+  if (members.length - away.length >= majority) return [electionPending(members)];
   return [
     {
       severity: "down",
@@ -67,6 +58,29 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
       command: "systemctl start vlot",
     },
   ];
+}
+
+/** A majority runs, and has not elected a leader yet. */
+function electionPending(members: readonly NodeView[]): Finding {
+  const text = "There is no leader, though a majority of the nodes answers: reads and writes wait.";
+  const slowDisks = members.flatMap(({ address, slowSyncs }) =>
+    slowSyncs === null ? [] : [`${slowSyncs.tookMs} ms on ${address}`],
+  );
+  if (slowDisks.length === 0)
+    return {
+      severity: "down",
+      text,
+      advice:
+        "An election takes about a second. If this stays, the nodes cannot reach each other: look at their logs, and at the network between them.",
+      command: "",
+    };
+  return {
+    severity: "down",
+    text: `${text} Slow disks delay the election: a sync takes ${slowDisks.join(", ")}.`,
+    advice:
+      "Each vote is synced to disk before it counts. Stop other writers on these disks, or use faster ones. If a sync takes more than four election timeouts, raise election-timeout on all nodes.",
+    command: "iostat -x 1",
+  };
 }
 
 /** One node that is away costs nothing but safety. */

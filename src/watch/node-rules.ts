@@ -75,9 +75,14 @@ function diskNearlyFull({ node }: Subject): Finding | null {
 
 /** An SSD takes less than 5 ms, a disk that turns 10. */
 const syncMsMax = 20;
+/** A single sync is worth a finding when it takes this long. */
+const stalledSyncMs = 1000;
 
 function slowSyncs({ node }: Subject): Finding | null {
-  const { syncMs, address } = node;
+  const { slowSyncs: latest, address } = node;
+  // The average hides a disk that has just become slow, and has nothing to show while no write gets through.
+  const isSlowNow = latest !== null && (latest.count > 1 || latest.tookMs >= stalledSyncMs);
+  const syncMs = isSlowNow ? latest.tookMs : node.syncMs;
   if (syncMs === null || syncMs <= syncMsMax) return null;
   return {
     severity: "risk",

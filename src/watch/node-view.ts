@@ -30,6 +30,14 @@ export interface LongWaitView {
   readonly processorMs: number;
 }
 
+/** A node's latest syncs, when they were slow. */
+export interface SlowSyncsView {
+  /** Of the latest one. */
+  readonly tookMs: number;
+  /** How many in a row. */
+  readonly count: number;
+}
+
 /** Numbers are null where the node does not tell them. */
 export interface NodeView {
   readonly address: string;
@@ -51,6 +59,7 @@ export interface NodeView {
   readonly diskTotalBytes: number | null;
   /** Milliseconds of a sync of the log: on average since the last look, or since the start. Null when there was none. */
   readonly syncMs: number | null;
+  readonly slowSyncs: SlowSyncsView | null;
   /** Of a leader: the last write that took long to be committed, if that was lately. */
   readonly longWait: LongWaitView | null;
   readonly commandsPerSecond: number | null;
@@ -94,6 +103,7 @@ export function nodeView(
     diskFreeBytes: number("machine_disk_free_bytes"),
     diskTotalBytes: number("machine_disk_total_bytes"),
     syncMs: syncMsOf(info, before?.info),
+    slowSyncs: slowSyncsIn(info.get("raft_slow_fsyncs")),
     longWait: longWaitIn(info.get("raft_last_long_wait")),
     ...workSince(answer, before),
     clients: number("connected_clients"),
@@ -104,6 +114,13 @@ export function nodeView(
     uptimeSeconds: number("uptime_in_seconds"),
     consolePort: numberOf(answer.settings?.get("metrics-port") ?? "") || null,
   };
+}
+
+function slowSyncsIn(text: string): SlowSyncsView | null {
+  const parts = partsOf(text);
+  const tookMs = numberOf(parts.get("ms") ?? "");
+  const count = numberOf(parts.get("count") ?? "");
+  return tookMs === null || count === null ? null : { tookMs, count };
 }
 
 /** Whoever has not had to wait again since then is well. */

@@ -325,6 +325,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
       cacheEntries: 0,
       clientAttachedEntries: 0,
       syncCount: 5,
+      slowSyncs: null,
       longWait: null,
       syncMaxMicros: 900.4,
       syncAverageMicros: 100.6,

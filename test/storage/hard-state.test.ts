@@ -1,11 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
-import { HardStateFile } from "../../src/storage/notes/hard-state.ts";
+import { HardStateFile, readHardState } from "../../src/storage/notes/hard-state.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
 
 const owner = { clusterId: "0123456789abcdef0123456789abcdef", nodeId: 4711 };
 const path = "data/hard-state";
+const copyOffsets = [0, 4096, 2048, 6144];
 
 function newDisk(): MemoryDisk {
   const disk = new MemoryDisk();
@@ -51,9 +52,65 @@ describe("HardStateFile", () => {
           expect(allowed).toContainEqual(stateOf(HardStateFile.open(disk, path, owner)).slice(0, 2));
         }
       }
-      expect(interrupted).toBe(800);
+      expect(interrupted).toBe(1000);
     },
   );
+
+  test("saves a vote with one sync in the background, and changes that come meanwhile with one more", () => {
+    const disk = newDisk();
+    const file = HardStateFile.open(disk, path, owner);
+    const heard = [];
+    disk.watch = (operation) => expect(operation).toBe("write");
+    for (const currentTerm of [1, 2, 3])
+      file.saveInBackground({ currentTerm, votedFor: 9 }, (error) => heard.push([currentTerm, error]));
+    expect(heard).toEqual([]);
+    disk.completeSyncs();
+    expect(heard).toEqual([[1, null]]);
+    disk.completeSyncs();
+    expect(heard.slice(1)).toEqual([
+      [2, null],
+      [3, null],
+    ]);
+  });
+
+  test("keeps the last reported vote when the next write is torn, and the newest when a page is lost", () => {
+    for (let seed = 1; seed <= 200; seed++) {
+      const random = new SeededRandom(seed);
+      const disk = newDisk();
+      disk.tearsSectors = true;
+      const file = HardStateFile.open(disk, path, owner);
+      const lastTerm = 1 + random.below(3);
+      for (let currentTerm = 1; currentTerm <= lastTerm; currentTerm++) {
+        file.saveInBackground({ currentTerm, votedFor: 9 }, () => undefined);
+        disk.completeSyncs();
+      }
+      if (seed % 2 === 0) {
+        file.saveInBackground({ currentTerm: lastTerm + 1, votedFor: 8 }, () => undefined);
+        disk.crash(random);
+        expect(HardStateFile.open(disk, path, owner).currentTerm).toBeGreaterThanOrEqual(lastTerm);
+      } else {
+        disk.tearsSectors = false;
+        disk.crash(random);
+        const page = 4096 * random.below(2);
+        for (const offset of [page, page + 2048]) disk.damage(path, offset + 30, 1);
+        expect(stateOf(HardStateFile.open(disk, path, owner))).toEqual([lastTerm, 9, 0]);
+      }
+    }
+  });
+
+  test("shares its file with builds that know only the copies at 0 and 4096", () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const disk = newDisk();
+      const file = HardStateFile.open(disk, path, owner);
+      for (let currentTerm = 1; currentTerm <= seed; currentTerm++) file.save({ currentTerm, votedFor: 9 });
+      disk.crash(new SeededRandom(seed));
+      const bytes = disk.read(path) as Uint8Array;
+      for (const offset of [2048, 6144]) bytes.fill(0, offset, offset + 128);
+      disk.replace(path, bytes);
+      expect(readHardState(disk, path, owner).copies.map(({ offset }) => offset)).toEqual([0, 4096]);
+      expect(stateOf(HardStateFile.open(disk, path, owner))).toEqual([seed, 9, 0]);
+    }
+  });
 
   test("takes a sync that has failed in the background as final", () => {
     const disk = newDisk();
@@ -121,7 +178,7 @@ describe("HardStateFile", () => {
         const state = stateOf(HardStateFile.open(disk, path, owner));
         if (saved || state[0] === 4) expect(state).toEqual([4, 8, 0]);
         else expect(state).toEqual([3, 9, 0]);
-        expect(saved).toBe(cutAt > 4);
+        expect(saved).toBe(cutAt > 5);
       }
     }
   });
@@ -140,11 +197,12 @@ describe("HardStateFile", () => {
   });
 
   test("mends a damaged copy without putting the good one at risk, whatever becomes of the write", () => {
-    for (const damaged of [0, 4096]) {
-      for (let cutAt = 1; cutAt <= 4; cutAt++) {
-        for (let seed = 1; seed <= 50; seed++) {
+    for (const damaged of copyOffsets) {
+      for (let cutAt = 1; cutAt <= 10; cutAt++) {
+        for (let seed = 1; seed <= 15; seed++) {
           const disk = newDisk();
           HardStateFile.open(disk, path, owner).save({ currentTerm: 7, votedFor: 9 });
+          disk.writeBack(path);
           disk.damage(path, damaged + 30, 1);
           disk.tearsSectors = true;
           disk.cutPowerAfter(cutAt);

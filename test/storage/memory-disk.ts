@@ -122,6 +122,13 @@ export class MemoryDisk implements Disk {
     for (const writeBack of this.#writingBack) writeBack();
   }
 
+  /** Lets the kernel write a file's dirty pages to the disk, as it does by itself after a while. */
+  writeBack(path: string): void {
+    const file = this.#file(path);
+    for (const { bytes, offset } of file.pending) store(file, bytes, offset);
+    file.pending = [];
+  }
+
   /** Also those that begin when one has ended. */
   completeAllSyncs(): void {
     while (this.#waiting.length > 0) this.completeSyncs();

@@ -87,6 +87,32 @@ test("a follower that is too slow is named, and so is one that is away", async (
   ]);
 });
 
+/** A follower whose latest syncs were slow, though its average is not. */
+function lately(slowSyncs) {
+  return { info: { ...syncs(1e6, 2e8).info, raft_role: "follower", raft_slow_fsyncs: slowSyncs } };
+}
+
+test("an election that waits for slow disks names the disks, not the network", async () => {
+  const { findings: found } = await seen([
+    lately("ms=600,count=1"),
+    lately("ms=640,count=1"),
+    { isAway: true },
+  ]);
+  expect(found.map(({ severity, command }) => [severity, command])).toEqual([["down", "iostat -x 1"]]);
+  expect(found[0].text).toEndWith("a sync takes 600 ms on 10.0.0.1:1, 640 ms on 10.0.0.1:2.");
+  expect(found[0].advice).not.toContain("network");
+  const { findings: without } = await seen([lately(""), lately(""), { isAway: true }]);
+  expect(without[0].advice).toContain("network");
+});
+
+test("a disk that has just become slow is named before its average shows it, but not for one slow sync", async () => {
+  expect(await findings(well, lately("ms=600,count=1"), well)).toEqual([]);
+  expect(await findings(well, lately("ms=600,count=2"), lately("ms=5000,count=1"))).toEqual([
+    expect.stringContaining("The disk of 10.0.0.1:2 takes 600 ms"),
+    expect.stringContaining("The disk of 10.0.0.1:3 takes 5000 ms"),
+  ]);
+});
+
 /** A leader whose last slow write had to wait like that. */
 function waiting(wait: string): MadeUpNode {
   return { info: { raft_last_long_wait: wait } };

@@ -3,6 +3,7 @@
 // second with 50 clients, 10 to 30 % with a pipeline of 16. But a small entry it syncs on the loop, for that is sooner done (0.18 ms
 // against 0.22 ms through the thread pool, 10 % more SETs a second with one client). A leader that spares followers (requests/sparing.ts)
 // does the same with the entries of few clients, which are answered a tenth sooner; with 20 clients it would serve a tenth less.
+// Nobody syncs on the loop while the disk is slow: the node has to answer heartbeats meanwhile.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -11,7 +12,7 @@ import type { LogIndex, Term } from "../../raft/types.ts";
 import type { DiskError } from "../../storage/disk/disk.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
-import { SyncStatistics } from "./sync-statistics.ts";
+import { slowSyncMs, SyncStatistics } from "./sync-statistics.ts";
 
 export interface LogSyncOptions {
   readonly clock: Clock;
@@ -33,7 +34,10 @@ export interface LogSyncEvents {
   failed(error: unknown): void;
 }
 
-const slowSyncMs = 100;
+/** From this duration of a sync on, the disk counts as slow. */
+const slowDiskMs = 10;
+/** How far a leader's slow disk may fall behind its followers. At twice this size the compactor begins no snapshot. */
+const unsyncedBytesMax = 8 * 1024 * 1024;
 /** What a disk writes that is slow, and no worse. */
 const slowBytesPerMs = 50_000;
 /** More than this a follower puts on disk in the background too. */
@@ -49,7 +53,7 @@ export class LogSync {
   /** When the sync under way in the background began; null when there is none. */
   #startedMs: number | null = null;
   /** How long the last one took. */
-  #lastMs = Infinity;
+  #lastMs = 0;
   /** When a slow disk would be done with it. */
   #dueMs = 0;
   /** Somebody needs the log on disk, also with log-fsync off. */
@@ -63,6 +67,34 @@ export class LogSync {
   /** A sync is under way in the background. */
   get isUnderWay(): boolean {
     return this.#startedMs !== null;
+  }
+
+  /** For how long the sync in the background has been under way; 0 when there is none. */
+  get pendingMs(): number {
+    return this.#startedMs === null ? 0 : this.#options.clock.monotonicMs() - this.#startedMs;
+  }
+
+  /** The last sync took long, or the current one does. */
+  get isSlow(): boolean {
+    return this.#lastMs >= slowDiskMs || this.pendingMs >= slowDiskMs;
+  }
+
+  /** Whether a leader may propose more before the current sync has ended, and leave it to the followers to commit that. */
+  get mayFallBehind(): boolean {
+    const { log } = this.#options;
+    if (!this.isSlow) return false;
+    // A segment that fills up before the previous one is durable has to be synced on the loop.
+    return log.sizeBytesAfter(log.durableIndex) < Math.min(unsyncedBytesMax, log.activeSegmentBytes / 2);
+  }
+
+  /** Term and vote were saved in `tookMs`, on the same disk. */
+  noteHardStateSync(tookMs: number): void {
+    this.#lastMs = tookMs;
+    this.statistics.noteRecent(tookMs, this.#options.clock.monotonicMs());
+    if (tookMs > slowSyncMs)
+      this.#options.logger.warning(
+        `Slow sync of term and vote: ${Math.round(tookMs)} ms. Is the disk overloaded?`,
+      );
   }
 
   /** For how much longer it has been waited for than a slow disk takes to write as much; 0 while it has not. */
@@ -98,7 +130,7 @@ export class LogSync {
 
   #isSyncedAtOnce(sizeBytes: number): boolean {
     const { log, raft } = this.#options;
-    if (log.isNaming) return false;
+    if (log.isNaming || this.isSlow) return false;
     if (raft.role !== "leader") return sizeBytes <= syncedAtOnceBytesMax;
     return raft.sparesFollowers && sizeBytes <= syncedByLeaderBytesMax && this.#lastMs < quickSyncMs;
   }
@@ -157,6 +189,7 @@ export class LogSync {
     const tookMs = this.#options.clock.monotonicMs() - startedMs;
     this.#lastMs = tookMs;
     this.statistics.note(tookMs);
+    this.statistics.noteRecent(tookMs, startedMs + tookMs);
     if (tookMs > slowSyncMs)
       this.#options.logger.warning(`Slow log sync: ${Math.round(tookMs)} ms. Is the disk overloaded?`);
     return tookMs;

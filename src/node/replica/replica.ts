@@ -3,7 +3,7 @@
 // transport (who hears of it), and knows nothing of sockets or clients.
 //
 // A turn, on the leader:  requests of all clients ──► batch ──► propose ──► Ready
-//    Ready:  hard state to disk ──► entries to the log ──► messages out ──► sync in the background
+//    Ready:  hard state to disk (hard-state-writer.ts) ──► entries to the log ──► messages out ──► sync in the background
 //    sync done or acknowledgements in ──► commit ──► apply in order ──► replies
 // While an entry is on its way (group-commit.ts), what arrives is collected: it forms the next one.
 
@@ -22,6 +22,7 @@ import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import { EntryRunner } from "./entry-runner.ts";
 import { Fullness } from "./fullness.ts";
+import { HardStateWriter } from "./hard-state-writer.ts";
 import { GroupCommit } from "../requests/group-commit.ts";
 import { Intake } from "../requests/intake.ts";
 import type { LogRoom } from "./log-room.ts";
@@ -49,6 +50,8 @@ export class Replica {
   readonly roundWatch: RoundWatch;
   readonly sync: LogSync;
   readonly syncs: SyncStatistics;
+  readonly hardStateWriter: HardStateWriter;
+  readonly groupCommit: GroupCommit;
   /** AppendEntries heard, and those of them with entries. */
   appendEntriesReceived = 0;
   appendEntriesWithEntriesReceived = 0;
@@ -58,7 +61,6 @@ export class Replica {
   readonly #logger: Logger;
   readonly #hardState: HardStateFile;
   readonly #room: LogRoom;
-  readonly #send: (message: Message) => void;
   readonly #events: ReplicaEvents;
 
   readonly #intake = new Intake();
@@ -67,7 +69,6 @@ export class Replica {
   readonly #runner: EntryRunner;
   readonly #holdsWrites: () => boolean;
   #turnScheduled = false;
-  readonly #groupCommit: GroupCommit;
   /** The term that this node leads, 0 while it leads none. */
   #ledTerm: Term = 0;
   /** The one before, until it is certain that nothing of it can follow; else 0. */
@@ -75,6 +76,8 @@ export class Replica {
   readonly #fullness: Fullness;
   /** While the core decides about it. */
   #receivedSnapshot: ReceivedSnapshot | null = null;
+  /** The latest entries from a new leader, until its term is durable here. */
+  #deferred: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
   #stopped = false;
 
   constructor(options: ReplicaOptions) {
@@ -90,7 +93,6 @@ export class Replica {
     this.#hardState = options.hardState;
     this.#room = options.room;
     this.#fullness = new Fullness(options.raft, options.room, options.logger);
-    this.#send = options.send;
     this.#holdsWrites = options.holdsWrites;
     this.#blocked = options.blocked;
     this.#events = options.events;
@@ -104,14 +106,16 @@ export class Replica {
       },
     });
     this.syncs = this.sync.statistics;
-    this.#groupCommit = new GroupCommit({ ...options, sync: this.sync, wake: () => this.#schedule() });
+    const saved = (error: DiskError | null, tookMs: number): void => this.#hardStateSaved(error, tookMs);
+    this.hardStateWriter = new HardStateWriter({ ...options, saved });
+    this.groupCommit = new GroupCommit({ ...options, sync: this.sync, wake: () => this.#schedule() });
     this.roundWatch = new RoundWatch({ ...options, wake: () => this.#schedule() });
     const wake = (): void => this.#schedule();
     this.reads = new Reads({ ...options, intake: this.#intake, roundWatch: this.roundWatch, wake });
     this.#proposer = new Proposer({
       ...options,
       intake: this.#intake,
-      groupCommit: this.#groupCommit,
+      groupCommit: this.groupCommit,
       fullness: this.#fullness,
       reads: this.reads,
       time: this.#time,
@@ -163,6 +167,7 @@ export class Replica {
   stop(): void {
     this.#stopped = true;
     this.sync.stop();
+    this.hardStateWriter.stop();
   }
 
   /** Puts what is in the log now on disk soon, also with log-fsync off. */
@@ -181,7 +186,7 @@ export class Replica {
     const { refusesWrites } = this.#fullness;
     const isTaken = refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request);
     if (!isTaken) return false;
-    if (!refusesWrites) this.#groupCommit.gathered(request.requester);
+    if (!refusesWrites) this.groupCommit.gathered(request.requester);
     this.#schedule();
     return true;
   }
@@ -194,13 +199,41 @@ export class Replica {
 
   // ── Input from peers, timers and the disk ───────────────────────────────────────────────────────────────────────
 
-  /** A message from a peer; `records` are the entries' bytes, which are in the log on return, with their places filled in. */
+  /** A message from a peer; `records` are the entries' bytes, which may be changed and are not used after the return. */
   receive(message: Message, records: Uint8Array | null): void {
     if (this.#hasFailed()) return;
     if (message.kind === "AppendEntries") this.appendEntriesReceived++;
+    if (message.kind !== "AppendEntries" || records === null) return this.#step(message, null);
+    this.appendEntriesWithEntriesReceived++;
+    if (message.term <= this.hardStateWriter.durableTerm) return this.#step(message, records);
+    // A term has to be on disk before its entries. Until then the message counts as a heartbeat.
+    this.#step({ ...message, lastEntryIndex: message.prevLogIndex }, null);
+    if (message.term === this.raft.currentTerm)
+      this.#deferred = { message, records: new Uint8Array(records) };
+  }
+
+  #hardStateSaved(error: DiskError | null, tookMs: number): void {
+    if (error !== null) return this.#fail(error);
+    if (this.#hasFailed()) return;
+    this.sync.noteHardStateSync(tookMs);
+    this.#noticeSavingVote();
+    const deferred = this.#deferred;
+    if (deferred !== null && deferred.message.term <= this.hardStateWriter.durableTerm) {
+      this.#deferred = null;
+      this.#step(deferred.message, deferred.records);
+    }
+    this.#events.changed();
+  }
+
+  #noticeSavingVote(): void {
+    const { isSavingVote } = this.hardStateWriter;
+    if (isSavingVote !== this.raft.isSavingVote)
+      this.raft.setSavingVote(isSavingVote, this.#clock.monotonicMs());
+  }
+
+  #step(message: Message, records: Uint8Array | null): void {
     let complete = message;
     if (message.kind === "AppendEntries" && records !== null) {
-      this.appendEntriesWithEntriesReceived++;
       const entries = this.#readEntries(message, records);
       if (entries === null) return;
       if (typeof entries === "string") {
@@ -316,7 +349,7 @@ export class Replica {
     const hasAnswered = this.reads.answer(this.#fullness.error);
     if (this.reads.isBehind || (hasAnswered && this.#intake.hasReads)) this.#schedule();
     this.#events.repliesWritten();
-    this.#groupCommit.answered(this.stateMachine.appliedIndex);
+    this.groupCommit.answered(this.stateMachine.appliedIndex);
     this.log.prepareAhead();
   }
 
@@ -338,6 +371,7 @@ export class Replica {
       this.#handleOne(raft.ready());
       if (raft.room !== this.#room.room) raft.setRoom(this.#room.room, this.#clock.monotonicMs());
     }
+    this.#noticeSavingVote();
     this.#noticeRole();
     this.#events.changed();
   }
@@ -345,7 +379,7 @@ export class Replica {
   #handleOne(ready: Ready): void {
     try {
       this.#hardState.requireLevel(levelOf(this.raft.membership));
-      if (ready.hardState !== null) this.#hardState.save(ready.hardState);
+      this.hardStateWriter.store(ready);
       if (ready.snapshot !== null) {
         // A leader that has to step down for the snapshot can tell only before what becomes of those who wait here.
         this.#noticeRole();
@@ -368,7 +402,7 @@ export class Replica {
     const messages = ready.messages;
     try {
       // Entries leave as they read back from the log, which may find them damaged.
-      for (let i = 0; i < messages.length; i++) this.#send(messages[i] as Message);
+      for (let i = 0; i < messages.length; i++) this.hardStateWriter.send(messages[i] as Message);
     } catch (error) {
       this.#fail(error);
     }

@@ -3,6 +3,19 @@
 /** Microseconds; each step counts the syncs that took no longer. A healthy disk takes 100 to 5,000. */
 const stepsMicros = [100, 250, 500, 1000, 2500, 5000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000];
 
+/** A sync that takes longer is logged, and shown in INFO. */
+export const slowSyncMs = 100;
+/** An older sync says nothing of how the disk is now. */
+const recentMsMax = 60_000;
+
+/** The latest syncs, of the log or of term and vote, when they were slow. */
+export interface SlowSyncs {
+  /** How long the latest one took, or has taken so far. */
+  readonly tookMs: number;
+  /** How many in a row were slow. */
+  readonly count: number;
+}
+
 export class SyncStatistics {
   count = 0;
   maxMicros = 0;
@@ -13,6 +26,9 @@ export class SyncStatistics {
   readonly #counts = new Float64Array(stepsMicros.length + 1);
   /** Times that applying was cut short so that other work got its turn. */
   applyThrottled = 0;
+  #recentMs = 0;
+  #recentAtMs = 0;
+  #slowInARow = 0;
 
   note(tookMs: number): void {
     const micros = Math.round(tookMs * 1000);
@@ -23,6 +39,23 @@ export class SyncStatistics {
     let step = 0;
     while (step < stepsMicros.length && micros > stepsMicros[step]!) step++;
     this.#counts[step]!++;
+  }
+
+  /** Counts a sync, which has ended at `nowMs`, for `slowSyncs`. */
+  noteRecent(tookMs: number, nowMs: number): void {
+    this.#recentAtMs = nowMs;
+    this.#recentMs = tookMs;
+    this.#slowInARow = tookMs > slowSyncMs ? this.#slowInARow + 1 : 0;
+  }
+
+  /** Null when the latest sync was not slow, or is long past. `pendingMs`: for how long one has been under way. */
+  slowSyncs(pendingMs: number, nowMs: number): SlowSyncs | null {
+    if (pendingMs > slowSyncMs) {
+      const tookMs = Math.max(pendingMs, this.#recentMs);
+      return { tookMs, count: this.#slowInARow + 1 };
+    }
+    if (this.#slowInARow === 0 || nowMs - this.#recentAtMs > recentMsMax) return null;
+    return { tookMs: this.#recentMs, count: this.#slowInARow };
   }
 
   /** How long the longest sync since the last call took; 0 when there was none. */

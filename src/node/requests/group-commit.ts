@@ -7,6 +7,8 @@
 // fifth more with 50. Only those are waited for who come again and again, and how many of them do not return in time is learned.
 //
 // Where the others are far away nobody waits for them: a batch is held back for a moment only, and many entries are on their way.
+//
+// A leader also waits for its own sync, unless its disk is slow and the followers have committed the last entry without it.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Raft } from "../../raft/raft.ts";
@@ -31,7 +33,8 @@ const trialPauseMax = 256;
 export interface GroupCommitOptions extends Pick<SparingOptions, "areTogether"> {
   readonly clock: Clock;
   readonly raft: Pick<Raft, "canServe" | "commitIndex" | "isTransferring"> & SparingOptions["raft"];
-  readonly sync: { readonly isUnderWay: boolean };
+  /** As in replica/log-sync.ts. */
+  readonly sync: { readonly isUnderWay: boolean; readonly isSlow: boolean; readonly mayFallBehind: boolean };
   /** Asks for a turn, in which `mayPropose` is asked again. */
   readonly wake: () => void;
   readonly trace?: WriteTrace;
@@ -43,6 +46,9 @@ export class GroupCommit {
   /** The newest entry with a batch, and whether its requesters have their answers. */
   #proposedIndex: LogIndex = 0;
   #isAnswered = true;
+  /** When that entry was proposed, and how long it took until the answers. */
+  #proposedMs = 0;
+  #commitMs = Infinity;
   /** Of the one that is being gathered; for whom no batch has held a write yet, 0 is long ago. */
   #batchNumber = 3;
   /** How many of those with writes in it had some in one of the two before: they will return. */
@@ -76,11 +82,15 @@ export class GroupCommit {
 
   /** Whether a batch of `sizeBytes` may go now; if not, there will be a turn in which it may. */
   mayPropose(sizeBytes: number): boolean {
-    const { clock, raft, sync, wake } = this.#options;
+    const { clock, raft, sync } = this.#options;
     // What will be refused is sent elsewhere at once.
     if (sizeBytes >= flushBytes || !raft.canServe || raft.isTransferring) return true;
-    if (sync.isUnderWay) return false;
     const isFree = raft.commitIndex >= this.#proposedIndex;
+    if (sync.isUnderWay && !(isFree && sync.mayFallBehind)) {
+      // The sync may yet turn out to be slow.
+      if (isFree) this.#wakeSoon();
+      return false;
+    }
     const missingCount = this.#expectedCount - this.#returnedCount - this.#absentCount;
     if (isFree && missingCount <= 0) {
       if (this.#absentCount === 0) this.#trialPause = trialPauseMin;
@@ -93,20 +103,28 @@ export class GroupCommit {
       if (isFree) this.#missed(missingCount);
       return true;
     }
+    this.#wakeSoon();
+    return false;
+  }
+
+  #wakeSoon(): void {
+    const { clock, wake } = this.#options;
     this.#timer ??= clock.after(lookAgainMs, () => {
       this.#timer = null;
       wake();
     });
-    return false;
   }
 
   /** The batch has become the entry at `index`, and is about to leave. */
   proposed(index: LogIndex, sizeBytes: number): void {
-    const { trace } = this.#options;
+    const { clock, raft, sync, trace } = this.#options;
     trace?.longWaits.proposed(index);
     if (trace?.isOn === true) trace.proposed(index);
     this.#sparing.proposed(index, sizeBytes);
+    // Without this node's disk a majority needs every follower that it can get.
+    if (sync.isSlow) raft.sendSpared();
     this.#proposedIndex = index;
+    this.#proposedMs = clock.monotonicMs();
     this.#isAnswered = false;
     this.#batchNumber++;
     this.#expectedCount = this.#regularCount;
@@ -124,6 +142,14 @@ export class GroupCommit {
     if (trace?.isOn === true) trace.mark("replied", index);
     this.#sparing.answered(index);
     this.#sinceMs = this.#options.clock.monotonicMs();
+    this.#commitMs = this.#sinceMs - this.#proposedMs;
+  }
+
+  /** How long it takes to commit a batch, judging by the newest ones; Infinity unless the newest stands after `index`. */
+  commitMsAfter(index: LogIndex): number {
+    if (this.#proposedIndex <= index) return Infinity;
+    if (this.#isAnswered) return this.#commitMs;
+    return Math.max(this.#commitMs, this.#options.clock.monotonicMs() - this.#proposedMs);
   }
 
   /** So many did not come back in time. */

@@ -87,6 +87,7 @@ function leaders({ leaders: { changes } }: RaftStatus): readonly Field[] {
 }
 
 function log({ log: status }: RaftStatus): readonly Field[] {
+  const { slowSyncs } = status;
   return [
     ["raft_log_entries", status.entryCount],
     ["raft_current_index", status.currentIndex],
@@ -102,6 +103,9 @@ function log({ log: status }: RaftStatus): readonly Field[] {
     ["raft_fsync_avg_microseconds", Math.round(status.syncAverageMicros)],
     // What a monitor needs to tell how long they take now: of millions, the average says nothing of the last hundred.
     ["raft_fsync_total_microseconds", Math.round(status.syncTotalMicros)],
+    ...(slowSyncs === null
+      ? []
+      : [["raft_slow_fsyncs", `ms=${Math.round(slowSyncs.tookMs)},count=${slowSyncs.count}`] as const]),
     ...(status.longWait === null ? [] : [["raft_last_long_wait", describeWait(status.longWait)] as const]),
   ];
 }

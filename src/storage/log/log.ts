@@ -156,6 +156,11 @@ export class Log implements LogView {
     return this.#row.sizeBytes;
   }
 
+  /** Size of the segment that takes the next records. */
+  get activeSegmentBytes(): number {
+    return this.#row.active.sizeBytes;
+  }
+
   /** Bytes of memory at which its files are mapped, which the runtime counts as used. O(segments). */
   get mappedBytes(): number {
     return this.#row.mappedBytes;

@@ -1,7 +1,7 @@
 // Term and vote (Figure 3.1, persistent state): what a node must never forget, or it could vote twice in a term and help
-// to elect two leaders. One small file that never changes its size, with two copies a page apart:
+// to elect two leaders. One small file that never changes its size, with four copies in two pages:
 //
-//   offset  size                                       (copy A at 0, copy B at 4096)
+//   offset  size                                       (main copies at 0 and 4096, extra copies at 2048 and 6144)
 //        0     8  "vlothard"
 //        8     4  format version: the feature level (base/version.ts) that the node's files ask for
 //       12     4  votedFor, 0 for none
@@ -13,10 +13,14 @@
 //      120     4  milliseconds for which this node may have promised to vote for nobody (raft/promise.ts); 0 for none
 //      124     4  CRC-32 of all before
 //
-// Each change writes copy A, syncs, writes copy B, syncs; only then may a message leave that depends on it. So a crash
-// leaves at least one copy whole, and when one copy is bad the other is the newest state that anybody was told of: a torn
-// A was never relied on, and a B that is bad by itself has its twin in A. (Writing the copies in turns would save a sync
-// but would answer one damaged sector with an old vote.) Elections are rare: the second sync costs them 0.1 ms.
+// A vote must survive both a torn write and one corrupt sector, at the cost of one sync. So the copies form two pairs, (0, 6144) and
+// (4096, 2048), each with a copy in either page. A change writes one pair and syncs; only then may a message leave that depends on it. A
+// torn write leaves the other pair, with the newest state that anybody was told of; a corrupt sector or page leaves the twin. After the sync
+// the other pair is written too, without a sync, so that no old vote lingers; the next change goes to that pair.
+//
+// Builds before feature level 9 know only the main copies. Each pair holds one of them, so those builds find the newest state, and their
+// files open here. They leave the extra copies stale, so a file in which both main copies are corrupt is refused. As in the log, writing
+// one sector is assumed not to destroy the other sectors of its page.
 //
 // The secured index tells recovery that entries must be there (recovery.ts). Committed entries are never truncated, so
 // it never has to go back. It is noted in memory as it moves and reaches the disk with the next write.
@@ -36,10 +40,11 @@ import { HardStateDamagedError, newerFormat, rejoinAdvice, StorageError } from "
 import { checkOwner, type Owner, readOwner, writeOwner } from "../owner.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
 
-/** Copies lie in different pages, so that no single sector holds both. */
-const copyDistanceBytes = 4096;
-const fileBytes = 2 * copyDistanceBytes;
-const copyOffsets: readonly number[] = [0, copyDistanceBytes];
+const fileBytes = 8192;
+const mainOffsets: readonly number[] = [0, 4096];
+const extraOffsets: readonly number[] = [2048, 6144];
+const firstPair: readonly number[] = [0, 6144];
+const secondPair: readonly number[] = [4096, 2048];
 const copyBytes = 128;
 const magic = bytesOf("vlothard");
 const ownerOffset = 40;
@@ -47,7 +52,7 @@ const claimedOffset = 112;
 const promisedOffset = 120;
 const crcOffset = 124;
 
-/** The open file; each change is durable when the call returns. See the file's header. */
+/** The open file; see the file's header. */
 export class HardStateFile {
   readonly #file: DiskFile;
   readonly #copy: Uint8Array;
@@ -59,8 +64,11 @@ export class HardStateFile {
   #securedIndex: LogIndex;
   #storedSecuredIndex: LogIndex;
   #claimedIndex: LogIndex;
-  /** Of the copy that is being synced in the background. */
-  #offsetUnderWay: number | null = null;
+  /** The pair that takes the next change. The other pair is durable. */
+  #nextPair = firstPair;
+  #isSyncing = false;
+  /** Callers whose changes came after the background sync began, and need another one. */
+  #waiting: SyncEnded[] = [];
   #failure: DiskError | null = null;
   #isClosed = false;
 
@@ -88,7 +96,8 @@ export class HardStateFile {
     writeOwner(copy, ownerOffset, owner);
     const file = new HardStateFile(disk.create(path, fileBytes), copy);
     try {
-      file.#write();
+      file.#fillCopy();
+      file.#writeAndSync([...mainOffsets, ...extraOffsets]);
     } finally {
       file.close();
     }
@@ -100,10 +109,13 @@ export class HardStateFile {
     try {
       const { newest, copies } = copiesIn(file, owner);
       const state = new HardStateFile(file, newest);
-      // What was read may be in the page cache only, and a copy may be bad or old: make both good again. A good one last,
-      // for its own write may be torn.
-      const isGood = ({ state: found }: StoredCopy): number => (found === "newest" ? 1 : 0);
-      state.#write([...copies].sort((a, b) => isGood(a) - isGood(b)).map(({ offset }) => offset));
+      // What was read may be in the page cache only, and a copy may be corrupt or old. All are written again, in steps that each leave a
+      // good main copy untouched, for any write may be torn.
+      const corrupt = copies.filter((copy) => copy.state === "bad" && mainOffsets.includes(copy.offset));
+      state.#fillCopy();
+      for (const { offset } of corrupt) state.#writeAndSync([offset]);
+      state.#writeAndSync(extraOffsets);
+      state.#write();
       return state;
     } catch (error) {
       file.close();
@@ -148,6 +160,20 @@ export class HardStateFile {
 
   /** Stores term and vote, durably on return. A DiskError is final: every later call throws it again. */
   save(state: HardState): void {
+    this.#set(state);
+    this.#write();
+  }
+
+  /**
+   * The same without stopping the loop. `done` is called later, when the state is durable or the sync has failed; not after `close`.
+   * Changes that come during a sync share the next one. Throws DiskError when the write fails.
+   */
+  saveInBackground(state: HardState, done: SyncEnded): void {
+    this.#set(state);
+    this.#writeInBackground(done);
+  }
+
+  #set(state: HardState): void {
     assert(state.currentTerm >= this.#currentTerm, "a term that never goes back");
     assert(
       state.currentTerm > this.#currentTerm || this.#votedFor === 0 || state.votedFor === this.#votedFor,
@@ -156,7 +182,6 @@ export class HardStateFile {
     this.#currentTerm = state.currentTerm;
     this.#votedFor = state.votedFor;
     this.#promisedMs = state.promisedMs ?? 0;
-    this.#write();
   }
 
   /** Notes that all entries up to `index` are durable on this node and committed. Stored with the next write. */
@@ -171,10 +196,7 @@ export class HardStateFile {
 
   /** The same without stopping the loop, for one that is idle. `done` hears how it ended, unless there was nothing to do or the file is closed by then. */
   saveSecuredInBackground(done: SyncEnded): void {
-    if (this.#securedIndex === this.#storedSecuredIndex || this.#offsetUnderWay !== null) return;
-    if (this.#failure !== null) throw this.#failure;
-    this.#fillCopy();
-    this.#writeInBackground(copyOffsets, done);
+    if (this.#securedIndex !== this.#storedSecuredIndex) this.#writeInBackground(done);
   }
 
   /** Notes durably that the log, found damaged, must not come back without the entries up to `index`; 0 takes it back. */
@@ -189,41 +211,59 @@ export class HardStateFile {
     this.#file.close();
   }
 
-  #write(offsets: readonly number[] = copyOffsets): void {
-    if (this.#failure !== null) throw this.#failure;
+  /** Overtakes a background sync, whose pair it writes again. */
+  #write(): void {
     this.#fillCopy();
-    // A copy that is on its way may be torn, and comes first: the other one is touched only when it is whole.
-    const isReversed = this.#offsetUnderWay === copyDistanceBytes;
-    try {
-      for (const offset of isReversed ? offsets.toReversed() : offsets) {
-        this.#file.write(this.#copy, offset);
-        this.#file.sync();
-      }
-    } catch (error) {
-      if (error instanceof DiskError) this.#failure = error;
-      throw error;
-    }
-    this.#storedSecuredIndex = this.#securedIndex;
+    this.#writeAndSync(this.#nextPair);
+    this.#switchPairs();
   }
 
-  #writeInBackground([offset, ...rest]: readonly number[], done: SyncEnded): void {
-    if (offset === undefined) {
-      this.#storedSecuredIndex = getUint53(this.#view, 32);
-      return done(null);
-    }
+  #writeInBackground(done: SyncEnded): void {
+    if (this.#failure !== null) throw this.#failure;
+    if (this.#isSyncing) this.#waiting.push(done);
+    else this.#beginSync([done]);
+  }
+
+  #beginSync(callers: readonly SyncEnded[]): void {
+    this.#fillCopy();
+    this.#writeCopies(this.#nextPair);
     const sequence = this.#sequence;
-    const ended: SyncEnded = (error) => {
-      this.#offsetUnderWay = null;
-      this.#failure ??= error;
-      if (this.#isClosed) return;
-      // A write on the loop may have overtaken it, with both copies.
-      if (this.#failure !== null || this.#sequence !== sequence) done(this.#failure);
-      else this.#writeInBackground(rest, done);
-    };
-    const refusal = failureOf(() => this.#file.write(this.#copy, offset));
-    if (refusal !== null) return ended(refusal);
-    this.#offsetUnderWay = offset;
-    this.#file.syncInBackground(ended, true);
+    this.#isSyncing = true;
+    this.#file.syncInBackground((error) => this.#syncEnded(error, sequence, callers), true);
+  }
+
+  #syncEnded(error: DiskError | null, sequence: number, callers: readonly SyncEnded[]): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#isSyncing = false;
+    this.#failure ??= error;
+    if (this.#isClosed) return;
+    const failure =
+      this.#failure ??
+      failureOf(() => {
+        // Unless a write on the loop has overtaken it.
+        if (this.#sequence === sequence) this.#switchPairs();
+        if (waiting.length > 0) this.#beginSync(waiting);
+      });
+    for (const done of failure === null ? callers : [...callers, ...waiting]) done(failure);
+  }
+
+  /** The pair that was written last is durable. */
+  #switchPairs(): void {
+    this.#storedSecuredIndex = getUint53(this.#view, 32);
+    this.#nextPair = this.#nextPair === firstPair ? secondPair : firstPair;
+    this.#writeCopies(this.#nextPair);
+  }
+
+  #writeAndSync(offsets: readonly number[]): void {
+    this.#writeCopies(offsets);
+    this.#failure = failureOf(() => this.#file.sync());
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  #writeCopies(offsets: readonly number[]): void {
+    for (const offset of offsets) this.#failure ??= failureOf(() => this.#file.write(this.#copy, offset));
+    if (this.#failure !== null) throw this.#failure;
   }
 
   #fillCopy(): void {
@@ -249,10 +289,10 @@ export interface StoredHardState extends HardState {
   readonly copies: readonly StoredCopy[];
 }
 
-/** One of the two copies. */
+/** One of the copies. Extra copies that were never written are not listed. */
 export interface StoredCopy {
   readonly offset: number;
-  /** `older` when a write ended between the two, which is in order. */
+  /** `older` when the power went before it was brought up to date, which is in order. */
   readonly state: "newest" | "older" | "bad";
 }
 
@@ -287,16 +327,21 @@ function openExisting(disk: Disk, path: string): DiskFile {
   }
 }
 
-/** The newest good copy, and the state of both. */
+/** The newest good copy, and the state of each. */
 function copiesIn(
   file: DiskFile,
   owner: Owner | null,
 ): { readonly newest: Uint8Array; readonly copies: readonly StoredCopy[] } {
   const { path } = file;
-  const found = copyOffsets.map((offset) => ({ offset, bytes: readCopy(file, offset) }));
+  const main = mainOffsets.map((offset) => ({ offset, bytes: readCopy(file, offset) }));
+  const extra = extraOffsets.map((offset) => ({ offset, bytes: readCopy(file, offset) }));
+  const found = [...main, ...extra.filter(({ bytes }) => bytes?.every((byte) => byte === 0) !== true)].map(
+    ({ offset, bytes }) => ({ offset, bytes: isWhole(bytes) ? bytes : null }),
+  );
   const good = found.flatMap(({ bytes }) => bytes ?? []).sort((a, b) => sequenceOf(b) - sequenceOf(a));
   const newest = good[0];
-  if (newest === undefined || file.sizeBytes !== fileBytes) throw new HardStateDamagedError(path);
+  if (newest === undefined || !main.some(({ bytes }) => isWhole(bytes)) || file.sizeBytes !== fileBytes)
+    throw new HardStateDamagedError(path);
   const version = viewOf(newest).getUint32(8, true);
   if (version > featureLevel) throw newerFormat(path, 0, version);
   if (owner !== null) checkOwner(newest, ownerOffset, owner, path);
@@ -307,7 +352,7 @@ function copiesIn(
   return { newest, copies };
 }
 
-/** Null for a copy that is not whole, or in a sector that cannot be read: the other one counts then. */
+/** Null for a copy in a sector that cannot be read: the others count then. */
 function readCopy(file: DiskFile, offset: number): Uint8Array | null {
   const copy = new Uint8Array(copyBytes);
   try {
@@ -316,11 +361,11 @@ function readCopy(file: DiskFile, offset: number): Uint8Array | null {
     if (!(error instanceof DiskError) || error.leavesOpen) throw error;
     return null;
   }
-  return isWhole(copy) ? copy : null;
+  return copy;
 }
 
-function isWhole(copy: Uint8Array): boolean {
-  if (viewOf(copy).getUint32(crcOffset, true) !== crcOf(copy)) return false;
+function isWhole(copy: Uint8Array | null): boolean {
+  if (copy === null || viewOf(copy).getUint32(crcOffset, true) !== crcOf(copy)) return false;
   return magic.equals(copy.subarray(0, magic.length));
 }
 

@@ -28,11 +28,10 @@ test("a leader whose disk hangs in a sync lets another node lead, and stays what
   client.send(["SET", "b", "2"], (reply) => (second = reply === null ? "lost" : textOf(reply)));
   world.runUntil("another leads", () => world.leader !== undefined && world.leader.name !== "n1");
   expect(world.time.nowMs - fromMs).toBeLessThan(2 * electionTimeoutMs);
-  world.runUntil("the second write is answered", () => second !== "none");
-  // It was never proposed, so the client is sent on.
-  expect(second).toStartWith("-MOVED");
+  // The followers have committed that one too.
+  expect(second).toBe("OK");
   expect(textOf(world.call(world.leader?.name ?? "", ["GET", "a"]))).toBe("1");
-  expect(textOf(world.call(world.leader?.name ?? "", ["SET", "b", "2"]))).toBe("OK");
+  expect(textOf(world.call(world.leader?.name ?? "", ["GET", "b"]))).toBe("2");
 });
 
 test("a leader whose disk hangs leads on when it is the only voter", () => {

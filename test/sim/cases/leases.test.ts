@@ -91,6 +91,8 @@ describe("a leader with quorum-reads lease", () => {
     const world = clusterOf(5, { "follower-proxy": "yes" });
     const leader = leaderOf(world);
     expect(get(world, leader)).toBe("(nil)");
+    // The followers save their first lease grants.
+    world.run(5);
     const { confirmedRound } = raftOn(leader);
     const follower = world.machines.find((machine) => machine !== leader);
     for (let count = 0; count < 20; count++) expect(get(world, follower as VirtualMachine)).toBe("(nil)");

@@ -102,8 +102,10 @@ test("a leader that hangs at rest is replaced as soon as an election timeout say
     leader.process?.standStill(10 * electionTimeoutMs);
     world.run(5);
     const dueMs = Math.min(...others.map(({ wakeAtMs }) => wakeAtMs));
-    msUntil(world, () => others.some(({ currentTerm }) => currentTerm > 1));
-    expect(world.time.nowMs - dueMs).toBeWithin(0, 5);
+    msUntil(world, () => others.some(({ role }) => role !== "follower"));
+    expect(world.time.nowMs - dueMs).toBeWithin(0, 2);
+    // The network delays a packet now and then.
+    expect(msUntil(world, () => others.some(({ role }) => role === "leader"))).toBeLessThan(periodMs);
   }
 });
 

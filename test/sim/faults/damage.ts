@@ -48,9 +48,10 @@ function damageOne(
   machine.damage((disk) => disk.damage(path, offset, bit));
 }
 
-/** Flips a bit in both copies of term and vote. */
+/** Flips a bit in both main copies of term and vote. */
 export function damageHardState(machine: VirtualMachine, random: Random): void {
   machine.damage((disk) => {
+    disk.writeBack(hardStatePath);
     for (const copy of [0, 4096]) disk.damage(hardStatePath, copy + random.below(128), 1 << random.below(8));
   });
 }

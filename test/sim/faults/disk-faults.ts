@@ -25,7 +25,8 @@ const sectorBytes = 512;
 /** Of a record's header, the checksum and what it covers. */
 const checkedHeaderFrom = 8;
 const hardStateCopyBytes = 128;
-const hardStateCopies = [0, 4096];
+/** The two main copies first. */
+const hardStateCopies = [0, 4096, 2048, 6144];
 const truncationNoteBytes = 20;
 /** One flip in a log of so many hits the header of a segment. */
 const headerEvery = 10;
@@ -51,11 +52,15 @@ export function diskFaults(context: FaultContext): Readonly<Record<DiskFaultKind
     "flip-in-unproven": () => lose(context, (machine) => flipInUnproven(context, machine)),
     "zeros-in-unproven": () => lose(context, (machine) => loseSector(context, machine)),
     "flip-hard-state": () =>
-      scratch(context, (machine) => flip(context, machine, hardStatePlace(context, context.random.below(2)))),
+      scratch(context, (machine) => {
+        // A torn write of another copy would be a second fault.
+        machine.disk.writeBack(hardStatePath);
+        return flip(context, machine, hardStatePlace(context, context.random.below(hardStateCopies.length)));
+      }),
     "flip-both-hard-states": () =>
       lose(context, (machine) => {
-        for (let copy = 0; copy < hardStateCopies.length; copy++)
-          flip(context, machine, hardStatePlace(context, copy));
+        machine.disk.writeBack(hardStatePath);
+        for (const copy of [0, 1]) flip(context, machine, hardStatePlace(context, copy));
         return true;
       }),
     "flip-identity": () =>

@@ -10,7 +10,10 @@ export interface DurableState extends HardState {
   readonly securedIndex: LogIndex;
 }
 
-const copyOffsets = [0, 4096];
+const pages = [
+  [0, 2048],
+  [4096, 6144],
+];
 const crcOffset = 124;
 const copyBytes = 128;
 
@@ -41,20 +44,36 @@ export class DurableHardState {
     this.#last = null;
   }
 
-  /** The newest good copy; null when there is none. */
+  /** The newest state that has a good copy in both pages, and so survives the loss of either; null when there is none. */
   read(): DurableState | null {
     const bytes = this.#disk.durable(this.#path);
     if (bytes === null) return null;
+    const [first = [], second = []] = pages.map((offsets) => this.#statesAt(bytes, offsets));
     let newest: DurableState | null = null;
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    for (const offset of copyOffsets) {
-      if (offset + copyBytes > bytes.length) continue;
-      const sequence = getUint53(view, offset + 16);
-      const state = this.#last?.sequence === sequence ? this.#last : stateOf(bytes, offset);
-      if (state !== null && (newest === null || state.sequence > newest.sequence)) newest = state;
+    for (const state of first) {
+      const hasTwin = second.some(({ sequence }) => sequence === state.sequence);
+      if (hasTwin && (newest === null || state.sequence > newest.sequence)) newest = state;
     }
     this.#last = newest;
     return newest;
+  }
+
+  /** The highest secured index in any good copy. */
+  get securedIndex(): LogIndex {
+    const bytes = this.#disk.durable(this.#path) ?? new Uint8Array();
+    return Math.max(0, ...this.#statesAt(bytes, pages.flat()).map((state) => state.securedIndex));
+  }
+
+  #statesAt(bytes: Uint8Array, offsets: readonly number[]): DurableState[] {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const states: DurableState[] = [];
+    for (const offset of offsets) {
+      if (offset + copyBytes > bytes.length) continue;
+      const isKnown = this.#last?.sequence === getUint53(view, offset + 16);
+      const state = isKnown ? this.#last : stateOf(bytes, offset);
+      if (state !== null) states.push(state);
+    }
+    return states;
   }
 }
 

@@ -22,7 +22,7 @@ export function formed(options: Partial<WorldOptions> = {}): Watched {
   const made = watched(options);
   made.world.formCluster();
   made.world.expectCall("n1", ["SET", "key", "first"], /^OK$/);
-  made.world.run(1500);
+  made.world.run(1300);
   expect(made.world.leader?.name).toBe("n1");
   return made;
 }

@@ -18,7 +18,7 @@ import type { MemoryDisk } from "../../storage/memory-disk.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { VirtualProcess } from "../world/virtual-process.ts";
 import type { ClusterRecord } from "./cluster-record.ts";
-import { DurableHardState } from "./durable-hard-state.ts";
+import { DurableHardState, type DurableState } from "./durable-hard-state.ts";
 import { DurableLog } from "./durable-log.ts";
 import { SnapshotWatch } from "./snapshot-watch.ts";
 import { Violation } from "./violation.ts";
@@ -33,6 +33,8 @@ export class WatchedNode {
   readonly disk: MemoryDisk;
   readonly durableLog: DurableLog;
   readonly hardState: DurableHardState;
+  /** What was durable when its process ended; null before. */
+  hardStateAtEnd: DurableState | null = null;
   readonly #process: VirtualProcess;
   readonly #snapshots: SnapshotWatch;
   /** Of the entries seen, and of what the first one follows. */
@@ -125,13 +127,13 @@ export class WatchedNode {
   /** The disk was damaged from outside, or a damaged one is left alone. */
   noteDamage(): void {
     this.hardState.noteDamage();
-    const secured = this.hardState.read()?.securedIndex ?? 0;
-    this.#provenIndex = Math.max(secured, this.durableLog.provenIndex());
+    this.#provenIndex = Math.max(this.hardState.securedIndex, this.durableLog.provenIndex());
   }
 
   /** The process is gone, and so is what was not on disk. */
   stopped(): void {
     this.#isAlive = false;
+    this.hardStateAtEnd = this.hardState.stored;
     this.durableLog.checkAgain();
     if (this.#provenIndex !== null) this.noteDamage();
   }

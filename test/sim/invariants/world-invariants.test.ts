@@ -197,6 +197,7 @@ describe("the invariants of a world notice", () => {
             { kind: "RequestVoteResponse", from, to: raft.id, term, preVote, voteGranted: true },
             world.time.nowMs,
           );
+          memberOn(world, "n2").settle();
           world.run(20);
         }
       }),

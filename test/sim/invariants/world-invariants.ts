@@ -229,7 +229,7 @@ export class WorldInvariants implements StepObserver {
     let node = this.#nodes.get(name);
     if (node?.member !== member) {
       const cluster = this.#clusterOf(process.node.clusterId);
-      cluster.invariants.restarted(member.id);
+      cluster.invariants.restarted(member.id, cluster.nodes.get(member.id)?.hardStateAtEnd ?? null);
       cluster.confirmations.restarted(member.id);
       node = new WatchedNode(machine, process, member, cluster);
       this.#nodes.set(name, node);

@@ -35,7 +35,41 @@ const durability: readonly Mutant[] = [
   {
     name: "vote-before-sync",
     summary: "a vote leaves before term and vote are on the disk",
-    edits: [{ file: "storage/notes/hard-state.ts", find: "        this.#file.sync();\n", replace: nothing }],
+    edits: [
+      {
+        file: "node/replica/hard-state-writer.ts",
+        find: "this.#durableSave === this.#lastSave || isFromLeader(message)",
+        replace:
+          'message.kind === "RequestVoteResponse" || this.#durableSave === this.#lastSave || isFromLeader(message)',
+      },
+    ],
+  },
+  {
+    name: "vote-in-one-copy",
+    summary: "term and vote are synced in one copy only, so a corrupt sector brings an old vote back",
+    edits: [
+      {
+        file: "storage/notes/hard-state.ts",
+        find: "    this.#writeCopies(this.#nextPair);\n    const sequence",
+        replace: "    this.#writeCopies(this.#nextPair.slice(1));\n    const sequence",
+      },
+    ],
+  },
+  {
+    name: "entries-before-term",
+    summary: "a follower stores a new leader's entries before that leader's term is on its disk",
+    edits: [
+      {
+        file: "node/replica/replica.ts",
+        find: "if (message.term <= this.hardStateWriter.durableTerm) return",
+        replace: "if (message.term > 0) return",
+      },
+      {
+        file: "node/replica/hard-state-writer.ts",
+        find: "entries.length > 0 || snapshot !== null;",
+        replace: "entries.at(-1)?.record === null || snapshot !== null;",
+      },
+    ],
   },
   {
     name: "forget-vote-on-restart",

@@ -71,5 +71,8 @@ export const replicatedLimitsLevel = 9;
 /** The first level at which waiter ids and random seeds are exact at any log index. */
 export const countedWaitersLevel = 9;
 
+/** The first level at which Lua's libraries have 64-bit integers where Redis has them. */
+export const lua64BitLevel = 9;
+
 /** The Redis version whose commands, replies and error texts are ours; clients choose features by it. */
 export const redisVersion = "7.2.7";

@@ -4,6 +4,10 @@
 --
 -- Errors: redis.call raises strings with a byte 1 before the text, and some of the engine's own errors are codes. Redis raises
 -- tables {err = text} there. `redisError` turns the one into the other wherever a script could see it.
+--#if 64-bit
+--
+-- Lines between `--#if` and `--#end` are for one variant of the engine (variants.ts). The 32-bit variant must keep its text and line numbers.
+--#end
 
 local host, log, sha1hex = redis.pcall, redis.log, redis.sha1hex
 local rawpcall, rawxpcall, rawresume, error, type, select = pcall, xpcall, coroutine.resume, error, type, select
@@ -63,9 +67,16 @@ local function explain(err)
 end
 
 -- Redis hands the text of its own errors to whoever catches them, not the table.
+--#if 32-bit
 local function caught(isOk, err, ...)
   if isOk then return isOk, err, ... end
   err = redisError(err)
+--#end
+--#if 64-bit
+local function caught(isOk, ...)
+  if isOk then return isOk, ... end
+  local err = redisError((...))
+--#end
   if type(err) == 'table' then
     local text = rawget(err, 'err')
     if type(text) == 'string' or type(text) == 'number' then err = text end
@@ -73,9 +84,16 @@ local function caught(isOk, err, ...)
   return false, err
 end
 
+--#if 32-bit
 local function resumed(isOk, err, ...)
   if isOk then return isOk, err, ... end
   return false, redisError(err)
+--#end
+--#if 64-bit
+local function resumed(isOk, ...)
+  if isOk then return isOk, ... end
+  return false, redisError((...))
+--#end
 end
 
 function pcall(...)
@@ -134,7 +152,13 @@ function redis.log(...)
   local count, level = select('#', ...), tonumber((...))
   if count < 2 then fail('redis.log() requires two arguments or more.') end
   if not level then fail('First argument must be a number (log level).') end
+--#if 32-bit
   if level <= -1 or level >= 4 then fail('Invalid debug level.') end
+--#end
+--#if 64-bit
+  if not (level > -1 and level < 4) then fail('Invalid debug level.') end
+  if level < 0 then level = 0 end
+--#end
   local text
   for at = 2, count do
     local part = select(at, ...)
@@ -145,7 +169,12 @@ end
 
 function redis.setresp(...)
   if select('#', ...) ~= 1 then fail('redis.setresp() requires one argument.') end
+--#if 32-bit
   local version = tonumber((...))
+--#end
+--#if 64-bit
+  local version = floor(tonumber((...)) or 0)
+--#end
   if version ~= 2 and version ~= 3 then fail('RESP version must be 2 or 3.') end
   host('\0setresp', version)
 end
@@ -160,7 +189,12 @@ end
 function redis.set_repl(...)
   if select('#', ...) ~= 1 then fail('redis.set_repl() requires one argument.') end
   local flags = tonumber((...)) or 0
+--#if 32-bit
   if flags < 0 or flags > 3 then
+--#end
+--#if 64-bit
+  if not (flags > -1 and flags < 4) then
+--#end
     fail('Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.')
   end
 end
@@ -197,13 +231,28 @@ local function draw()
   return floor((high * 16777216 + low) / 131072) % 2147483647 / 2147483647
 end
 
+--#if 64-bit
+-- The low 32 bits of a whole number, with a sign: what C's `int` keeps of a `long`.
+local function toInt(number)
+  number = number % 4294967296
+  return number < 2147483648 and number or number - 4294967296
+end
+
+--#end
 local function whole(value, at, name)
   local number = tonumber(value)
   if not number then
     local given = value == nil and 'no value' or type(value)
     error("bad argument #" .. at .. " to '" .. name .. "' (number expected, got " .. given .. ')', 3)
   end
+--#if 32-bit
   return number < 0 and -floor(-number) or floor(number)
+--#end
+--#if 64-bit
+  if number >= 0 and number < 2147483648 then return floor(number) end
+  if not (number > -2 ^ 63 and number < 2 ^ 63) then return 0 end
+  return toInt(number < 0 and -floor(-number) or floor(number))
+--#end
 end
 
 function math.randomseed(...)
@@ -217,7 +266,13 @@ function math.random(...)
   local from, to = 1, whole((...), 1, 'random')
   if count == 2 then from, to = to, whole(select(2, ...), 2, 'random') end
   if from > to then error('bad argument #' .. count .. " to 'random' (interval is empty)", 2) end
+--#if 32-bit
   return floor(share * (to - from + 1)) + from
+--#end
+--#if 64-bit
+  local width = to - from + 1
+  return floor(share * (width < 2147483648 and width or toInt(width))) + from
+--#end
 end
 
 -- ---- Functions of a library

@@ -1,5 +1,5 @@
-// How long a script may run, and how much memory it may have. Every replica must stop a script at the same place, so these are no
-// options: a leader notes with each script which limits it runs under, and other ones need a feature level of their own.
+// How long a script may run, and how much memory it may have. Every replica must stop a script at the same place, so the limits follow
+// from the log: from feature level 9 on from the replicated option `script-max-steps`, and below it from a mark in the script's entry.
 //
 // Steps are what the meter counts (metering.ts): one for each of Lua's instructions, and more for what the libraries do. Measured: 3 to 12 ns
 // each. Only what a script computes between two of its calls is limited tightly: a script that goes on making calls has work to do,
@@ -24,8 +24,18 @@ export const tightLimits: ScriptLimits = {
   memoryPages: megabytes(64),
 };
 
+/** Those of feature levels 5 to 8. */
 export const wideLimits: ScriptLimits = {
   stepsMax: 5_000_000_000,
   idleStepsMax: 500_000_000,
   memoryPages: megabytes(256),
 };
+
+/** The meter's counter is a signed 32-bit integer, which is filled anew at each call. */
+const meterStepsMax = 2_000_000_000;
+
+/** The limits for a value of `script-max-steps`. */
+export function configuredLimits(stepsMax: number): ScriptLimits {
+  const idleStepsMax = Math.min(Math.floor(stepsMax / 10), meterStepsMax);
+  return { stepsMax, idleStepsMax, memoryPages: wideLimits.memoryPages };
+}

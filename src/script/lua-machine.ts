@@ -4,6 +4,8 @@
 
 import { assert } from "../base/assert.ts";
 import { releaseBytes } from "../base/release-pages.ts";
+import { noteGarbage } from "../base/script-garbage.ts";
+import type { Image, ImageDelta } from "./image-delta.ts";
 import type { ScriptLimits } from "./limits.ts";
 import { luaBuild } from "./lua-build.ts";
 import { meterExports } from "./metering.ts";
@@ -21,12 +23,6 @@ export interface MachineHost {
 export interface ReplyPlace {
   address: number;
   length: number;
-}
-
-/** A machine's state, to go back to. */
-export interface Image {
-  readonly variables: Uint8Array;
-  readonly heap: Uint8Array;
 }
 
 interface Exports {
@@ -64,6 +60,8 @@ export class MachineFault extends Error {
 const longJump = new Error("longjmp");
 /** What that costs: 6 us, where a step takes 5 ns. */
 const stepsPerJump = 1000;
+/** The runtime records the stack at each throw. */
+const garbageBytesPerJump = 1024;
 /**
  * C functions within each other. The deepest that there is, a pattern that calls itself, takes 0.9 kB of the process' own stack for
  * each when the runtime has optimized it, and of that stack 5 MB may be used. A process that came to its end there could not go on.
@@ -154,18 +152,23 @@ export class LuaMachine {
     this.#exports._emscripten_stack_restore(luaBuild.heapAddress);
   }
 
-  /** A copy of the state as it is. */
-  image(): Image {
+  /** A view of the state, valid until the machine is used again. */
+  get state(): Image {
     const { variablesAddress, stackEndAddress, heapAddress } = luaBuild;
     return {
-      variables: new Uint8Array(this.bytes.subarray(variablesAddress, stackEndAddress)),
-      heap: new Uint8Array(this.bytes.subarray(heapAddress, this.heapEnd)),
+      variables: this.bytes.subarray(variablesAddress, stackEndAddress),
+      heap: this.bytes.subarray(heapAddress, this.heapEnd),
     };
   }
 
-  restore({ variables, heap }: Image): void {
-    this.bytes.set(variables, luaBuild.variablesAddress);
-    this.bytes.set(heap, luaBuild.heapAddress);
+  /** A copy of the state as it is. */
+  image(): Image {
+    const { variables, heap } = this.state;
+    return { variables: new Uint8Array(variables), heap: new Uint8Array(heap) };
+  }
+
+  restore(state: ImageDelta): void {
+    state.restore(this.bytes, this.#words);
   }
 
   /** The address of `count` new bytes; 0 when there is no room. */
@@ -242,6 +245,7 @@ export class LuaMachine {
       exports[meterExports.steps].value -= stepsPerJump;
       exports._emscripten_stack_restore(stack);
       exports.setThrew(1, 0);
+      noteGarbage(garbageBytesPerJump);
     }
   };
 }

@@ -7,16 +7,18 @@
 // It knows no Redis command: a host does what redis.call asks. Nothing is loaded before the first script.
 
 import { assert } from "../base/assert.ts";
+import { lazily } from "../base/lazily.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
+import { noteGarbage, noteScriptStart } from "../base/script-garbage.ts";
 import { redisVersion } from "../base/version.ts";
-import bootstrap from "./bootstrap.lua" with { type: "text" };
-import { engineModule } from "./engine-module.ts";
+import { type Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, tightLimits } from "./limits.ts";
 import loading from "./loading.lua" with { type: "text" };
 import { argumentKinds } from "./lua-build.ts";
-import { type Image, LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
+import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
 import { type ReplySink, readValue } from "./value-reader.ts";
 import { ValueWriter } from "./value-writer.ts";
+import { bootstrapOf, moduleOf, type Variant } from "./variants.ts";
 
 /** What a running script may do. */
 export interface ScriptHost {
@@ -57,8 +59,16 @@ interface Entrance {
 
 /** A script or library that has been compiled, as the state of a machine. */
 export interface Program {
-  readonly image: Image;
+  /** Only an engine of this variant can run it. */
+  readonly variant: Variant;
+  readonly state: ImageDelta;
   readonly entrance: Entrance;
+}
+
+/** A machine that has been started, and has not compiled anything yet. */
+interface Base extends Program {
+  /** The state after compiling an empty text, from which that of any program differs little. */
+  readonly reference: Image;
 }
 
 /** The arguments of a run: `args` from `firstKey` on, of which `keyCount` are KEYS. */
@@ -89,6 +99,9 @@ export type Outcome = "replied" | "stopped" | "overflowed";
 const stepsPerMember = 4;
 /** For long texts that the host hashes or logs. */
 const bytesPerStep = 4;
+/** Estimates of the garbage that a call leaves. */
+const garbageBytesPer = { argument: 32, replyByte: 3, member: 32 } as const;
+const hasherBytes = 512;
 
 /** Memory that a machine keeps between two runs. */
 const keptHeapBytes = 8 * 1024 * 1024;
@@ -98,15 +111,17 @@ const callMark = "\x01";
 /** A longer argument is not compared with the one before. */
 const comparedCharsMax = 128;
 
-/** One for a whole process is enough: a run leaves nothing behind. */
+/** One of each variant is enough for a whole process: a run leaves nothing behind. */
 export class ScriptEngine {
+  readonly #variant: Variant;
+  readonly #bootstrap = lazily(() => bootstrapOf(this.#variant));
   #module: WebAssembly.Module | null = null;
   #machine: LuaMachine | null = null;
   /** Of scripts and of libraries, which find other functions around them. */
-  #scriptBase: Program | null = null;
-  #libraryBase: Program | null = null;
+  #scriptBase: Base | null = null;
+  #libraryBase: Base | null = null;
   /** Of libraries that are tried. */
-  #trialBase: Program | null = null;
+  #trialBase: Base | null = null;
   #entrance: Entrance | null = null;
   readonly #writer = new ValueWriter();
   readonly #place: ReplyPlace = { address: 0, length: 0 };
@@ -117,11 +132,19 @@ export class ScriptEngine {
   #isLibrary = false;
   #isTrial = false;
 
+  constructor(variant: Variant) {
+    this.#variant = variant;
+  }
+
   /** Reads a script or a library; gives an error text if it has mistakes. */
   compile(source: ScriptSource): Program | string {
     const base = source.register === undefined ? this.#baseOfScripts() : this.#baseOfLibraries();
     const problem = this.#read(source, base);
-    const program = problem ?? { image: this.#freshMachine().image(), entrance: base.entrance };
+    const program = problem ?? {
+      variant: this.#variant,
+      state: new ImageDelta(this.#freshMachine().state, base.reference),
+      entrance: base.entrance,
+    };
     this.#rest();
     return program;
   }
@@ -150,6 +173,7 @@ export class ScriptEngine {
   /** Runs a program to its end, and gives what it returns to `sink`. A run cannot begin within another. */
   run(program: Program, args: ScriptArguments, host: ScriptHost, sink: ReplySink): Outcome {
     assert(this.#host === null, "one script at a time");
+    assert(program.variant === this.#variant, "a program of this variant");
     this.#host = host;
     try {
       return this.#enter(this.#freshMachine(), program, args, sink);
@@ -157,18 +181,19 @@ export class ScriptEngine {
       this.#host = null;
       const [name = ""] = this.#lastArguments;
       this.#lastArguments = name.length > comparedCharsMax ? [] : [name];
-      this.#writer.clear();
       this.#rest();
     }
   }
 
   #rest(): void {
+    this.#writer.shrink();
     if (this.#machine?.shrink(keptHeapBytes) === false) this.#machine = null;
   }
 
   #enter(machine: LuaMachine, program: Program, args: ScriptArguments, sink: ReplySink): Outcome {
     const { code, result } = program.entrance;
-    machine.restore(program.image);
+    noteScriptStart();
+    machine.restore(program.state);
     this.#writer.protocol = 2;
     machine.begin(args.limits);
     let replyAt: number;
@@ -188,24 +213,28 @@ export class ScriptEngine {
     return "replied";
   }
 
-  #baseOfScripts(): Program {
+  #baseOfScripts(): Base {
     this.#scriptBase ??= this.#newBase(false);
     return this.#scriptBase;
   }
 
-  #baseOfLibraries(): Program {
+  #baseOfLibraries(): Base {
     this.#libraryBase ??= this.#newBase(true);
     return this.#libraryBase;
   }
 
-  #newBase(isLibrary: boolean, isTrial = false): Program {
+  #newBase(isLibrary: boolean, isTrial = false): Base {
     this.#isLibrary = isLibrary;
     this.#isTrial = isTrial;
-    this.#module ??= new WebAssembly.Module(engineModule());
+    this.#module ??= new WebAssembly.Module(moduleOf(this.#variant));
     this.#machine = new LuaMachine(this.#module, this.#machineHost);
     this.#machine.start();
     assert(this.#entrance !== null, "a machine that was prepared");
-    return { image: this.#machine.image(), entrance: this.#entrance };
+    const image = this.#machine.image();
+    const started = { variant: this.#variant, state: new ImageDelta(image, image), entrance: this.#entrance };
+    const problem = this.#read({ text: "", name: "" }, started);
+    assert(problem === null, "an empty text that compiles");
+    return { ...started, reference: this.#machine.image() };
   }
 
   #freshMachine(): LuaMachine {
@@ -234,7 +263,7 @@ export class ScriptEngine {
       const machine = this.#machine!;
       const writer = this.#writer;
       writer.clear();
-      const args = readArguments(machine.bytes, address, this.#lastArguments);
+      const args = readArguments(machine.bytes, address, this.#lastArguments, this.#variant);
       const first = args[0];
       if (first !== undefined && first.charCodeAt(0) === 0) this.#answerBootstrap(first.slice(1), args);
       else if (this.#host === null)
@@ -246,17 +275,21 @@ export class ScriptEngine {
         writer.errorMark = "";
         machine.called(this.#host.effort * stepsPerMember);
       }
-      return this.#reply(machine);
+      const reply = this.#reply(machine);
+      noteGarbage(garbageOf(args, reply.length, this.#host?.effort ?? 0));
+      return reply;
     },
     log: (level, address, length) => {
       const machine = this.#machine!;
       machine.charge(length / bytesPerStep);
       this.#host?.log(level, machine.bytes.latin1Slice(address, address + length));
+      noteGarbage(length);
     },
     sha1hex: (address, length) => {
       const machine = this.#machine!;
       machine.charge(length / bytesPerStep);
       const digest = sha1Hex(machine.bytes.subarray(address, address + length));
+      noteGarbage(hasherBytes);
       return writeText(machine, digest);
     },
   };
@@ -279,7 +312,7 @@ export class ScriptEngine {
     else if (request === "versionNumber") writer.integer(versionNumber(redisVersion));
     else if (request === "name") writer.bulk(this.#source?.name ?? "");
     else if (request === "source") writer.bulk(partOf(this.#source?.text ?? "", args));
-    else if (request === "bootstrap") writer.bulk(partOf(bootstrapText, args));
+    else if (request === "bootstrap") writer.bulk(partOf(this.#bootstrap(), args));
     else if (request === "register") this.#register(args);
     else if (request === "seed") writer.integer(this.#host?.seed() ?? 0);
     else if (request === "setresp") {
@@ -302,9 +335,6 @@ export class ScriptEngine {
   }
 }
 
-/** Without its comments, which would leave their traces in the memory. */
-const bootstrapText = bootstrap.replace(/^ *--.*$/gm, "");
-
 /** Reads `bootstrap.lua` part by part, and clears up after each: all the memory that this takes is copied for every script. */
 const bootstrapCode = `
   local at, host = 0, redis.pcall
@@ -322,6 +352,12 @@ function versionNumber(version: string): number {
 
 function partOf(text: string, [, from]: readonly string[]): string {
   return text.slice(Number(from), Number(from) + sourcePartBytes);
+}
+
+function garbageOf(args: readonly string[], replyBytes: number, effort: number): number {
+  let bytes = replyBytes * garbageBytesPer.replyByte + effort * garbageBytesPer.member;
+  for (let at = 0; at < args.length; at++) bytes += garbageBytesPer.argument + args[at]!.length;
+  return bytes;
 }
 
 /** `bytes` as 40 hexadecimal digits. */
@@ -366,7 +402,7 @@ function writeArgument(bytes: Buffer, at: number, text: string): number {
  * The arguments of redis.call: count 4, then each with its length 4 and, as its last byte, its kind. Those that are the same in the `last`
  * call are the same strings: that takes less time than to make others, and less memory; and the hash of a name is known to who looks it up.
  */
-function readArguments(bytes: Buffer, address: number, last: readonly string[]): string[] {
+function readArguments(bytes: Buffer, address: number, last: readonly string[], variant: Variant): string[] {
   const count = wordAt(bytes, address);
   const args: string[] = [];
   let at = address + 4;
@@ -374,12 +410,20 @@ function readArguments(bytes: Buffer, address: number, last: readonly string[]):
     const from = at + 4;
     const to = from + wordAt(bytes, at) - 1;
     const known = index < last.length ? last[index]! : "";
-    if (bytes[to] === argumentKinds.number) args.push(formatDouble(bytes.readDoubleLE(from)));
+    if (bytes[to] === argumentKinds.number) args.push(numberArgument(bytes, from, variant));
     else if (isTextAt(bytes, from, to, known)) args.push(known);
     else args.push(bytes.latin1Slice(from, to));
     at = to + 1;
   }
   return args;
+}
+
+/** Redis 7.2 passes -0 to a command as "0", and NaN with its sign. */
+function numberArgument(bytes: Buffer, at: number, variant: Variant): string {
+  const value = bytes.readDoubleLE(at);
+  if (variant === "32-bit") return formatDouble(value);
+  if (value === 0) return "0";
+  return Number.isNaN(value) && bytes[at + 7]! >= 0x80 ? "-nan" : formatDouble(value);
 }
 
 /** Half as long as `readUInt32LE`, which checks more. */

@@ -44,6 +44,11 @@ export class ValueWriter {
   /** Forgets what was written. */
   clear(): void {
     this.#length = 0;
+  }
+
+  /** Forgets what was written, and drops a large buffer. For the end of a script: a loop of large replies uses the same buffer. */
+  shrink(): void {
+    this.clear();
     if (this.#buffer.length > keptBufferBytes) this.#buffer = Buffer.allocUnsafeSlow(firstBufferBytes);
   }
 

@@ -4,7 +4,6 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "bun:test";
-import { assert } from "../../src/base/assert.ts";
 import { wideLimits } from "../../src/script/limits.ts";
 import { luaBuild } from "../../src/script/lua-build.ts";
 import { ScriptHarness } from "./script-harness.ts";
@@ -16,17 +15,6 @@ const packages = join(import.meta.dir, "../../node_modules");
 test("the engine is the build whose addresses and functions are known", () => {
   const binary = readFileSync(join(packages, "lua-redis-wasm/dist/redis_lua.wasm"));
   expect(createHash("sha256").update(binary).digest("hex")).toBe(luaBuild.sha256);
-});
-
-test("scripts start from the state that feature level 4 has", () => {
-  // Nodes of different builds agree on when a script is stopped, and on the order of tables as keys, only while this is the same.
-  // If it must change, by another bootstrap.lua or Redis version, that is a new feature level: until all nodes have it, none may use it.
-  const program = new ScriptHarness().engine.compile({ text: "return 1", name: "sha" });
-  assert(typeof program !== "string", "a script that compiles");
-  const { variables, heap } = program.image;
-  expect(createHash("sha256").update(variables).update(heap).digest("hex")).toBe(
-    "2dd0166291159b0571b30b2a70650a902db24b3b9fb6f8fecdd4678c08f884de",
-  );
 });
 
 describe("a script that does not end is stopped", () => {

@@ -4,9 +4,10 @@ import { assert } from "../../src/base/assert.ts";
 import { type ScriptLimits, tightLimits } from "../../src/script/limits.ts";
 import { ScriptEngine, type ScriptHost } from "../../src/script/script-engine.ts";
 import type { ReplySink } from "../../src/script/value-reader.ts";
+import type { Variant } from "../../src/script/variants.ts";
 
 export class ScriptHarness {
-  readonly engine = new ScriptEngine();
+  readonly engine: ScriptEngine;
   readonly strings = new Map<string, string>();
   readonly logged: string[] = [];
   seed = 1;
@@ -36,6 +37,10 @@ export class ScriptHarness {
     log: (level, text) => this.logged.push(`${level} ${text}`),
     seed: () => this.seed,
   };
+
+  constructor(variant: Variant = "64-bit") {
+    this.engine = new ScriptEngine(variant);
+  }
 
   /** The reply to `text` with ARGV, or how it ended without one. */
   run(text: string, ...args: readonly string[]): string {

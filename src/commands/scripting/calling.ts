@@ -6,6 +6,7 @@ import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { callArguments, callFacts, callKeys } from "./evaluation.ts";
 import { functionNamed } from "./libraries.ts";
+import { programOf } from "./programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
 
 const facts = {
@@ -36,12 +37,12 @@ const callReadOnly: DataCommand = {
 
 function runFunction(context: DataContext, args: readonly string[], isReadOnly: boolean): void {
   const { reply, keyspace, caller } = context;
-  const found = functionNamed(keyspace.definitions, args[1] ?? "", !caller.mayRunLong);
+  const found = functionNamed(keyspace, args[1] ?? "", !caller.mayRunLong);
   if (found === undefined) return reply.error(errors.functionNotFound);
   const keyCount = keyCountOf(args, errors.functionKeyCount);
   if (typeof keyCount === "string") return reply.error(keyCount);
   const { library, registered } = found;
-  const runnable = { program: library.program, flags: registered.flags, functionName: registered.name };
+  const runnable = { program: programOf(library), flags: registered.flags, functionName: registered.name };
   runScript(context, runnable, { args, keyCount, isReadOnly });
 }
 

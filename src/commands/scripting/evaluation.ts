@@ -4,6 +4,7 @@
 
 import { sessionsLevel } from "../../base/version.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
@@ -99,7 +100,7 @@ function runBody(context: DataContext, args: readonly string[], isReadOnly: bool
   if (typeof keyCount === "string") return reply.error(keyCount);
   const body = args[1] ?? "";
   const sha = sha1Hex(body);
-  const script = compiledScript(sha, body, !context.caller.mayRunLong);
+  const script = compiledScript(sha, body, keyspace.level, !context.caller.mayRunLong);
   if (typeof script === "string") return reply.error(script);
   if (!isReadOnly) keepPassing(keyspace.definitions, sha, body);
   runScript(context, script, { args, keyCount, isReadOnly });
@@ -111,16 +112,18 @@ function runKnown(context: DataContext, args: readonly string[], isReadOnly: boo
   if (sha.length !== shaLength) return reply.error(errors.noScript);
   const keyCount = keyCountOf(args, errors.notAnInteger);
   if (typeof keyCount === "string") return reply.error(keyCount);
-  const script = definedScript(keyspace.definitions, sha);
+  const script = definedScript(keyspace, sha);
   if (typeof script === "string") reply.error(script);
   else runScript(context, script, { args, keyCount, isReadOnly });
 }
 
 /** The script that is defined under `sha`, in either case, or an error text. */
-function definedScript(definitions: Definitions, sha: string): Script | string {
+function definedScript({ definitions, level }: Keyspace, sha: string): Script | string {
   const name = definitions.get("script", sha) === undefined ? sha.toLowerCase() : sha;
   const body = bodyOf(definitions, name);
-  return body === undefined ? errors.noScript : (knownScript(name) ?? compiledScript(name, body));
+  return body === undefined
+    ? errors.noScript
+    : (knownScript(name, level) ?? compiledScript(name, body, level));
 }
 
 function bodyOf(definitions: Definitions, sha: string): string | undefined {

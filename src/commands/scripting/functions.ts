@@ -38,7 +38,7 @@ const load: DataCommand = {
   ],
   tips: everywhere,
   run({ reply, keyspace, caller }, args) {
-    const { definitions } = keyspace;
+    const { definitions, level } = keyspace;
     const isOlder = !caller.mayRunLong;
     const options = args.slice(2, -1);
     const unknown = options.find((option) => option.toLowerCase() !== "replace");
@@ -49,9 +49,9 @@ const load: DataCommand = {
     if (options.length === 0 && definitions.get("library", read.name) !== undefined) {
       return reply.error(errorFor.libraryExists(read.name));
     }
-    const library = newLibrary(source, isOlder);
+    const library = newLibrary(source, level, isOlder);
     if (typeof library === "string") return reply.error(library);
-    const problem = defineLibraries(definitions, [library], { isOlder });
+    const problem = defineLibraries(definitions, [library], { isOlder, level });
     if (problem !== null) reply.error(problem);
     else reply.bulk(library.name);
   },
@@ -115,7 +115,7 @@ const list: DataCommand = {
         if (pattern === null) return reply.error(errors.libraryPatternMissing);
       } else return reply.error(errorFor.functionListOption(args[at] ?? ""));
     }
-    const { all } = librariesOf(keyspace.definitions);
+    const { all } = librariesOf(keyspace.definitions, keyspace.level);
     const wanted = pattern === null ? all : all.filter(({ name }) => matchesGlob(pattern, name, true));
     reply.array(wanted.length);
     for (const library of wanted) describeLibrary(reply, library, withCode);
@@ -155,7 +155,7 @@ const stats: DataCommand = {
   flags: ["noscript", "allow_busy"],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, keyspace }) {
-    const { all, functions } = librariesOf(keyspace.definitions);
+    const { all, functions } = librariesOf(keyspace.definitions, keyspace.level);
     reply.map(2);
     reply.bulk("running_script");
     // No command runs while a function does.
@@ -221,7 +221,7 @@ const restore: DataCommand = {
     const isOlder = !caller.mayRunLong;
     const libraries = new Map<string, Library>();
     for (const source of sources) {
-      const library = newLibrary(source, isOlder);
+      const library = newLibrary(source, keyspace.level, isOlder);
       if (typeof library === "string") return reply.error(library);
       const isThere = policy === "append" && keyspace.definitions.get("library", library.name) !== undefined;
       if (isThere || libraries.has(library.name)) {
@@ -229,8 +229,8 @@ const restore: DataCommand = {
       }
       libraries.set(library.name, library);
     }
-    const replacesAll = policy === "flush";
-    const problem = defineLibraries(keyspace.definitions, [...libraries.values()], { isOlder, replacesAll });
+    const options = { isOlder, replacesAll: policy === "flush", level: keyspace.level };
+    const problem = defineLibraries(keyspace.definitions, [...libraries.values()], options);
     if (problem !== null) reply.error(problem);
     else reply.ok();
   },

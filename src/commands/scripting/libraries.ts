@@ -1,8 +1,10 @@
-// The libraries of functions that a keyspace defines, compiled, and which function is in which. Their sources are the replicated
-// state; this is made from them anew when they have changed.
+// The libraries of functions that a keyspace defines, and which function is in which. Their sources are the replicated state; this is
+// updated when they have changed, for which only new sources are compiled.
 
 import { assert } from "../../base/assert.ts";
+import { featureLevel } from "../../base/version.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { compiledLibrary, type Library, type LibraryFunction } from "./programs.ts";
 
@@ -15,6 +17,8 @@ export interface FoundFunction {
 /** The libraries as they were at one revision of their definitions. */
 export interface Libraries {
   readonly revision: number;
+  /** The feature level that they were compiled for. */
+  readonly level: number;
   /** In the order in which they were first defined. */
   readonly all: readonly Library[];
   readonly functions: ReadonlyMap<string, FoundFunction>;
@@ -24,14 +28,17 @@ export interface Libraries {
 
 const byDefinitions = new WeakMap<Definitions, Libraries>();
 
-/** The libraries that there are now. */
-export function librariesOf(definitions: Definitions): Libraries {
+/** The libraries that there are now. `level` is the keyspace's feature level; only statistics and imports may leave it out. */
+export function librariesOf(definitions: Definitions, level = lastLevelOf(definitions)): Libraries {
   const revision = definitions.revision("library");
-  const known = byDefinitions.get(definitions);
+  const last = byDefinitions.get(definitions);
+  const known = last?.level === level ? last : undefined;
   if (known?.revision === revision) return known;
+  const byName = new Map(known?.all.map((library) => [library.name, library]));
   const all: Library[] = [];
   for (const [name, source] of definitions.entries("library")) {
-    const library = compiledLibrary(source);
+    const before = byName.get(name);
+    const library = before?.source === source ? before : compiledLibrary(source, level);
     assert(typeof library !== "string", `the library ${name} to compile as it did when it was loaded`);
     all.push(library);
   }
@@ -41,9 +48,13 @@ export function librariesOf(definitions: Definitions): Libraries {
     const spelled = name.toLowerCase();
     if (!functionsInLowerCase.has(spelled)) functionsInLowerCase.set(spelled, found);
   }
-  const made: Libraries = { revision, all, functions, functionsInLowerCase };
+  const made: Libraries = { revision, level, all, functions, functionsInLowerCase };
   byDefinitions.set(definitions, made);
   return made;
+}
+
+function lastLevelOf(definitions: Definitions): number {
+  return byDefinitions.get(definitions)?.level ?? featureLevel;
 }
 
 function functionsOf(libraries: readonly Library[]): Map<string, FoundFunction> {
@@ -64,25 +75,25 @@ function functionsOf(libraries: readonly Library[]): Map<string, FoundFunction> 
  * that is written so.
  */
 export function functionNamed(
-  definitions: Definitions,
+  { definitions, level }: Pick<Keyspace, "definitions" | "level">,
   name: string,
   isOlder: boolean,
 ): FoundFunction | undefined {
-  const { functions, functionsInLowerCase } = librariesOf(definitions);
+  const { functions, functionsInLowerCase } = librariesOf(definitions, level);
   return functions.get(name) ?? (isOlder ? undefined : functionsInLowerCase.get(name.toLowerCase()));
 }
 
 /**
  * Defines `added`, replacing libraries of the same names, or with `replacesAll` all there are. Changes nothing and gives an error
- * text if a function of one library would be in another as well; `isOlder` as for `functionNamed`.
+ * text if a function of one library would be in another as well; `isOlder` as for `functionNamed`, `level` as for `librariesOf`.
  */
 export function defineLibraries(
   definitions: Definitions,
   added: readonly Library[],
-  { isOlder = false, replacesAll = false } = {},
+  { isOlder = false, replacesAll = false, level = lastLevelOf(definitions) } = {},
 ): string | null {
   const names = new Set(added.map(({ name }) => name));
-  const kept = replacesAll ? [] : librariesOf(definitions).all.filter(({ name }) => !names.has(name));
+  const kept = replacesAll ? [] : librariesOf(definitions, level).all.filter(({ name }) => !names.has(name));
   const taken = new Set<string>();
   for (const library of [...kept, ...added]) {
     const own = [...library.functions.keys()];

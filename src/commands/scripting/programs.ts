@@ -1,15 +1,23 @@
-// Compiled scripts and libraries of this process, by the SHA-1 of their text. They follow from the text alone, so all keyspaces share
-// them, and whatever is not here is compiled when somebody asks for it.
+// Compiled scripts and libraries of this process, by the SHA-1 of their text. They follow from the text and the engine's variant alone, so
+// all keyspaces share them, and whatever is not cached is compiled when somebody asks for it.
 
+import { assert } from "../../base/assert.ts";
+import { lua64BitLevel } from "../../base/version.ts";
 import { sha1Hex, ScriptEngine, type Program } from "../../script/script-engine.ts";
 import type { RegisteredFunction } from "../../script/script-engine.ts";
+import { type Variant, variantAt } from "../../script/variants.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { isName, readLibraryText, readScriptText } from "./first-line.ts";
 import { type ScriptFlag, scriptFlagOf } from "./flags.ts";
+import { ProgramCache } from "./program-cache.ts";
 
-/** Runs every script of this process, one at a time. */
-export const engine = new ScriptEngine();
+/** They run every script of this process, one at a time. An engine takes no memory before its first use. */
+export const engines: Readonly<Record<Variant, ScriptEngine>> = {
+  "32-bit": new ScriptEngine("32-bit"),
+  "64-bit": new ScriptEngine("64-bit"),
+};
 
+/** Valid until the next script is compiled. */
 export interface Script {
   readonly sha: string;
   readonly program: Program;
@@ -23,77 +31,100 @@ export interface LibraryFunction {
   readonly flags: ReadonlySet<ScriptFlag>;
 }
 
+/** What a library defines; `programOf` gives its code. */
 export interface Library {
   readonly name: string;
   readonly source: string;
-  readonly program: Program;
+  readonly sha: string;
+  readonly variant: Variant;
   /** In the order in which they were registered. */
   readonly functions: ReadonlyMap<string, LibraryFunction>;
 }
 
-/** Compiled forms take 80 kB and more each. When all together take more than this they are dropped, to be made as needed. */
-const programBytesMax = 64 * 1024 * 1024;
+/** A short script takes up to 9 kB, a long one about four times its text; all 64 of BullMQ take 2 MB. */
+const scriptCacheBytes = 8 * 1024 * 1024;
+/** A cache of their own, so that scripts that are sent only once do not displace them. */
+const libraryCacheBytes = 16 * 1024 * 1024;
 
-const scripts = new Map<string, Script>();
-const libraries = new Map<string, Library>();
-let programBytes = 0;
+const scripts = new ProgramCache<Script>(scriptCacheBytes);
+const libraries = new ProgramCache<{ readonly library: Library; readonly program: Program }>(
+  libraryCacheBytes,
+);
 
 /** What the compiled forms take of memory. */
 export function compiledBytes(): number {
-  return programBytes;
+  return scripts.sizeBytes + libraries.sizeBytes;
 }
 
-/** The compiled script of this SHA-1, if it is at hand. */
-export function knownScript(sha: string): Script | undefined {
-  return scripts.get(sha);
-}
-
-/** Compiles a script; gives an error text if it has mistakes. `sha` is its SHA-1; `isOlder` as for `readScriptText`. */
-export function compiledScript(sha: string, body: string, isOlder = false): Script | string {
+/** The script of this SHA-1, compiled for feature level `level`, if it is cached. */
+export function knownScript(sha: string, level: number): Script | undefined {
   const known = scripts.get(sha);
+  return known?.program.variant === variantAt(level) ? known : undefined;
+}
+
+/** Compiles a script for feature level `level`; gives an error text if it has mistakes. `sha` is its SHA-1; `isOlder` as for `readScriptText`. */
+export function compiledScript(sha: string, body: string, level: number, isOlder = false): Script | string {
+  const known = knownScript(sha, level);
   if (known !== undefined && !isOlder) return known;
   const read = readScriptText(body, isOlder);
   if (typeof read === "string") return read;
   if (known !== undefined) return known;
-  const program = engine.compile({ text: read.text, name: sha });
+  const program = engines[variantAt(level)].compile({ text: read.text, name: sha });
   if (typeof program === "string") return errorFor.scriptInvalid(program);
   const script: Script = { sha, program, flags: read.flags };
-  makeRoom(program);
   scripts.set(sha, script);
   return script;
 }
 
 /**
- * As `compiledLibrary`, for one that is about to be defined. It finds no more around it than Redis lets it find while it is loaded; with
- * `isOlder`, for entries from below feature level 5, it finds all that its functions do.
+ * Compiles a library that is about to be defined at feature level `level`; gives an error text if that fails. It finds no more around it
+ * than Redis lets it find while it is loaded; with `isOlder`, for entries from below feature level 5, it finds all that its functions do.
  */
-export function newLibrary(source: string, isOlder: boolean): Library | string {
+export function newLibrary(source: string, level: number, isOlder: boolean): Library | string {
   const read = readLibraryText(source, isOlder);
   if (typeof read === "string") return read;
+  const variant = variantAt(level);
   const functions = new Map<string, LibraryFunction>();
   const register = (registered: RegisteredFunction): string | null => addFunction(functions, registered);
-  const problem = isOlder ? null : engine.tryLoading({ ...read, register });
-  return problem === null ? compiledLibrary(source) : errorFor.libraryInvalid(problem);
+  const problem = isOlder ? null : engines[variant].tryLoading({ ...read, register });
+  return problem === null ? libraryIn(variant, source) : errorFor.libraryInvalid(problem);
 }
 
-/** Compiles a library and has it register its functions; gives an error text if that fails. */
-export function compiledLibrary(source: string): Library | string {
+/**
+ * Compiles a library that was defined at feature level `level` or below; gives an error text if that fails. Loading a library runs its
+ * code, so one that was defined with 32-bit integers may fail with 64-bit integers. It keeps the 32-bit engine then.
+ */
+export function compiledLibrary(source: string, level = lua64BitLevel - 1): Library | string {
+  const variant = variantAt(level);
+  const library = libraryIn(variant, source);
+  return typeof library === "string" && variant === "64-bit" ? libraryIn("32-bit", source) : library;
+}
+
+/** The compiled form of a library; valid until the next library is compiled. */
+export function programOf({ name, source, sha, variant }: Library): Program {
+  if (libraries.get(sha)?.library.variant !== variant) libraryIn(variant, source);
+  const program = libraries.get(sha)?.program;
+  assert(program?.variant === variant, `the library ${name} to compile as it did before`);
+  return program;
+}
+
+/** Compiles a library unless it is cached, and has it register its functions. */
+function libraryIn(variant: Variant, source: string): Library | string {
   const sha = sha1Hex(source);
-  const known = libraries.get(sha);
-  if (known !== undefined) return known;
+  const known = libraries.get(sha)?.library;
+  if (known?.variant === variant) return known;
   const read = readLibraryText(source);
   if (typeof read === "string") return read;
   const functions = new Map<string, LibraryFunction>();
-  const program = engine.compile({
+  const program = engines[variant].compile({
     text: read.text,
     name: read.name,
     register: (registered) => addFunction(functions, registered),
   });
   if (typeof program === "string") return errorFor.libraryInvalid(program);
   if (functions.size === 0) return errors.libraryEmpty;
-  const library: Library = { name: read.name, source, program, functions };
-  makeRoom(program);
-  libraries.set(sha, library);
+  const library: Library = { name: read.name, source, sha, variant, functions };
+  libraries.set(sha, { library, program });
   return library;
 }
 
@@ -111,12 +142,4 @@ function addFunction(
   if (functions.has(name)) return errors.functionTwice;
   functions.set(name, { name, description, flags });
   return null;
-}
-
-function makeRoom({ image }: Program): void {
-  programBytes += image.heap.length;
-  if (programBytes <= programBytesMax) return;
-  scripts.clear();
-  libraries.clear();
-  programBytes = image.heap.length;
 }

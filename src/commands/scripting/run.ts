@@ -2,13 +2,15 @@
 // end. What it had changed until then stays changed, on every replica alike.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { tightLimits, wideLimits } from "../../script/limits.ts";
+import { replicatedLimitsLevel } from "../../base/version.ts";
+import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { scriptErrorFor } from "../../resp/script-errors.ts";
 import type { DataContext } from "../context.ts";
 import { CommandHost } from "./command-host.ts";
 import type { ScriptFlag } from "./flags.ts";
-import { engine } from "./programs.ts";
+import { engines } from "./programs.ts";
 
 /** EVAL, EVALSHA, FCALL and their kin: name, script, count of keys, keys, arguments. */
 const keyCountAt = 2;
@@ -51,12 +53,24 @@ export function runScript(
     firstKey: firstKeyAt,
     keyCount: call.keyCount,
     functionName: functionName ?? null,
-    limits: context.caller.mayRunLong ? wideLimits : tightLimits,
+    limits: limitsFor(context),
   };
-  const outcome = engine.run(program, args, host, reply);
+  const outcome = engines[program.variant].run(program, args, host, reply);
   host.end();
-  if (outcome === "stopped") reply.error(errorFor.scriptStopped(args.limits));
+  if (outcome === "stopped") reply.error(stoppedError(args.limits));
   else if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
+}
+
+function limitsFor({ caller, keyspace }: DataContext): ScriptLimits {
+  if (!caller.mayRunLong) return tightLimits;
+  return keyspace.level >= replicatedLimitsLevel ? configuredLimits(keyspace.limits.scriptSteps) : wideLimits;
+}
+
+function stoppedError(limits: ScriptLimits): string {
+  const isFixed = limits === tightLimits || limits === wideLimits;
+  return isFixed
+    ? errorFor.scriptStopped(limits)
+    : scriptErrorFor.stopped(limits.stepsMax, limits.idleStepsMax);
 }
 
 function refusalFor(

@@ -48,7 +48,7 @@ const load: DataCommand = {
   run({ reply, keyspace, caller }, args) {
     const body = args[2] ?? "";
     const sha = sha1Hex(body);
-    const script = compiledScript(sha, body, !caller.mayRunLong);
+    const script = compiledScript(sha, body, keyspace.level, !caller.mayRunLong);
     if (typeof script === "string") return reply.error(script);
     if (keyspace.definitions.get("script", sha) !== body) keyspace.definitions.set("script", sha, body);
     reply.bulk(sha);

@@ -1,0 +1,34 @@
+// Estimates the JavaScript garbage that scripts leave, so that it can be collected while one runs.
+//
+// The runtime lets garbage grow in proportion to the memory that it knows of, and counts the engine's 256 MB of address space as in use:
+// left to itself, it collects only after a gigabyte. The estimate has no effect on what a script does.
+
+/** Collects garbage. `isSameRun`: the script that runs now has also caused the previous collection. */
+export type Collector = (isSameRun: boolean) => void;
+
+const uncollectedBytesMax = 16 * 1024 * 1024;
+/** For the objects of any call of the host, or of a thrown error. */
+const bytesPerEvent = 128;
+
+let collector: Collector | null = null;
+let uncollectedBytes = 0;
+let hasCollectedInRun = false;
+
+/** Sets the one collector of this process. */
+export function setScriptGarbageCollector(collect: Collector): void {
+  collector = collect;
+}
+
+/** To be called when a script begins. */
+export function noteScriptStart(): void {
+  hasCollectedInRun = false;
+}
+
+/** To be called after the host has done something for a script, with the size of the strings and arrays that this took. */
+export function noteGarbage(bytes: number): void {
+  uncollectedBytes += bytesPerEvent + bytes;
+  if (uncollectedBytes < uncollectedBytesMax) return;
+  uncollectedBytes = 0;
+  collector?.(hasCollectedInRun);
+  hasCollectedInRun = true;
+}

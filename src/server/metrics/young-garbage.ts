@@ -5,7 +5,8 @@
 // Measured with a million keys of 100 bytes and pipelines of 16: 9 % less processor time a SET, 7 % less a GET, and a fifth less memory in
 // use between two full collections.
 
-import { edenGC } from "bun:jsc";
+import { edenGC, fullGC } from "bun:jsc";
+import { setScriptGarbageCollector } from "../../base/script-garbage.ts";
 
 /** Processor time between two collections, each of which takes a millisecond or two. */
 const workMsMin = 100;
@@ -15,6 +16,14 @@ const workShare = 50;
 /** Processor time of this process at which the next one is due. */
 let dueMs = workMsMin;
 
+/** During a script, a full collection is due when the heap has grown by this much, and by this share of the resident memory. */
+const scriptGrowth = { bytesMin: 32 * 1024 * 1024, share: 0.25 } as const;
+/** The heap's smallest size during the running script, since its last full collection. */
+let scriptHeapBytes = 0;
+
+// Both the engines and the garbage collector exist once in a process, however many nodes it runs.
+setScriptGarbageCollector(collectScriptGarbage);
+
 /** To be called now and then; does nothing in a process that has hardly worked since. */
 export function collectYoungGarbage(): void {
   const startedMs = workedMs();
@@ -22,6 +31,19 @@ export function collectYoungGarbage(): void {
   edenGC();
   const endedMs = workedMs();
   dueMs = endedMs + Math.max(workMsMin, (endedMs - startedMs) * workShare);
+}
+
+/**
+ * No timer fires while a script runs, so the engine asks for this itself. What is in use during a young collection, such as the value
+ * that a loop has written last, is freed only by a full one.
+ */
+function collectScriptGarbage(isSameRun: boolean): void {
+  const heapBytes = edenGC();
+  if (!isSameRun || heapBytes < scriptHeapBytes) scriptHeapBytes = heapBytes;
+  const grownBytes = heapBytes - scriptHeapBytes;
+  if (grownBytes >= scriptGrowth.bytesMin && grownBytes >= process.memoryUsage.rss() * scriptGrowth.share) {
+    scriptHeapBytes = fullGC();
+  }
 }
 
 function workedMs(): number {

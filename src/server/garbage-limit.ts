@@ -9,41 +9,45 @@ export interface GarbageLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** maxmemory; 0 for no limit. */
   readonly limitBytes: () => number;
-  /** What the process uses beyond the data, in bytes. */
-  readonly overheadBytes: () => number;
+  /** Bytes of removed values that only a collection frees, since the start. */
+  readonly removedBytes: () => number;
   /** Collects all garbage. */
   readonly collect: () => void;
 }
 
-/** The overhead may grow by this share of maxmemory, and at least by so many bytes, before garbage is collected. */
+/** Garbage is collected when it is this share of maxmemory, and at least so many bytes. */
 const garbageShare = 0.25;
 const garbageBytesMin = 16 * 1024 * 1024;
-const intervalMsMin = 1000;
-/** Collections take at most one part in so many of the time. */
-const workShare = 20;
+/** The pause after a collection is so many times its duration. */
+const pauseFactor = 20;
+/** With so many times that garbage the shorter pause applies: slower writes are better than running out of memory. */
+const urgentFactor = 4;
+const urgentPauseFactor = 3;
 
 export class GarbageLimit {
   readonly #options: GarbageLimitOptions;
-  #nextCollectionMs = 0;
-  /** The least overhead since the last collection. */
-  #leastBytes = Infinity;
+  /** `removedBytes` at the last collection, when that ended, and how long it took. */
+  #collectedBytes = 0;
+  #endedMs = 0;
+  #tookMs = 0;
 
   constructor(options: GarbageLimitOptions) {
     this.#options = options;
   }
 
-  /** Collects garbage if enough of it may have accumulated. To be called periodically. */
+  /** Collects garbage if there is enough. Cheap otherwise: to be called after each turn of applying the log. */
   check(): void {
-    const { clock, collect, limitBytes, overheadBytes } = this.#options;
+    const { clock, collect, limitBytes, removedBytes } = this.#options;
     if (limitBytes() === 0) return;
-    const bytes = overheadBytes();
-    this.#leastBytes = Math.min(this.#leastBytes, bytes);
+    const excess =
+      (removedBytes() - this.#collectedBytes) / Math.max(limitBytes() * garbageShare, garbageBytesMin);
+    if (excess < 1) return;
     const startedMs = clock.monotonicMs();
-    if (startedMs < this.#nextCollectionMs) return;
-    if (bytes - this.#leastBytes < Math.max(limitBytes() * garbageShare, garbageBytesMin)) return;
+    if (startedMs - this.#endedMs < this.#tookMs * (excess < urgentFactor ? pauseFactor : urgentPauseFactor))
+      return;
     collect();
-    const endedMs = clock.monotonicMs();
-    this.#nextCollectionMs = endedMs + Math.max(intervalMsMin, (endedMs - startedMs) * workShare);
-    this.#leastBytes = overheadBytes();
+    this.#collectedBytes = removedBytes();
+    this.#endedMs = clock.monotonicMs();
+    this.#tookMs = this.#endedMs - startedMs;
   }
 }

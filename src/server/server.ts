@@ -16,6 +16,7 @@ import type {
 import type { CommandDurations, LatencyPort, SlowLogPort } from "../commands/diagnosis/ports.ts";
 import type { BufferLimits } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
 import type { Request } from "../node/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
@@ -104,7 +105,7 @@ export class Server implements ServerPort, ClientHost {
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
       limitBytes: config.watch("maxmemory"),
-      overheadBytes: () => this.#memoryUsage().used - this.#usedMemory,
+      removedBytes: bytesLeftBehind,
       collect: () => this.#memory.collect(),
     });
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
@@ -172,6 +173,7 @@ export class Server implements ServerPort, ClientHost {
   /** Sends the replies written so far. */
   flush(): void {
     this.#turn.flush();
+    this.#garbageLimit.check();
   }
 
   // ── What commands see ───────────────────────────────────────────────────────────────────────────────────────────
@@ -474,7 +476,6 @@ export class Server implements ServerPort, ClientHost {
     this.#housekeeping = this.clock.after(pauseMs, () => {
       const nowMs = this.clock.monotonicMs();
       this.#memory.collectYoung();
-      this.#garbageLimit.check();
       const { used, files, rss } = this.#memoryUsage();
       this.#memory.collectOld(used - (this.#options.cluster.keyspace?.storedBytes ?? 0));
       this.statistics.sample(nowMs);

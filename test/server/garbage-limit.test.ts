@@ -3,46 +3,36 @@ import { GarbageLimit } from "../../src/server/garbage-limit.ts";
 
 const megabyte = 2 ** 20;
 
-/** A process whose overhead is `live` megabytes plus garbage, and whose collections take `pauseMs`. */
+/** Gives a function that lets time pass, removes so many megabytes of values, and returns the number of collections so far. */
 function setUp(limitMegabytes, pauseMs = 10) {
-  const state = { nowMs: 0, live: 30, garbage: 0, collections: 0 };
+  const state = { nowMs: 0, removed: 0, collections: 0 };
   const limit = new GarbageLimit({
     clock: { monotonicMs: () => state.nowMs },
     limitBytes: () => limitMegabytes * megabyte,
-    overheadBytes: () => (state.live + state.garbage) * megabyte,
+    removedBytes: () => state.removed * megabyte,
     collect: () => {
       state.collections++;
-      state.garbage = 0;
       state.nowMs += pauseMs;
     },
   });
-  const after = (ms, garbage) => {
+  return (ms, removed) => {
     state.nowMs += ms;
-    state.garbage += garbage;
+    state.removed += removed;
     limit.check();
     return state.collections;
   };
-  after(0, 0);
-  return { state, after };
 }
 
-test("garbage is collected when it has grown by a quarter of maxmemory, and by at least 16 MB", () => {
+test("garbage is collected when it is a quarter of maxmemory, and at least 16 MB", () => {
   const large = setUp(400);
-  expect([large.after(2000, 99), large.after(2000, 1)]).toEqual([0, 1]);
+  expect([large(2000, 99), large(2000, 1), large(2000, 99)]).toEqual([0, 1, 1]);
   const small = setUp(10);
-  expect([small.after(2000, 15), small.after(2000, 1)]).toEqual([0, 1]);
-  expect(setUp(0).after(2000, 5000)).toBe(0);
+  expect([small(2000, 15), small(2000, 1)]).toEqual([0, 1]);
+  expect(setUp(0)(2000, 5000)).toBe(0);
 });
 
-test("collections are a second apart, and take at most a twentieth of the time", () => {
-  const quick = setUp(100);
-  expect([quick.after(250, 50), quick.after(999, 50), quick.after(1, 0)]).toEqual([1, 1, 2]);
-  const slow = setUp(100, 300);
-  expect([slow.after(250, 50), slow.after(5999, 50), slow.after(1, 0)]).toEqual([1, 1, 2]);
-});
-
-test("overhead that a collection does not free causes no further one", () => {
-  const { state, after } = setUp(100);
-  state.live += 200;
-  expect([after(2000, 0), after(2000, 0), after(60_000, 0)]).toEqual([1, 1, 1]);
+test("collections take a twentieth of the time, and a quarter once the garbage is as large as maxmemory", () => {
+  const after = setUp(100, 300);
+  expect([after(1, 50), after(5999, 50), after(1, 0)]).toEqual([1, 1, 2]);
+  expect([after(899, 100), after(1, 0)]).toEqual([2, 3]);
 });

@@ -10,17 +10,20 @@ import {
   usageExitStatus,
 } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { StateLoader } from "../node/replica/state-loader.ts";
 import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import type { Finding, Severity } from "../storage/check/check-finding.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { StorageError } from "../storage/errors.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
+import type { SnapshotReader } from "../storage/snapshots/snapshot-file.ts";
 import { subcommandFlags } from "./flags.ts";
 
 const usage = `Usage: vlot check <directory> [--json]
 
 Verifies a data directory that no server uses: the snapshot, every record of the log, term and vote, identity and
 notes. Changes nothing. Also takes the folder of one node in it (node, removed-<id>, damaged-<id>).
+The snapshot is loaded as a node would load it, which takes as much memory as its data.
 
 Exit status:
   0  sound: a node starts on it, after mending what is said to be mended
@@ -42,7 +45,7 @@ export async function check(args: readonly string[]): Promise<number> {
   }
   const json = flags.has("json");
   try {
-    const report = checkDirectory(new ReadOnlyDisk(), resolve(directory));
+    const report = checkDirectory(new ReadOnlyDisk(), resolve(directory), loadAsNode);
     const status = statusOf(report);
     console.log(json ? JSON.stringify({ status, ...report }, null, 2) : printable(textOf(report)));
     return status;
@@ -51,6 +54,12 @@ export async function check(args: readonly string[]): Promise<number> {
     console.error(printable(`vlot check: ${error.message}`));
     return error instanceof StorageError ? foreignExitStatus : startExitStatus;
   }
+}
+
+/** Builds the keyspace with the loader of a node, and drops it. */
+function loadAsNode(reader: SnapshotReader): void {
+  const loader = new StateLoader(reader);
+  while (loader.step());
 }
 
 /** The exit status for what was found. */

@@ -73,7 +73,7 @@ export class Database {
 
   /** See `Keyspace.dataBytes`. */
   get dataBytes(): number {
-    return this.#lastSequence === 0 ? 0 : this.#keys.dataBytes;
+    return this.#keys.dataBytes;
   }
 
   /** What keys and values take of memory, but for objects. */
@@ -192,6 +192,7 @@ export class Database {
     const timeline = this.#timeline;
     timeline.revision += 1;
     this.#lastSequence += 1;
+    this.#markUsed();
     const accessedMs = timeline.frequency?.ofNew(timeline.accessMs) ?? timeline.accessMs;
     const row = this.#keys.rows.add(timeline.revision, this.#lastSequence, accessedMs);
     this.#keys.place(row, key, value);
@@ -386,6 +387,7 @@ export class Database {
     const { key, value, expireAtMs } = stored;
     if (keys.table.rowOf(key) !== 0) return false;
     this.#lastSequence = stored.sequence;
+    this.#markUsed();
     const row = keys.rows.add(stored.version, stored.sequence, accessedMs);
     keys.place(row, key, value, true);
     if (stored.rawEncoded) keys.records.setRaw(row, true);
@@ -494,9 +496,15 @@ export class Database {
     other.#fieldDeadlines = fieldDeadlines;
     other.#lastSequence = lastSequence;
     other.#frozen = frozen;
+    this.#markUsed();
+    other.#markUsed();
     this.#timeline.revision += 1;
     this.#timeline.noteAll(this.index);
     this.#timeline.noteAll(other.index);
+  }
+
+  #markUsed(): void {
+    if (this.index >= this.#timeline.usedDatabases) this.#timeline.usedDatabases = this.index + 1;
   }
 
   /** `accessMs` is 0 for an access that shall leave no trace. */

@@ -114,7 +114,8 @@ export class Keyspace {
    */
   get dataBytes(): number {
     let bytes = this.definitions.dataBytes;
-    for (let index = 0; index < this.databases.length; index++) bytes += this.databases[index]!.dataBytes;
+    for (let index = 0; index < this.#timeline.usedDatabases; index++)
+      bytes += this.databases[index]!.dataBytes;
     return bytes;
   }
 

@@ -2,11 +2,11 @@
 
 import { ChangeRecord } from "../shards/change-record.ts";
 import type { ArrivalStage, DepartureStage } from "../shards/move.ts";
-import { formatNodes, parseNodes } from "../shards/neighbour.ts";
+import { formatNodes, type ShardNode } from "../shards/neighbour.ts";
 import { Shard } from "../shards/shard.ts";
 import { formatSlots, parseSlots, slotCount, type SlotRange } from "../shards/slots.ts";
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
-import { more } from "./collections/collection.ts";
+import { anyInteger, more } from "./collections/collection.ts";
 import type { Keyspace } from "./keyspace.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
@@ -113,20 +113,19 @@ export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<voi
   for (let count = reader.integer("count of slot runs", 1, slotCount); count > 0; count--) {
     reader = yield* more(reader);
     const last = reader.integer("slot", first, slotCount - 1);
-    const epoch = reader.integer("epoch", 0, MAX_SAFE_INTEGER);
-    const settledEpoch = reader.integer("epoch", 0, MAX_SAFE_INTEGER);
+    const epoch = anyInteger(reader, "epoch");
+    const settledEpoch = anyInteger(reader, "epoch");
     shard.table.setRun({ first, last, owner: reader.text(), epoch, settledEpoch });
     first = last + 1;
   }
   reader = yield* more(reader);
   for (let count = reader.integer("count of shards", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    const asOf = reader.integer("age of news", 0, MAX_SAFE_INTEGER);
+    const asOf = anyInteger(reader, "age of news");
     const id = reader.text();
-    const nodes = parseNodes(reader.text());
-    if (nodes === null) throw reader.damage("a shard without nodes");
-    if (asOf === departedAge) shard.departed.add(id);
-    else shard.neighbours.set(id, { asOf, nodes });
+    const nodes = reader.text();
+    if (asOf === departedAge && nodes === nowhere) shard.departed.add(id);
+    else shard.neighbours.set(id, { asOf, nodes: nodes.split(",").map((node) => nodeIn(node, reader)) });
   }
   reader = yield* readDepartures(yield* more(reader), shard);
   yield* readArrivals(yield* more(reader), shard);
@@ -137,9 +136,9 @@ function* readDepartures(first: PartReader, shard: Shard): PartSteps<PartReader>
   let reader = first;
   for (let count = reader.integer("count of moves", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    const epoch = reader.integer("epoch", 1, MAX_SAFE_INTEGER);
-    const begunMs = reader.integer("time", 0, MAX_SAFE_INTEGER);
-    const times = { begunMs, changedMs: reader.integer("time", 0, MAX_SAFE_INTEGER) };
+    const epoch = anyInteger(reader, "epoch");
+    const begunMs = anyInteger(reader, "time");
+    const times = { begunMs, changedMs: anyInteger(reader, "time") };
     const stage = departureStages[reader.integer("stage", 0, departureStages.length - 1)] ?? "copying";
     const isGivenUp = reader.integer("flag", 0, 1) === 1;
     const id = reader.text();
@@ -151,7 +150,7 @@ function* readDepartures(first: PartReader, shard: Shard): PartSteps<PartReader>
     for (; changeCount > 0; changeCount--) {
       reader = yield* more(reader);
       const dbIndex = reader.integer("database", 0, keyspaceDatabasesMax);
-      const revision = reader.integer("revision", 1, MAX_SAFE_INTEGER);
+      const revision = anyInteger(reader, "revision");
       const isEmptied = reader.integer("flag", 0, 1) === 1;
       const key = reader.text();
       if (isEmptied) changes.noteEmptied(dbIndex, revision);
@@ -166,9 +165,9 @@ function* readArrivals(first: PartReader, shard: Shard): PartSteps<void> {
   let reader = first;
   for (let count = reader.integer("count of moves", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    const epoch = reader.integer("epoch", 1, MAX_SAFE_INTEGER);
-    const begunMs = reader.integer("time", 0, MAX_SAFE_INTEGER);
-    const times = { begunMs, changedMs: reader.integer("time", 0, MAX_SAFE_INTEGER) };
+    const epoch = anyInteger(reader, "epoch");
+    const begunMs = anyInteger(reader, "time");
+    const times = { begunMs, changedMs: anyInteger(reader, "time") };
     const stage = arrivalStages[reader.integer("stage", 0, arrivalStages.length - 1)] ?? "staging";
     const id = reader.text();
     const source = reader.text();
@@ -191,6 +190,13 @@ function* readArrivals(first: PartReader, shard: Shard): PartSteps<void> {
 }
 
 const keyspaceDatabasesMax = 255;
+
+/** One node as `formatNodes` writes it. `parseNodes` takes only digits, but a number of many digits is written with an exponent. */
+function nodeIn(text: string, reader: PartReader): ShardNode {
+  const [, id, tlsPort, address] = /^([^/]+)\/([^/]+)\/(.+:\d+)$/.exec(text) ?? [];
+  if (address === undefined) throw reader.damage("a shard without nodes");
+  return { id: Number(id), tlsPort: Number(tlsPort), address };
+}
 
 function readSlots(reader: PartReader): readonly SlotRange[] {
   const slots = parseSlots(reader.text());

@@ -2,7 +2,7 @@
 // Each is written only when there are any, so that builds that do not know it can read what they need.
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
-import { more } from "./collections/collection.ts";
+import { anyInteger, more } from "./collections/collection.ts";
 import { definitionKinds } from "./definitions.ts";
 import { Editions, sharedKinds } from "./editions.ts";
 import type { Keyspace } from "./keyspace.ts";
@@ -36,7 +36,6 @@ export function* readDefinitions(first: PartReader, { definitions }: Keyspace): 
     for (let count = reader.integer("count of definitions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
       reader = yield* more(reader);
       const name = reader.text();
-      if (definitions.get(kind, name) !== undefined) throw reader.damage("a definition is there twice");
       definitions.set(kind, name, reader.text());
     }
   }
@@ -61,7 +60,7 @@ export function* readEditions(first: PartReader, keyspace: Keyspace): PartSteps<
   for (let count = reader.integer("count of editions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const kind = sharedKinds[reader.integer("kind of definition", 0, sharedKinds.length - 1)] ?? "user";
-    const atMs = reader.integer("time", 0, MAX_SAFE_INTEGER);
+    const atMs = anyInteger(reader, "time");
     const name = reader.text();
     editions.take(kind, name, { atMs, shardId: reader.text() });
   }
@@ -84,7 +83,6 @@ export function* readSettings(first: PartReader, { settings }: Keyspace): PartSt
   for (let count = reader.integer("count of settings", 1, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const name = reader.text();
-    if (settings.has(name)) throw reader.damage("a setting is there twice");
     settings.set(name, reader.text());
   }
 }
@@ -158,11 +156,11 @@ export function* writeWaiters({ waiters }: Keyspace, writer: PartWriter): Genera
 /** Reads what `writeWaiters` wrote into a keyspace in which nobody waits. */
 export function* readWaiters(first: PartReader, { waiters, databases }: Keyspace): PartSteps<void> {
   waiters.term = first.integer("term of who waits", 0, MAX_SAFE_INTEGER);
-  let lastId = 0;
   let reader = first;
   for (let count = first.integer("count of who waits", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    lastId = reader.integer("number of a waiter", lastId + 1, MAX_SAFE_INTEGER);
+    // Below feature level 9 ids pass 2^53 at log index 2^33, and neighbours are rounded to the same.
+    const id = reader.integer("number of a waiter", 1, Number.MAX_VALUE);
     const dbIndex = reader.integer("database", 0, databases.length - 1);
     const noMemory = reader.integer("flag", 0, 1) === 1;
     const user = reader.text();
@@ -182,6 +180,9 @@ export function* readWaiters(first: PartReader, { waiters, databases }: Keyspace
       }
     }
     const wait: Wait = { type, keys, args, group, deadlineMs: deadlineMs === -1 ? Infinity : deadlineMs };
-    waiters.add(new Waiter(lastId, dbIndex, wait, { user, noMemory, mayRunLong: false }));
+    // An id names one waiter: the last that was given it.
+    const namesake = waiters.get(id);
+    if (namesake !== undefined) waiters.remove(namesake);
+    waiters.add(new Waiter(id, dbIndex, wait, { user, noMemory, mayRunLong: false }));
   }
 }

@@ -178,7 +178,8 @@ export class ChunkReader implements PartReader {
 
   /** An integer in `[min, max]`; `what` names it in the error. */
   integer(what: string, min: number, max: number): number {
-    const value = this.#numbers[this.#next++];
+    const written = this.#numbers[this.#next++];
+    const value = written === null ? -0 : written;
     if (typeof value === "number" && value >= min && value <= max && Number.isInteger(value)) return value;
     throw damaged(`${what} is ${String(value)}, not an integer in [${min}, ${max}]`);
   }

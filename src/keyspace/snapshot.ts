@@ -136,8 +136,10 @@ function* contentChunks(
   const first = [...headChunks(keyspace, databases, writer)];
   // These go last, but they are not kept when they change.
   const last: Uint8Array[] = [];
-  for (const part of stateParts)
-    if (part.isPresent(keyspace)) last.push(...partChunks(part.kind, part.write(keyspace, writer), writer));
+  for (const part of stateParts) {
+    if (!part.isPresent(keyspace)) continue;
+    for (const chunk of partChunks(part.kind, part.write(keyspace, writer), writer)) last.push(chunk);
+  }
   yield* first;
   for (const database of databases) yield* keyChunks(database, writer);
   yield* last;

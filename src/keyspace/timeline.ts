@@ -16,6 +16,8 @@ export class Timeline {
   following: Following | null = null;
   /** Null while the data are all of the cluster's. */
   shard: Shard | null = null;
+  /** No database from this number on has ever had a key, so `Keyspace.dataBytes` need not ask them: 16 take 60 ns. */
+  usedDatabases = 0;
   /** Counts changes; each key remembers the revision of its last one. */
   revision = 0;
   /**

@@ -2,6 +2,7 @@
 //
 //   form: 1   the value, as in an RDB file   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
+import { featureLevel } from "../base/version.ts";
 import { isString, stringBytesMax, type Value } from "../keyspace/value.ts";
 import { Crc64 } from "./crc64.ts";
 import { RdbError } from "./rdb-error.ts";
@@ -28,17 +29,18 @@ const checksumBytes = 8;
 const unpackedBytesMax = 2 * stringBytesMax;
 
 /** The payload for `value`; null when it would be longer than any argument may be, so that nobody could restore it. */
-export function dumpOf(value: Value): string | null {
+export function dumpOf(value: Value, level: number = featureLevel): string | null {
   let payload = "";
-  for (const chunk of chunksOf(value)) {
+  for (const chunk of chunksOf(value, level)) {
     payload += chunk.latin1Slice();
     if (payload.length > stringBytesMax) return null;
   }
   return payload;
 }
 
-function* chunksOf(value: Value): Generator<Buffer, void, void> {
+function* chunksOf(value: Value, level: number): Generator<Buffer, void, void> {
   const output = new RdbOutput();
+  output.level = level;
   yield* output.byte(formatOf(value));
   yield* writeValue(output, value);
   yield* output.byte(versionOf(value));
@@ -73,18 +75,19 @@ function hasChecksum(payload: Buffer): boolean {
 export function laterValue(payload: Buffer): Value | null {
   const version = versionIn(payload);
   if (version <= versionMax || version === Infinity || !hasChecksum(payload)) return null;
-  return valueIn(payload, fileFormats[version < valkeyVersionMin ? "redis" : "valkey"]);
+  return valueIn(payload, fileFormats[version < valkeyVersionMin ? "redis" : "valkey"], featureLevel);
 }
 
 /** The value of an intact payload; null when there is none, or one that only a module can read. */
-export function restoredValue(payload: Buffer): Value | null {
-  return valueIn(payload, valueFormats);
+export function restoredValue(payload: Buffer, level: number = featureLevel): Value | null {
+  return valueIn(payload, valueFormats, level);
 }
 
-function valueIn(payload: Buffer, formats: ValueFormats): Value | null {
+function valueIn(payload: Buffer, formats: ValueFormats, level: number): Value | null {
   const format = formats[payload[0]!];
   if (format === undefined) return null;
   const input = new RdbInput();
+  input.level = level;
   input.unpackedBytesLeft = unpackedBytesMax;
   input.push(payload.subarray(1, -versionBytes - checksumBytes));
   input.end();

@@ -5,6 +5,7 @@
 // all is there, so nothing is written twice for speed. Only the part of a token that a chunk's end has cut is copied, and
 // nothing is allocated for a length before its bytes have come: a lying one costs no memory.
 
+import { featureLevel } from "../base/version.ts";
 import { Crc64 } from "./crc64.ts";
 import { RdbError, shownKey } from "./rdb-error.ts";
 
@@ -22,6 +23,8 @@ export class RdbInput {
   recordOffset: number;
   /** How long the file is, where that is known: then nothing is waited for that cannot come. */
   sizeBytes = Infinity;
+  /** The feature level whose rules apply: that of the log entry for RESTORE. */
+  level = featureLevel;
   /** How many bytes compressed strings have stood for so far. */
   unpackedBytes = 0;
   /** How many bytes compressed strings may still stand for, all together. */

@@ -4,6 +4,7 @@
 
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { lowerHalfOf, type Uint64, upperHalfOf } from "../base/numbers/uint64.ts";
+import { featureLevel } from "../base/version.ts";
 import { Crc64 } from "./crc64.ts";
 import { encoding, length32, length64 } from "./strings.ts";
 
@@ -17,6 +18,8 @@ const firstChunkBytes = 1024;
 const int32CharsMax = 11;
 
 export class RdbOutput {
+  /** The feature level whose rules apply: that of the log entry for DUMP in a script. */
+  level = featureLevel;
   readonly #checksum = new Crc64();
   #chunk = Buffer.allocUnsafeSlow(firstChunkBytes);
   #position = 0;

@@ -7,6 +7,9 @@ import { opcode } from "./opcodes.ts";
 import { type Chunks, RdbOutput } from "./rdb-output.ts";
 import { formatOf, versionOf, writeValue } from "./value-writer.ts";
 
+/** The highest double that is a 64-bit integer. An expiry time of 2^63 - 1 is kept as 2^63, which would be read as negative. */
+export const int64DoubleMax = 2 ** 63 - 1024;
+
 export interface RdbOrigin {
   /** When the file is written, milliseconds since 1970. */
   readonly nowMs: number;
@@ -57,7 +60,7 @@ function* writeDatabase(output: RdbOutput, database: Database): Chunks {
   for (const { key, value, expireAtMs } of database.entries()) {
     if (expireAtMs !== 0) {
       yield* output.byte(opcode.deadlineMs);
-      yield* output.int64(expireAtMs);
+      yield* output.int64(Math.min(expireAtMs, int64DoubleMax));
     }
     yield* output.byte(formatOf(value));
     yield* output.string(key);

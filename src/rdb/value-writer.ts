@@ -1,6 +1,7 @@
 // Writes a value in the oldest form that Redis has for its type and that holds all of it, so that every Redis since 5 takes it,
 // a stream every one since 7.0, and deadlines of fields every one since 7.4. Redis chooses its own encoding when it loads.
 
+import { uint64Max } from "../base/numbers/uint64.ts";
 import { HashValue } from "../keyspace/collections/hash-value.ts";
 import { ListValue } from "../keyspace/collections/list-value.ts";
 import { SetValue } from "../keyspace/collections/set-value.ts";
@@ -10,6 +11,7 @@ import { type StringValue, stringOf } from "../keyspace/string-value.ts";
 import { isString, type Value, valueType } from "../keyspace/value.ts";
 import type { Chunks, RdbOutput } from "./rdb-output.ts";
 import { writeStream } from "./stream-writer.ts";
+import { boundedDeadline } from "./values/hash.ts";
 
 const formats = { string: 0, list: 1, set: 2, zset: 5, hash: 4, stream: 19 } as const;
 const volatileHashFormat = 24;
@@ -61,12 +63,14 @@ function* writeSet(output: RdbOutput, set: SetValue): Chunks {
 /** With deadlines of fields, the earliest goes first, and the others count from it; see values/hash.ts. */
 function* writeHash(output: RdbOutput, hash: HashValue): Chunks {
   const deadlines = isVolatileHash(hash) ? hash.deadlines : null;
-  if (deadlines !== null) yield* output.int64(deadlines.earliestMs);
+  const earliestMs = boundedDeadline(deadlines?.earliestMs ?? 0, output.level);
+  if (deadlines !== null) yield* output.int64(earliestMs);
   yield* output.length(hash.size);
   for (let at = hash.first(); at >= 0; at = hash.next(at)) {
     if (deadlines !== null) {
-      const deadlineMs = deadlines.of(hash.fieldAt(at));
-      yield* output.uint64(deadlineMs === 0 ? 0 : deadlineMs - deadlines.earliestMs + 1);
+      const deadlineMs = boundedDeadline(deadlines.of(hash.fieldAt(at)), output.level);
+      const offsetMs = deadlineMs === 0 ? 0 : deadlineMs - earliestMs + 1;
+      yield* output.uint64(offsetMs < 2 ** 64 ? offsetMs : uint64Max);
     }
     yield* output.string(hash.fieldAt(at));
     yield* output.string(hash.valueAt(at));

@@ -1,24 +1,9 @@
-// The size of the data is a function of replicated state alone.
+// The size of the data is a function of replicated state alone. Random commands are in test/commands/reachable.
 
 import { expect, test } from "bun:test";
-import { SeededRandom } from "../../src/base/random.ts";
-import { allCommands } from "../../src/commands/table.ts";
-import { sizeOfKey } from "../../src/keyspace/key-memory.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
 import { CommandHarness } from "../commands/harness.ts";
-import { CommandGenerator } from "../differential/generator/generator.ts";
-import { recount, recountKey } from "./recount.ts";
-
-const seed = Number(process.env["SEED"] ?? 1);
-
-function reloaded(keyspace) {
-  const copy = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(copy);
-  for (const chunk of keyspaceChunks(keyspace)) loader.load(chunk);
-  loader.finish();
-  return copy;
-}
+import { recount } from "./recount.ts";
+import { reloaded } from "./reloaded.ts";
 
 const many = (count, words) => Array.from({ length: count }, (_, at) => words(at)).join(" ");
 const entries = Array.from({ length: 150 }, (_, at) => `XADD k ${at + 1}-0 field value`);
@@ -98,28 +83,3 @@ test("MEMORY USAGE answers the key's size from feature level 9 on, and the old e
   h.keyspace.level = 8;
   expect(h.run("MEMORY USAGE k")).toBe("(integer) 68");
 });
-
-test.each(["string", "list", "set", "hash", "sorted-set", "stream", "bitmap", "hyperloglog", "scripting"])(
-  `the size equals a recount after each command of group %s (SEED=${seed})`,
-  (group) => {
-    const chosen = allCommands.filter(
-      (command) =>
-        (command.group === group || command.group === "generic" || /^(swapdb|flushdb)$/.test(command.name)) &&
-        !command.flags.includes("readonly"),
-    );
-    const generator = new CommandGenerator(chosen, seed);
-    const random = new SeededRandom(seed);
-    const h = new CommandHarness();
-    const { keyspace } = h;
-    for (let left = Number(process.env["COUNT"] ?? 600); left > 0; left--) {
-      const { args } = generator.next();
-      if (/^b[lrz]/i.test(args[0]) || args.some((arg) => /^block$/i.test(arg))) continue;
-      h.nowMs += 1;
-      h.replyTo(args);
-      if (random.below(4) === 0) keyspace.tidy(true);
-      expect([args, keyspace.dataBytes]).toEqual([args, recount(keyspace)]);
-    }
-    for (const entry of keyspace.db(0).storedEntries()) expect(sizeOfKey(entry)).toBe(recountKey(entry));
-    expect(reloaded(keyspace).dataBytes).toBe(keyspace.dataBytes);
-  },
-);

@@ -12,6 +12,7 @@ import { isString } from "../../keyspace/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { KeyspaceImport } from "../../rdb/keyspace-import.ts";
 import { RdbReader } from "../../rdb/rdb-reader.ts";
+import { int64DoubleMax } from "../../rdb/rdb-writer.ts";
 import { FollowError } from "./follow-error.ts";
 import { leftOut } from "./rdb-import.ts";
 
@@ -69,12 +70,12 @@ export class FollowedFile {
 
 /** The command that creates a key with its value and deadline. */
 function creationOf({ key, value, expireAtMs }: KeyEntry): readonly string[] {
+  const expiry = String(BigInt(Math.min(expireAtMs, int64DoubleMax)));
   // 1 µs on each node for 100 bytes, with RESTORE 7.
-  if (isString(value))
-    return ["SET", key, stringOf(value), ...(expireAtMs === 0 ? [] : ["PXAT", String(expireAtMs)])];
+  if (isString(value)) return ["SET", key, stringOf(value), ...(expireAtMs === 0 ? [] : ["PXAT", expiry])];
   const payload = dumpOf(value);
   if (payload === null) throw new FollowError(`a value is too large: ${JSON.stringify(key)}`);
-  return ["RESTORE", key, String(expireAtMs), payload, "ABSTTL"];
+  return ["RESTORE", key, expiry, payload, "ABSTTL"];
 }
 
 /** Commands up to a place at which an import can go on. */

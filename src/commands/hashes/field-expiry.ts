@@ -10,6 +10,7 @@ import type { DataContext } from "../context.ts";
 import type { DeadlineScale } from "../deadline.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
+import { wideInteger } from "../wide-integer.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -124,7 +125,9 @@ function getter(
       for (const field of names) {
         const deadlineMs = entry === undefined ? noField : deadlineOfField(entry.value, field);
         const fromMs = from === "now" ? context.nowMs : 0;
-        context.reply.integer(deadlineMs < 0 ? deadlineMs : shown(Math.max(0, deadlineMs - fromMs)));
+        context.reply.integer(
+          deadlineMs < 0 ? deadlineMs : wideInteger(shown(Math.max(0, deadlineMs - fromMs))),
+        );
       }
     },
   };

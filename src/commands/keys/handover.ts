@@ -21,7 +21,7 @@ export interface KeyCopy {
   readonly key: string;
   /** `KeyEntry.version` */
   readonly version: number;
-  /** 0 for no deadline. */
+  /** 0 for no deadline; at most 2^53 - 1, which is 285,000 years. */
   readonly leftMs: number;
   /** As DUMP gives it. */
   readonly payload: string;
@@ -55,7 +55,9 @@ const copies: DataCommand = {
       const { version, expireAtMs } = copy.entry;
       reply.array(3);
       reply.integer(version);
-      reply.integer(expireAtMs === 0 ? 0 : Math.max(1, expireAtMs - nowMs));
+      reply.integer(
+        expireAtMs === 0 ? 0 : Math.min(Math.max(1, expireAtMs - nowMs), Number.MAX_SAFE_INTEGER),
+      );
       reply.bulk(copy.payload ?? "");
     }
   },

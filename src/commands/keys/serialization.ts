@@ -28,10 +28,10 @@ const dump = {
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output"],
-  run({ db, reply }, args) {
+  run({ db, keyspace, reply }, args) {
     const entry = db.read(args[1] ?? "");
     if (entry === undefined) return reply.nil();
-    const payload = dumpOf(entry.value);
+    const payload = dumpOf(entry.value, keyspace.level);
     if (payload === null) reply.error(errors.stringTooLong);
     else reply.bulk(payload);
   },
@@ -77,7 +77,7 @@ const restore = {
     if (typeof deadlineMs === "string") return reply.error(deadlineMs);
     const payload = bytesOf(args[3] ?? "");
     if (!isIntact(payload)) return reply.error(errors.payloadNotIntact);
-    const value = restoredValue(payload);
+    const value = restoredValue(payload, context.keyspace.level);
     if (value === null) return reply.error(errors.badDataFormat);
     if (value instanceof HashValue) value.expireFields(context.keyspace.dueMs);
     if (value instanceof HashValue && value.isSpent) {

@@ -5,6 +5,7 @@ import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { collectionsLevel } from "../../base/version.ts";
 import { compareIds, idAfter, minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../keyspace/collections/stream-value.ts";
+import { orderedValuesLevel } from "../../keyspace/value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -167,6 +168,7 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   const id = idFor(given, next, context.nowMs);
   if (compareIds(id, next) < 0) return reply.error(errors.streamIdTooLow);
   if (textBytesOf(fields) > entryBytesMax) return reply.error(errors.streamEntryTooLarge);
+  if (context.keyspace.level >= orderedValuesLevel) stream.dropDeletedFrom(id);
   stream.append(id, fields);
   const trimmed = options.trim === null ? 0 : stream.trim(options.trim);
   keepCollection(context, keyName, entry, stream);

@@ -12,6 +12,7 @@ import type { DataContext } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { wideInteger } from "../wide-integer.ts";
 import { answerEntries, answerEntry, answerId, take } from "./entry-reply.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -109,7 +110,7 @@ const consumers = {
       reply.map(4);
       answerText(reply, "name", name);
       answerNumber(reply, "pending", pending.size);
-      answerNumber(reply, "idle", Math.max(0, nowMs - seenMs));
+      answerNumber(reply, "idle", wideInteger(Math.max(0, nowMs - seenMs)));
       answerNumber(reply, "inactive", activeMs < 0 ? -1 : nowMs - activeMs);
     }
   },

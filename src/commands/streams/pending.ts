@@ -12,6 +12,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { wideInteger } from "../wide-integer.ts";
 import { answerId, take } from "./entry-reply.ts";
 import { type IdRange, parseIds, parseRange } from "./ids.ts";
 
@@ -147,7 +148,7 @@ function answerPending({ reply, nowMs }: DataContext, found: StreamGroup, filter
     reply.array(4);
     answerId(reply, entry);
     reply.bulk(entry.consumer.name);
-    reply.integer(Math.max(0, nowMs - entry.deliveredMs));
+    reply.integer(wideInteger(Math.max(0, nowMs - entry.deliveredMs)));
     reply.integer(signedOf(entry.deliveryCount));
   }
 }

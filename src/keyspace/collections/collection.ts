@@ -55,6 +55,11 @@ export interface PartReader {
  */
 export type PartSteps<Value> = Generator<void, Value, PartReader>;
 
+/** An integer of any sign and size, for a number that a command's argument decides and that no reader's safety depends on. */
+export function anyInteger(reader: PartReader, what: string): number {
+  return reader.integer(what, -Number.MAX_VALUE, Number.MAX_VALUE);
+}
+
 /** The reader to go on with: the same, or when it is at its end the next chunk's. */
 export function* more(reader: PartReader): PartSteps<PartReader> {
   return reader.isAtEnd ? yield : reader;

@@ -9,9 +9,9 @@ import { assert } from "../../base/assert.ts";
 const rowLengthMax = 512;
 
 /** Items that only their owner adds and deletes. */
-export type ReadonlyItems<Key, Item extends Key> = Omit<OrderedItems<Key, Item>, "add" | "delete">;
+export type ReadonlyItems<Key, Item extends Key> = Omit<OrderedItems<Key, Item>, "add" | "append" | "delete">;
 
-/** `Key` is the fields that `compare` looks at; no two items have the same. */
+/** `Key` is the fields that `compare` looks at; no two items have the same, but for nodes of a stream written below feature level 9. */
 export class OrderedItems<Key, Item extends Key> {
   /** Below, at or above 0 as the first key is before, at or behind the second. */
   readonly #compare: (a: Key, b: Key) => number;
@@ -77,17 +77,27 @@ export class OrderedItems<Key, Item extends Key> {
     else row.splice(place, 0, item);
   }
 
-  /** Takes out the item of this key, which is inside. */
-  delete(key: Key): void {
+  /** Adds an item behind all others, none of which has a higher key. */
+  append(item: Item): void {
+    this.#size += 1;
+    const row = this.#rows.at(-1);
+    if (row !== undefined && row.length < rowLengthMax) row.push(item);
+    else this.#rows.push([item]);
+  }
+
+  /** Takes out the item of this key, which is inside, and returns it. */
+  delete(key: Key): Item {
     this.#size -= 1;
     const rowIndex = this.#rowFor(key);
     const row = this.#rows[rowIndex] ?? [];
     const place = this.#placeIn(row, key);
     assert(place < row.length && this.#compare(row[place]!, key) === 0, "an item in its place");
+    const item = row[place]!;
     if (place === row.length - 1) row.pop();
     else row.splice(place, 1);
     if (row.length === 0) this.#rows.splice(rowIndex, 1);
     else if (row.length < rowLengthMax / 4) this.#joinWithNext(rowIndex);
+    return item;
   }
 
   /** The items from `key` on, or all; none may come or go meanwhile. */

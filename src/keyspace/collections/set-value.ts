@@ -209,6 +209,7 @@ export class SetValue implements Collection {
     const { pack, count } = readPack(from, 1);
     if (!isIntegers) set.#integers = null;
     if (!isIntegers) set.#pack = pack;
+    if (pack !== null && isIntegers) throw from.damage("a set of integers is a listpack");
     if (pack !== null) return set;
     if (!isIntegers) set.#table = new StringTable();
     let reader = from;

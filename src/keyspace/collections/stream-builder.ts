@@ -1,5 +1,5 @@
-// Puts a stream together from its parts, as an RDB file or a snapshot has them, and checks everything: what comes out is a
-// stream that commands could have made.
+// Puts a stream together from its parts, as an RDB file or a snapshot has them. It checks only what walks and searches need in order
+// to end without an error: commands can produce counters and IDs in almost any relation to each other.
 //
 // Whoever writes such a file takes the parts from the same places:
 //
@@ -21,7 +21,6 @@ import { StreamValue } from "./stream-value.ts";
 
 /** What stands behind the nodes. Files of Redis before 7.0 do not have the last two. */
 export interface StreamCounters {
-  readonly size: number;
   readonly lastId: StreamId;
   readonly maxDeletedId?: StreamId;
   readonly entriesAdded?: Uint64;
@@ -31,7 +30,7 @@ export interface StreamCounters {
 export class StreamBuilder {
   readonly #stream = new StreamValue();
   readonly #damage: (finding: string) => Error;
-  #lastEntryId = minStreamId;
+  #lastNodeId = minStreamId;
   #group: StreamGroup | null = null;
   #consumer: StreamConsumer | null = null;
   /** What is pending in the group and was not given to a consumer yet. */
@@ -47,26 +46,24 @@ export class StreamBuilder {
     return this.#stream.size;
   }
 
-  /** `bytes` is a listpack; it is copied. */
-  addNode(id: StreamId, bytes: Uint8Array): void {
+  /** A node for {@link addNode}. `bytes` is a listpack; it is copied. */
+  nodeOf(id: StreamId, bytes: Uint8Array): StreamNode {
     const node = StreamNode.checked(id, bytes);
     if (node === null) throw this.#damage("a node of a stream is none");
-    if (this.#stream.nodeCount > 0 && compareIds(id, this.#lastEntryId) <= 0)
-      throw this.#damage("the nodes of a stream are not in order");
-    for (const entry of node.entriesBackwards()) {
-      this.#lastEntryId = entry;
-      break;
-    }
+    return node;
+  }
+
+  addNode(node: StreamNode): void {
+    if (compareIds(node, this.#lastNodeId) < 0) throw this.#damage("the nodes of a stream are not in order");
+    this.#lastNodeId = node;
     this.#stream.appendNode(node);
   }
 
-  setCounters({ size, lastId, maxDeletedId, entriesAdded }: StreamCounters): void {
+  setCounters({ lastId, maxDeletedId, entriesAdded }: StreamCounters): void {
     const stream = this.#stream;
-    if (size !== stream.size) throw this.#damage("a stream has not as many entries as it says");
-    if (compareIds(lastId, this.#lastEntryId) < 0) throw this.#damage("the last ID of a stream is too low");
     stream.lastId = lastId;
     stream.maxDeletedId = maxDeletedId ?? minStreamId;
-    stream.entriesAdded = entriesAdded ?? size;
+    stream.entriesAdded = entriesAdded ?? stream.size;
   }
 
   /** `entriesRead` is null when it is not known; Redis writes -1 then. */
@@ -144,11 +141,12 @@ export function* readStream(from: PartReader): PartSteps<StreamValue> {
   for (let left = countFrom(reader); left > 0; left--) {
     reader = yield* more(reader);
     const id = readId(reader);
-    builder.addNode(id, bytesOf(reader.text()));
+    builder.addNode(builder.nodeOf(id, bytesOf(reader.text())));
   }
   reader = yield* more(reader);
+  // The count of entries follows from the nodes.
+  countFrom(reader);
   builder.setCounters({
-    size: countFrom(reader),
     lastId: readId(reader),
     maxDeletedId: readId(reader),
     entriesAdded: readUint64(reader),

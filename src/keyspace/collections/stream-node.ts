@@ -47,6 +47,8 @@ export class StreamNode implements StreamId {
   readonly ms: Uint64;
   readonly seq: Uint64;
   #pack: Listpack;
+  /** Caches `highestId`. */
+  #highestId: StreamId | null = null;
 
   private constructor({ ms, seq }: StreamId, pack: Listpack) {
     this.ms = ms;
@@ -62,17 +64,10 @@ export class StreamNode implements StreamId {
     return new StreamNode(id, appendEntries(emptyListpack(), master));
   }
 
-  /** The node whose listpack is `bytes`; null when Redis would not have written it, or its entries are not in order. */
+  /** The node whose listpack is `bytes`; null when that has not the parts of a node. Its entries may be in any order. */
   static checked(id: StreamId, bytes: Uint8Array): StreamNode | null {
     const pack = checkedListpack(bytes, Infinity);
-    if (pack === null || !isSoundNode(pack)) return null;
-    const node = new StreamNode(id, pack);
-    let before: StreamId | null = null;
-    for (const entry of node.entries()) {
-      if (compareIds(entry, before ?? id) < (before === null ? 0 : 1)) return null;
-      before = entry;
-    }
-    return node;
+    return pack !== null && isSoundNode(pack) ? new StreamNode(id, pack) : null;
   }
 
   /** All of its bytes; not to be changed, and good until the node changes. */
@@ -98,6 +93,15 @@ export class StreamNode implements StreamId {
     return countAt(this.#pack, nextEntry(this.#pack, firstEntry));
   }
 
+  /** The highest of its own ID and those of its entries, deleted ones included. O(1) while entries are appended. */
+  get highestId(): StreamId {
+    if (this.#highestId !== null) return this.#highestId;
+    let highest: StreamId = { ms: this.ms, seq: this.seq };
+    for (const entry of this.entries()) if (compareIds(entry, highest) > 0) highest = entry;
+    this.#highestId = highest;
+    return highest;
+  }
+
   /** Whether another entry, whose texts have `textBytes`, belongs here and not into a new node. */
   hasRoom(textBytes: number): boolean {
     return (
@@ -107,6 +111,7 @@ export class StreamNode implements StreamId {
 
   /** Gives the room to grow back. */
   close(): void {
+    this.#highestId = null;
     if (bytesOfPack(this.#pack) < this.#pack.length) this.#pack = copyOfPack(this.#pack);
   }
 
@@ -125,6 +130,7 @@ export class StreamNode implements StreamId {
       for (const text of fields) entry.push(text);
     }
     entry.push(entry.length);
+    if (this.#highestId !== null && compareIds(id, this.#highestId) > 0) this.#highestId = id;
     this.#pack = appendEntries(replaceEntry(this.#pack, firstEntry, String(this.size + 1)), entry);
   }
 
@@ -136,9 +142,7 @@ export class StreamNode implements StreamId {
     while (!isEnd(pack, offset)) {
       const entry = this.#entryAt(offset);
       yield entry;
-      const from = skip(pack, offset, 3);
-      const hasSameFields = (pack[offset]! & hasSameFieldsFlag) !== 0;
-      offset = skip(pack, from, hasSameFields ? fieldCount + 1 : countAt(pack, from) * 2 + 2);
+      offset = endOfEntry(pack, offset, fieldCount);
     }
   }
 
@@ -186,6 +190,25 @@ export class StreamNode implements StreamId {
     this.#pack = replaceEntry(this.#pack, deletedAt, String(deletedCount + entries.length));
   }
 
+  /** A node of the entries that are not deleted, with the ID of the first; null when there are none. O(bytes). */
+  withoutDeleted(): StreamNode | null {
+    const pack = this.#pack;
+    const live = [...this.entries()].filter(({ isDeleted }) => !isDeleted);
+    const [first] = live;
+    if (first === undefined) return null;
+    const elements: (string | number | bigint)[] = [live.length, 0];
+    const copy = (from: number, to: number): void => {
+      for (let at = from; at < to; at = nextEntry(pack, at)) elements.push(textAt(pack, at));
+    };
+    const fieldCount = countAt(pack, fieldCountAt(pack));
+    copy(fieldCountAt(pack), skip(pack, fieldCountAt(pack), fieldCount + 2));
+    for (const { ms, seq, offset } of live) {
+      elements.push(pack[offset]!, differenceOf(ms, first.ms), differenceOf(seq, first.seq));
+      copy(skip(pack, offset, 3), endOfEntry(pack, offset, fieldCount));
+    }
+    return new StreamNode(first, appendEntries(emptyListpack(), elements));
+  }
+
   copy(): StreamNode {
     return new StreamNode(this, copyOfPack(this.#pack));
   }
@@ -217,6 +240,13 @@ export class StreamNode implements StreamId {
 
 function fieldCountAt(pack: Listpack): number {
   return skip(pack, firstEntry, 2);
+}
+
+/** What is behind the entry at `offset`, in a node that has `fieldCount` fields of its own. */
+function endOfEntry(pack: Listpack, offset: number, fieldCount: number): number {
+  const from = skip(pack, offset, 3);
+  const hasSameFields = (pack[offset]! & hasSameFieldsFlag) !== 0;
+  return skip(pack, from, hasSameFields ? fieldCount + 1 : countAt(pack, from) * 2 + 2);
 }
 
 function skip(pack: Listpack, offset: number, count: number): number {

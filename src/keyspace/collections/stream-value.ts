@@ -104,11 +104,24 @@ export class StreamValue implements Collection {
     this.entriesAdded = addToUint64(this.entriesAdded, 1);
   }
 
-  /** Adds a node behind all others, with the entries that it has. The counters are left to the caller. */
+  /**
+   * To be called before an entry with `id` is appended. XSETID may have set the last ID below deleted entries that are still in
+   * the last nodes; they are removed, because searches rely on ascending IDs.
+   */
+  dropDeletedFrom(id: StreamId): void {
+    for (let node = this.#nodes.last; node !== undefined; node = this.#nodes.last) {
+      if (compareIds(node.highestId, id) < 0) return;
+      const rest = this.#removeNode(node).withoutDeleted();
+      if (rest !== null) return this.#insertNode(rest);
+    }
+  }
+
+  /** Adds a node behind all others, none of which has a higher ID, with the entries that it has. The counters are left to the caller. */
   appendNode(node: StreamNode): void {
-    this.#insertNode(node);
+    this.#countNode(node, 1);
+    this.#nodes.append(node);
     this.#size += node.size;
-    if (this.#size === node.size) this.#findFirst();
+    if (node.size > 0 && this.#size === node.size) this.#findFirst();
   }
 
   /** Adds a group whose name is not inside. */
@@ -241,15 +254,20 @@ export class StreamValue implements Collection {
   }
 
   #insertNode(node: StreamNode): void {
-    this.#radixTreeSize += radixNodesFor(this.#nodes, node);
+    this.#countNode(node, 1);
     this.#nodes.add(node);
-    this.#nodesBytes += node.dataBytes;
   }
 
-  #removeNode(node: StreamNode): void {
-    this.#nodes.delete(node);
-    this.#nodesBytes -= node.dataBytes;
-    this.#radixTreeSize -= radixNodesFor(this.#nodes, node);
+  #removeNode(id: StreamId): StreamNode {
+    const node = this.#nodes.delete(id);
+    this.#countNode(node, -1);
+    return node;
+  }
+
+  /** `node` is not among the nodes: it is about to be added, or was just removed. */
+  #countNode(node: StreamNode, sign: 1 | -1): void {
+    this.#radixTreeSize += sign * radixNodesFor(this.#nodes, node);
+    this.#nodesBytes += sign * node.dataBytes;
   }
 
   #deleteFrom(node: StreamNode, entries: readonly EntryPlace[]): void {

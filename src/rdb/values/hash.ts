@@ -2,6 +2,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { orderedValuesLevel } from "../../keyspace/value.ts";
 import { listpackTexts } from "../packed/listpack.ts";
 import { ziplistTexts } from "../packed/ziplist.ts";
 import { zipmapTexts } from "../packed/zipmap.ts";
@@ -31,6 +32,14 @@ export const redisHashFormats: ValueFormats = {
 
 /** And in Valkey. */
 export const valkeyHashFormats: ValueFormats = { 22: readDatedFields };
+
+/** The latest expiry time of a field that Redis loads, in the year 10889. Differences between such times are exact. */
+const deadlineMsMax = 2 ** 48 - 1;
+
+/** The expiry time of a field as it is read from a payload or file, or written to one, at a feature level. */
+export function boundedDeadline(deadlineMs: number, level: number): number {
+  return level < orderedValuesLevel ? deadlineMs : Math.min(deadlineMs, deadlineMsMax);
+}
 
 /** A count of fields, each a string, and its value, a string. */
 function* readFields(input: RdbInput): Steps<HashValue> {
@@ -67,7 +76,7 @@ function* readVolatileFields(input: RdbInput, fromMs: number): Steps<HashValue> 
     const deadline = yield* readLength(input);
     const field = yield* readString(input);
     add(hash, field, yield* readString(input), input);
-    if (deadline > 0) hash.setDeadline(field, fromMs + deadline - 1);
+    if (deadline > 0) hash.setDeadline(field, boundedDeadline(fromMs + deadline - 1, input.level));
   }
   return hash;
 }
@@ -81,7 +90,7 @@ function* readDatedFields(input: RdbInput): Steps<HashValue> {
     const field = yield* readString(input);
     add(hash, field, yield* readString(input), input);
     const deadlineMs = yield* input.int64();
-    if (deadlineMs !== -1) hash.setDeadline(field, Math.max(1, deadlineMs));
+    if (deadlineMs !== -1) hash.setDeadline(field, boundedDeadline(Math.max(1, deadlineMs), input.level));
   }
   return hash;
 }
@@ -94,7 +103,7 @@ function* readPackedVolatileFields(input: RdbInput): Steps<HashValue> {
     add(hash, field, nextOf(texts, input), input);
     const deadline = parseSafeInteger(nextOf(texts, input));
     if (deadline === null || deadline < 0) throw input.damage("deadlines of fields to end here");
-    if (deadline > 0) hash.setDeadline(field, deadline);
+    if (deadline > 0) hash.setDeadline(field, boundedDeadline(deadline, input.level));
   }
   return hash;
 }

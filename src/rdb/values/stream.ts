@@ -20,9 +20,12 @@
 import { type Uint64, uint64FromHalves, uint64Max } from "../../base/numbers/uint64.ts";
 import { StreamBuilder } from "../../keyspace/collections/stream-builder.ts";
 import type { StreamId } from "../../keyspace/collections/stream-id.ts";
+import type { StreamNode } from "../../keyspace/collections/stream-node.ts";
 import type { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { orderedValuesLevel } from "../../keyspace/value.ts";
 import type { RdbInput, Steps } from "../rdb-input.ts";
 import { readBytes, readLength, readString, readUint64, skipString } from "../strings.ts";
+import { legacyNodes, orderedNodes } from "./stream-order.ts";
 import type { ValueFormat, ValueFormats } from "./value-format.ts";
 
 type Version = 1 | 2 | 3 | 4 | 5;
@@ -51,19 +54,23 @@ export const redisStreamFormats: ValueFormats = {
 function readStream(version: Version, sizes: "told" | "counted" = "told"): ValueFormat {
   return function* (input: RdbInput): Steps<StreamValue> {
     const builder = new StreamBuilder((finding) => input.damage(`a sound stream (${finding})`));
-    for (let nodes = yield* readLength(input); nodes > 0; nodes--) {
+    const nodes: StreamNode[] = [];
+    for (let left = yield* readLength(input); left > 0; left--) {
       const id = idIn(yield* readBytes(input), input);
-      builder.addNode(id, yield* readBytes(input));
+      nodes.push(builder.nodeOf(id, yield* readBytes(input)));
     }
-    const told = yield* readLength(input);
-    const size = sizes === "told" ? told : builder.size;
+    const size = yield* readLength(input);
     const lastId = yield* readId(input);
-    if (version === 1) builder.setCounters({ size, lastId });
+    const ordered = (input.level < orderedValuesLevel ? legacyNodes : orderedNodes)(nodes, lastId);
+    if (ordered === null) throw input.damage("a stream whose IDs ascend up to its last ID");
+    for (const node of ordered) builder.addNode(node);
+    if (sizes === "told" && size !== builder.size) throw input.damage("as many entries as the stream says");
+    if (version === 1) builder.setCounters({ lastId });
     else {
       // The first ID follows from the entries.
       yield* readId(input);
       const maxDeletedId = yield* readId(input);
-      builder.setCounters({ size, lastId, maxDeletedId, entriesAdded: yield* readUint64(input) });
+      builder.setCounters({ lastId, maxDeletedId, entriesAdded: yield* readUint64(input) });
     }
     for (let groups = yield* readLength(input); groups > 0; groups--)
       yield* readGroup(input, version, builder);

@@ -9,7 +9,12 @@ import { basename, dirname } from "node:path";
 import type { Membership } from "../../raft/types.ts";
 import { Findings, type Finding } from "./check-finding.ts";
 import { checkLog, type CheckedLog } from "./check-log.ts";
-import { type CheckedSnapshot, checkSnapshots } from "./check-snapshots.ts";
+import {
+  type CheckedSnapshot,
+  checkSnapshots,
+  type SnapshotLoad,
+  verifyChecksums,
+} from "./check-snapshots.ts";
 import {
   hardStatePath,
   lockName,
@@ -52,9 +57,9 @@ export interface CheckReport {
 
 /**
  * Checks what is at `path`. Throws StorageError (`DIRECTORY_LOCKED`) when a server is using it, and DiskError when the
- * directory itself cannot be read. Takes as long as reading all of it.
+ * directory itself cannot be read. Takes as long as reading all of it. Without `load`, the contents of the snapshot are not decoded.
  */
-export function checkDirectory(disk: Disk, path: string): CheckReport {
+export function checkDirectory(disk: Disk, path: string, load: SnapshotLoad = verifyChecksums): CheckReport {
   const names = disk.list(path);
   const kind = kindOf(names);
   if (kind === "nothing") return { path, kind, node: null, founderPromise: "", findings: [] };
@@ -64,7 +69,7 @@ export function checkDirectory(disk: Disk, path: string): CheckReport {
     kind === "node" ? basename(path) : nodeName,
   );
   try {
-    return new DirectoryCheck(disk, path).run(kind, names);
+    return new DirectoryCheck(disk, path, load).run(kind, names);
   } finally {
     lock?.release();
   }
@@ -104,11 +109,13 @@ function lockOut(disk: Disk, directory: string, folder: string): DiskLock | null
 class DirectoryCheck {
   readonly #disk: Disk;
   readonly #path: string;
+  readonly #load: SnapshotLoad;
   readonly #findings = new Findings();
 
-  constructor(disk: Disk, path: string) {
+  constructor(disk: Disk, path: string, load: SnapshotLoad) {
     this.#disk = disk;
     this.#path = path;
+    this.#load = load;
   }
 
   run(kind: "data-directory" | "node", names: readonly string[]): CheckReport {
@@ -134,7 +141,7 @@ class DirectoryCheck {
     const clusterId = owner?.clusterId ?? null;
     const securedIndex = hardState?.requiredIndex ?? 0;
     const snapshot = checkSnapshots(
-      { disk, directory: snapshotsPath(path), clusterId, securedIndex },
+      { disk, directory: snapshotsPath(path), clusterId, securedIndex, load: this.#load },
       findings,
     );
     const coveredIndex = snapshot?.point.index ?? 0;

@@ -1,5 +1,5 @@
 // The check of a node's snapshots: the one in force, or on its way to be, is read to its end. What its chunks say is not
-// understood here; a node finds out when it loads them.
+// understood here: the caller brings the loader that a node would use.
 
 import type { LogIndex, MembershipRecord } from "../../raft/types.ts";
 import type { Findings } from "./check-finding.ts";
@@ -25,6 +25,9 @@ export interface CheckedSnapshot {
   readonly isInstalling: boolean;
 }
 
+/** Reads all chunks of a snapshot that was just opened, and closes it in any case. Throws StorageError or DiskError. */
+export type SnapshotLoad = (reader: SnapshotReader) => void;
+
 export interface SnapshotCheckOptions {
   readonly disk: Disk;
   readonly directory: string;
@@ -32,6 +35,7 @@ export interface SnapshotCheckOptions {
   readonly clusterId: string | null;
   /** As in LogOptions. */
   readonly securedIndex: LogIndex;
+  readonly load: SnapshotLoad;
 }
 
 /** Checks what is in the directory; changes nothing. Null when there is no snapshot, or only a bad one. */
@@ -62,16 +66,24 @@ export function checkSnapshots(options: SnapshotCheckOptions, findings: Findings
 }
 
 function readThrough(
-  { disk, clusterId }: SnapshotCheckOptions,
+  { disk, clusterId, load }: SnapshotCheckOptions,
   path: string,
 ): Omit<CheckedSnapshot, "isInstalling"> {
   const reader = new SnapshotReader(disk, path);
+  const problem = clusterId === null ? null : clusterProblem(path, reader.head, clusterId);
+  if (problem !== null) {
+    reader.close();
+    throw problem;
+  }
+  load(reader);
+  const { point, membership } = reader.head;
+  return { path, sizeBytes: reader.size.sizeBytes, point, membership };
+}
+
+/** A {@link SnapshotLoad} that does not decode the chunks. */
+export function verifyChecksums(reader: SnapshotReader): void {
   try {
-    const problem = clusterId === null ? null : clusterProblem(path, reader.head, clusterId);
-    if (problem !== null) throw problem;
     while (reader.next() !== null);
-    const { point, membership } = reader.head;
-    return { path, sizeBytes: reader.size.sizeBytes, point, membership };
   } finally {
     reader.close();
   }

@@ -1,8 +1,20 @@
 // `vlot check` as an operator uses it, on the directory of a node that ran, was killed, and was damaged.
 
 import { expect } from "bun:test";
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
+import { ReadOnlyDisk } from "../../../src/storage/disk/read-only-disk.ts";
+import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
+import { snapshotBytes } from "../../hostile/snapshot-bytes.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -114,6 +126,20 @@ scenario("check reads snapshots to their end, and says what a start says", 30, a
   expect(await node.exited).toBe(4);
   expect(node.log).toContain(`the snapshot ${path} is damaged at offset `);
   flipByte(path, offset);
+
+  // Right checksums around contents that no node loads: the first chunk is missing.
+  const whole = readFileSync(path);
+  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
+  const chunks = [];
+  for (let chunk = reader.next(); chunk !== null; chunk = reader.next()) chunks.push(Uint8Array.from(chunk));
+  reader.close();
+  writeFileSync(path, snapshotBytes(reader.head, chunks.slice(1)));
+  const unloadable = await runVlot(place, ["check", node.directory]);
+  expect([unloadable.status, unloadable.output]).toEqual([
+    4,
+    expect.stringContaining('it begins with "keys"'),
+  ]);
+  writeFileSync(path, whole);
   expect((await runVlot(place, ["check", node.directory])).status).toBe(0);
   await node.start();
   expect(await node.ask("DBSIZE")).toBe(51);

@@ -171,7 +171,7 @@ function treeSize(keys: readonly string[]): number {
   return size;
 }
 
-test("a builder refuses what no command could have made", () => {
+test("a builder refuses parts that do not fit together", () => {
   const build = (change: (builder: StreamBuilder, bytes: Uint8Array) => void): (() => void) => {
     const stream = new StreamValue();
     stream.append({ ms: 5, seq: 5 }, ["a", "1"]);
@@ -184,8 +184,8 @@ test("a builder refuses what no command could have made", () => {
   };
   const id = { ms: 5, seq: 5 };
   const good = (builder: StreamBuilder, bytes: Uint8Array): void => {
-    builder.addNode(id, bytes);
-    builder.setCounters({ size: 1, lastId: id });
+    builder.addNode(builder.nodeOf(id, bytes));
+    builder.setCounters({ lastId: id });
     builder.addGroup("g", id, 1);
     builder.addPending(id, 1, 1);
     builder.addConsumer("c", 1, 1);
@@ -196,15 +196,10 @@ test("a builder refuses what no command could have made", () => {
     "not pending",
   );
   expect(build((builder, bytes) => (good(builder, bytes), builder.addConsumer("c", 1, 1)))).toThrow("twice");
-  expect(build((builder, bytes) => (builder.addNode(id, bytes), builder.addNode(id, bytes)))).toThrow(
-    "not in order",
-  );
-  expect(build((builder) => builder.setCounters({ size: 1, lastId: id }))).toThrow("as many entries");
-  expect(
-    build(
-      (builder, bytes) => (builder.addNode(id, bytes), builder.setCounters({ size: 1, lastId: minStreamId })),
-    ),
-  ).toThrow("too low");
+  const backwards = (builder: StreamBuilder, bytes: Uint8Array): void => {
+    for (const each of [id, minStreamId]) builder.addNode(builder.nodeOf(each, bytes));
+  };
+  expect(build(backwards)).toThrow("not in order");
 });
 
 test("a node with any byte changed is refused or can be read", () => {
@@ -221,12 +216,13 @@ test("a node with any byte changed is refused or can be read", () => {
       bytes[random.below(bytes.length)] = random.below(256);
     const builder = new StreamBuilder((finding) => new Error(finding));
     try {
-      builder.addNode(node!, bytes);
+      builder.addNode(builder.nodeOf(node!, bytes));
     } catch (error) {
       expect(String(error)).toContain("a node of a stream is none");
       refused++;
       continue;
     }
+    builder.setCounters({ lastId: maxStreamId });
     const damaged = builder.finish();
     expect([...damaged.entries()]).toHaveLength(damaged.size);
     expect([...damaged.entriesBackwards()]).toHaveLength(damaged.size);

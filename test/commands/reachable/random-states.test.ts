@@ -1,0 +1,184 @@
+// Whatever state commands reach can be loaded from a snapshot, moved to another shard, exported and restored, and has one size.
+// `SEED=7` replays one run, `SEEDS=200` makes many, `COUNT=5000` makes each longer.
+
+import { expect, test } from "bun:test";
+import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { featureLevel } from "../../../src/base/version.ts";
+import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
+import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { ArrivedKeys, pieceWith } from "../../../src/commands/shards/key-copies.ts";
+import { CommandTable } from "../../../src/commands/table.ts";
+import { SortedSetValue } from "../../../src/keyspace/collections/sorted-set-value.ts";
+import { compareIds } from "../../../src/keyspace/collections/stream-id.ts";
+import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
+import { sizeOfKey } from "../../../src/keyspace/key-memory.ts";
+import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { isString } from "../../../src/keyspace/value.ts";
+import { dumpOf, isIntact, restoredValue } from "../../../src/rdb/dump.ts";
+import { KeyspaceImport } from "../../../src/rdb/keyspace-import.ts";
+import { writeRdb } from "../../../src/rdb/rdb-writer.ts";
+import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
+import { partsOf } from "../../keyspace/collections/parts.ts";
+import { recount, recountKey } from "../../keyspace/recount.ts";
+import { reloaded } from "../../keyspace/reloaded.ts";
+import { startMs } from "../harness.ts";
+import { ExtremeCalls, groups } from "./extreme-calls.ts";
+
+const firstSeed = Number(process.env["SEED"] ?? 1);
+const seeds = Array.from({ length: Number(process.env["SEEDS"] ?? 1) }, (_, at) => firstSeed + at);
+const count = Number(process.env["COUNT"] ?? 500);
+const commandsPerCheck = 50;
+const table = new CommandTable();
+const caller = { ...nobody, mayRunLong: true };
+
+class Replica {
+  keyspace = new Keyspace(databaseCount);
+  #execution = new Execution(this.keyspace, table);
+  #reply = new ReplyBuffer();
+
+  restart() {
+    this.keyspace = reloaded(this.keyspace);
+    this.#execution = new Execution(this.keyspace, table);
+  }
+
+  /** Returns the reply. */
+  apply(index, level, call) {
+    this.#execution.beginEntry(index, startMs + index, 1);
+    this.#execution.setLevel(level);
+    this.#execution.run(call, this.#reply);
+    return byteStringOf(this.#reply.takeAll());
+  }
+}
+
+/** `levelAt` gives the feature level of each entry. */
+function runHistory(group, seed, levelAt) {
+  const random = new SeededRandom(seed);
+  // One has applied the whole log. The other restarts from its snapshots, and packs and defragments.
+  const [steady, restarted] = [new Replica(), new Replica()];
+  const calls = new ExtremeCalls(group, seed, () => steady.keyspace.db(0));
+  for (let index = 1; index <= count; index++) {
+    const args = calls.next();
+    const found = table.lookup(args);
+    if (found.kind === "error" || found.command.scope !== "data") continue;
+    try {
+      const call = { command: found.command, args, dbIndex: 0, caller };
+      const [reply, otherReply] = [steady, restarted].map((each) => each.apply(index, levelAt(index), call));
+      // Access times are each node's own, and so was the memory of a key.
+      if (!/^object$/i.test(args[0]) && !(/^memory$/i.test(args[0]) && levelAt(index) < 9))
+        expect(otherReply).toBe(reply);
+      if (random.below(4) === 0) restarted.keyspace.tidy(true);
+      expect(restarted.keyspace.dataBytes).toBe(steady.keyspace.dataBytes);
+      if (random.below(commandsPerCheck) > 0 && index < count) continue;
+      restarted.restart();
+      expect(restarted.keyspace.digest()).toBe(steady.keyspace.digest());
+      const bytes = recount(steady.keyspace);
+      expect([steady.keyspace.dataBytes, restarted.keyspace.dataBytes]).toEqual([bytes, bytes]);
+      checkValues(steady.keyspace, levelAt(1) < featureLevel);
+    } catch (error) {
+      throw new Error(`SEED=${seed}, command ${index}: ${JSON.stringify(args).slice(0, 400)}`, {
+        cause: error,
+      });
+    }
+  }
+}
+
+function checkValues(keyspace, hasOldValues) {
+  let isExportable = true;
+  for (const database of keyspace.databases) {
+    for (const entry of database.entries()) {
+      expect(sizeOfKey(entry)).toBe(recountKey(entry));
+      checkMigration(keyspace, database.index, entry);
+      // Below level 9, as in Redis, XSETID and XADD can make a stream whose very entries are out of order. RESTORE refuses that.
+      if (hasOldValues && isScrambled(entry.value)) isExportable = false;
+      else checkRestore(entry);
+    }
+  }
+  if (isExportable) checkExport(keyspace);
+}
+
+const exactly = (each) => [
+  each.expireAtMs,
+  digestOfValue(each),
+  isString(each.value) ? null : partsOf(each.value),
+];
+
+function checkMigration(keyspace, dbIndex, entry) {
+  const target = new Keyspace(databaseCount);
+  const arrived = new ArrivedKeys();
+  arrived.follow([pieceWith(keyspace, dbIndex, [entry]).texts]);
+  arrived.moveTo(target);
+  expect(exactly(target.db(dbIndex).peek(entry.key))).toEqual(exactly(entry));
+  expect(target.dataBytes).toBe(sizeOfKey(entry));
+}
+
+function checkRestore({ key, value }) {
+  const payload = bytesOf(dumpOf(value));
+  const restored = restoredValue(payload);
+  expect([key, isIntact(payload), restored !== null]).toEqual([key, true, true]);
+  expect([key, contentOf(restored)]).toEqual([key, contentOf(value)]);
+}
+
+const contents = ({ databases }) =>
+  databases.map((database) =>
+    Array.from(database.entries(), ({ key, value, expireAtMs }) => [key, contentOf(value), expireAtMs > 0]),
+  );
+
+function checkExport(keyspace) {
+  const target = new Keyspace(databaseCount);
+  const running = new KeyspaceImport(target);
+  for (const chunk of writeRdb(keyspace, { nowMs: 0, usedMemoryBytes: 0 })) running.push(chunk);
+  running.finish();
+  expect(contents(target)).toEqual(contents(keyspace));
+  expect(reloaded(target).digest()).toBe(target.digest());
+}
+
+/** The same for equal values in whatever encoding. */
+function contentOf(value) {
+  // A listpack holds the score -0 as 0.
+  if (value instanceof SortedSetValue)
+    return Array.from({ length: value.size }, (_, rank) => value.placeAt(rank))
+      .map(({ member, score }) => `${score} ${member}`)
+      .join();
+  const digest = digestOfValue({ value, expireAtMs: 0 });
+  if (!(value instanceof StreamValue)) return digest;
+  const groupsOf = Array.from(value.groups.from(), ({ name, lastId, pending, consumers }) => [
+    [name, lastId.ms, lastId.seq],
+    Array.from(pending.from(), (each) => [
+      each.ms,
+      each.seq,
+      each.consumer.name,
+      each.deliveredMs,
+      each.deliveryCount,
+    ]),
+    Array.from(consumers.from(), (each) => [each.name, each.seenMs]),
+  ]);
+  const { size, lastId, maxDeletedId, entriesAdded } = value;
+  return [digest, size, lastId.ms, lastId.seq, maxDeletedId.ms, maxDeletedId.seq, entriesAdded, groupsOf];
+}
+
+function isScrambled(value) {
+  if (!(value instanceof StreamValue)) return false;
+  const live = [...value.nodes()]
+    .flatMap((node) => node.entries().toArray())
+    .filter(({ isDeleted }) => !isDeleted);
+  return live.some(
+    (entry, at) => compareIds(entry, value.lastId) > 0 || (at > 0 && compareIds(live[at - 1], entry) >= 0),
+  );
+}
+
+test.each(groups)(
+  `every state of group %s is loaded, moved, exported and restored (SEED=${firstSeed})`,
+  (group) => {
+    for (const seed of seeds) runHistory(group, seed, () => featureLevel);
+  },
+  10_000 + seeds.length * count * 20,
+);
+
+test.each(["stream", "hash"])(
+  `and so is every state of group %s that feature level 8 leaves (SEED=${firstSeed})`,
+  (group) => {
+    for (const seed of seeds) runHistory(group, seed, (index) => (index < count * 0.8 ? 8 : featureLevel));
+  },
+  10_000 + seeds.length * count * 20,
+);

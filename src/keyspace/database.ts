@@ -103,7 +103,6 @@ export class Database {
     const entry = this.#current(key);
     if (entry === undefined) return undefined;
     if (this.#frozen !== null) this.#frozen.keep(entry);
-    if (this.#timeline.growth !== null) this.#timeline.growth.mayChange(entry);
     this.#noteAccess(entry, this.#timeline.accessMs);
     return entry;
   }
@@ -112,10 +111,9 @@ export class Database {
   read(key: string): KeyEntry | undefined {
     const entry = this.inspect(key);
     if (entry === undefined) return undefined;
-    const { growth, isRead, accessMs } = this.#timeline;
+    const { isRead, accessMs } = this.#timeline;
     // Some commands change what they have read.
     if (this.#frozen !== null && !isRead) this.#frozen.keep(entry);
-    if (growth !== null && !isRead) growth.mayChange(entry);
     this.#noteAccess(entry, accessMs);
     return entry;
   }
@@ -161,17 +159,16 @@ export class Database {
     }
     const entry = new KeyEntry(keys, this.#create(key, value), key);
     if (typeof value === "object") this.#placeFields(entry);
-    if (this.#timeline.growth !== null) this.#timeline.growth.added(entry);
     this.#timeline.note("created", this.index, key, event);
     return entry;
   }
 
   /** As {@link set} for a string that nobody changes further: most of the time that takes no entry. */
   put(key: string, value: StoredString): void {
-    const { accessMs, frequency, growth } = this.#timeline;
+    const { accessMs, frequency } = this.#timeline;
     const { records, rows, table } = this.#keys;
     const row = table.rowOf(key);
-    const isPlain = this.#frozen === null && growth === null && frequency === null;
+    const isPlain = this.#frozen === null && frequency === null;
     if (isPlain && row === 0) {
       this.#create(key, value);
       this.#timeline.note("created", this.index, key);
@@ -217,10 +214,8 @@ export class Database {
   replaceValue(entry: KeyEntry, value: Value, event?: string): void {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     if (this.#fieldDeadlines.size > 0) this.release(entry);
-    const { accessMs, frequency, growth } = this.#timeline;
-    if (growth !== null) growth.removed(entry);
+    const { accessMs, frequency } = this.#timeline;
     this.#keys.records.replace(entry.row, value);
-    if (growth !== null) growth.added(entry);
     // A frequency was noted when the key was found.
     if (frequency === null) entry.accessedMs = accessMs;
     this.changed(entry, event);
@@ -231,7 +226,6 @@ export class Database {
     const object = this.#keys.records.heldObjectOf(entry.row);
     if (this.#frozen !== null) this.#frozen.noteChange(entry);
     if (object !== null) {
-      if (this.#timeline.growth !== null) this.#timeline.growth.changed(entry);
       if (object.isSpent) return this.#drop(entry, "emptied", event);
       if (object instanceof HashValue) this.#placeFields(entry);
     }
@@ -372,8 +366,6 @@ export class Database {
     this.#frozen = null;
     this.#keys = new KeyStore();
     this.#fieldDeadlines = new Heap(fieldsExpireBefore);
-    // How much that was nobody has counted.
-    this.#timeline.growth = null;
     this.#timeline.revision += 1;
     this.#timeline.noteAll(this.index);
   }
@@ -553,7 +545,6 @@ export class Database {
     const hash = entry?.object;
     if (entry === null || !(hash instanceof HashValue)) return;
     if (this.#frozen !== null) this.#frozen.keep(entry);
-    if (this.#timeline.growth !== null) this.#timeline.growth.mayChange(entry);
     hash.delete(fields.earliestField);
     this.changed(entry, "hexpired");
   }
@@ -577,7 +568,6 @@ export class Database {
   #drop(entry: KeyEntry, change: KeyChange = "removed", event?: string): void {
     const isExpired = this.#isExpired(entry.row);
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
-    if (this.#timeline.growth !== null) this.#timeline.growth.removed(entry);
     if (this.#fieldDeadlines.size > 0) this.release(entry);
     this.#dropDeadline(entry);
     this.#keys.delete(entry.row, entry.key);

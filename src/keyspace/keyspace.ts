@@ -12,7 +12,6 @@ import { assert } from "../base/assert.ts";
 import { featureLevel } from "../base/version.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { someBlocksAreScarce } from "./blocks.ts";
-import type { DataGrowth } from "./data-growth.ts";
 import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
 import { type Editions, isShared } from "./editions.ts";
@@ -138,15 +137,6 @@ export class Keyspace {
     this.#timeline.observer = observer;
   }
 
-  /** Counts the memory that changes take or free, on this node; null while nobody wants to know, and after a database was emptied at once. */
-  get growth(): DataGrowth | null {
-    return this.#timeline.growth;
-  }
-
-  set growth(growth: DataGrowth | null) {
-    this.#timeline.growth = growth;
-  }
-
   /** Judges on this node how often keys are used; null while only the time of the last access is noted. */
   get frequency(): AccessFrequency | null {
     return this.#timeline.frequency;
@@ -180,7 +170,6 @@ export class Keyspace {
     if (stampMs > timeline.clockMs) timeline.moveClock(stampMs);
     timeline.accessMs = timeline.clockMs;
     timeline.isRead = false;
-    if (timeline.growth !== null) timeline.growth.beginCommand();
     this.restCrowded();
     this.#isBehind = this.#freeDueKeys(freedKeysPerEntryMax);
   }
@@ -225,7 +214,6 @@ export class Keyspace {
     const timeline = this.#timeline;
     timeline.accessMs = timeline.clockMs;
     timeline.isRead = false;
-    if (timeline.growth !== null) timeline.growth.beginCommand();
     if (this.#isBehind) this.#isBehind = this.#freeDueKeys(freedKeysPerCommandMax);
   }
 

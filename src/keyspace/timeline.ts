@@ -1,7 +1,6 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
 import type { AccessFrequency } from "./access-frequency.ts";
-import type { DataGrowth } from "./data-growth.ts";
 import type { Following } from "./following.ts";
 import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../shards/shard.ts";
@@ -31,8 +30,6 @@ export class Timeline {
   readonly waiters = new Waiters();
   /** Who listens on this node; null when nobody does. */
   observer: KeyspaceObserver | null = null;
-  /** Counts the memory that changes take or free; null while nobody wants to know. */
-  growth: DataGrowth | null = null;
   /** Judges how often keys are used; null while no policy goes by it, and only the time of the last access is noted. */
   frequency: AccessFrequency | null = null;
 

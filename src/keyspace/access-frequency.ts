@@ -2,7 +2,7 @@
 // of the accesses and shrinks with the minutes without any. It needs no room of its own: it is the fraction of the time of the
 // last access, whose whole part stays what it is.
 //
-//   accessedMs   1790000000000.  01100100        41 bits of milliseconds, then the counter; a double has 53
+//   accessedMs   1790000000000.  01100100        41 bits of milliseconds, then the counter; the 53 of a double last until the year 3084
 //
 // As that time, it is each node's own: chance decides whether an access counts.
 

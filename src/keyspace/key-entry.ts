@@ -98,9 +98,9 @@ export class KeyEntry implements WrittenKey {
     this.store.records.setRaw(this.row, isRaw);
   }
 
-  /** Tells the key apart from all others that the process has now. */
+  /** Tells the key apart from all others of its keyspace until it changes: no two changes have the same revision. */
   get id(): number {
-    return this.store.number * 2 ** 32 + (this.row >>> 0);
+    return this.version;
   }
 
   /** How many bytes the value has, which is a string. */

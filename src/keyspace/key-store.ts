@@ -22,11 +22,7 @@ const drowsiness = 256;
 /** In blocks, which take up to 0.1 ms each. */
 const discardedAtOnce = 16;
 
-/** Tells apart what different databases hold. */
-let lastNumber = 0;
-
 export class KeyStore {
-  readonly number = ++lastNumber;
   readonly records = new KeyRecords();
   readonly rows = this.records.rows;
   readonly table = new KeyTable(this.records);

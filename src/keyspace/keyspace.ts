@@ -23,7 +23,7 @@ import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shards/shard.ts";
-import { Timeline } from "./timeline.ts";
+import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
 
 /** 1 to 3 ms of work, the latter with a million keys stored. */
@@ -167,6 +167,7 @@ export class Keyspace {
   /** To be called before the commands of an entry are applied: moves the clock to its stamp, never back, and expires. */
   beginEntry(stampMs: number): void {
     const timeline = this.#timeline;
+    assert(timeline.revision <= revisionMax, "a revision that a double counts exactly");
     if (stampMs > timeline.clockMs) timeline.moveClock(stampMs);
     timeline.accessMs = timeline.clockMs;
     timeline.isRead = false;

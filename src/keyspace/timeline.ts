@@ -6,6 +6,12 @@ import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../shards/shard.ts";
 import { Waiters } from "./waiters.ts";
 
+/**
+ * Revisions, and with them versions, sequences and SCAN cursors, are doubles, which count exactly up to 2^53: 285 years at a million
+ * changes a second. The margin is more than any one entry can change.
+ */
+export const revisionMax = 2 ** 53 - 2 ** 48;
+
 export class Timeline {
   /** The keyspace's clock: the stamp of the newest applied entry, milliseconds since 1970. */
   clockMs = 0;

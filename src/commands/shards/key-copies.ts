@@ -18,6 +18,7 @@ import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { ChunkWriter } from "../../keyspace/snapshot-chunk.ts";
 import { chunksOfKeys, type KeyReceiver, KeyspaceLoader, type KeySource } from "../../keyspace/snapshot.ts";
 import type { Value } from "../../keyspace/value.ts";
+import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../../shards/change-record.ts";
 
 /** A piece holds so many keys at most, and is full with so many bytes: to write one into the log must hold up nobody. */
@@ -196,7 +197,11 @@ export class ArrivedKeys {
 
   /** Takes the pieces that have come since the last call. Throws a SnapshotFormatError when one is none that `pieceOf` has made. */
   follow(pieces: readonly (readonly string[])[]): void {
-    for (; this.#pieceCount < pieces.length; this.#pieceCount++) this.#add(pieces[this.#pieceCount] ?? []);
+    for (; this.#pieceCount < pieces.length; this.#pieceCount++) {
+      const staged = pieces[this.#pieceCount] ?? [];
+      const piece = isPart(staged) ? joinedPiece(pieces, this.#pieceCount) : staged;
+      if (piece !== null) this.#add(piece);
+    }
   }
 
   /** Makes them keys of `keyspace`, which has none of their names. Those whose deadline has come there are gone. */

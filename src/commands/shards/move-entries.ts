@@ -22,6 +22,7 @@ import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
+import { isPart, piecePartsLevel } from "./piece-parts.ts";
 
 /** Words of the source's log. */
 export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "end" | "free" | "copied";
@@ -120,7 +121,8 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const arrival = shard.arrivals.get(id);
     if (clockMs === null) return false;
     if (arrival?.stage !== "staging" || String(arrival.pieces.length) !== countText) return true;
-    const keys = arrivedKeys(arrival);
+    const isReadable = keyspace.level >= piecePartsLevel || !arrival.pieces.some(isPart);
+    const keys = isReadable ? arrivedKeys(arrival) : null;
     // What is not as the source has it must never be served.
     if (keys?.digest !== digest) shard.refuse(arrival);
     else {

@@ -4,6 +4,8 @@
 import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { allCommands } from "../../../src/commands/table.ts";
+import { idText } from "../../../src/keyspace/collections/stream-id.ts";
+import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
 import { dumpOf } from "../../../src/rdb/dump.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { chance, pick } from "../../differential/generator/values.ts";
@@ -24,6 +26,9 @@ const words = [
   2n ** 48n,
   0x7ffn << 52n,
 ];
+
+/** How a time of the tests' clock ends in a payload. */
+const upperHalfOfNow = Buffer.of(0x8b, 1, 0, 0);
 
 /** An argument of these is a length or a count of picks: an extreme one takes gigabytes, as it does in Redis. */
 const sizedCommands = /^(set(range|bit)|bitfield|[hsz]rand|eval|fcall)/;
@@ -50,6 +55,8 @@ export class ExtremeCalls {
   #generator;
   #group;
   #database;
+  /** Calls that belong to the last one. */
+  #queued = [];
 
   /** Commands of `group` and those on any key. Payloads are made of what `database()` holds. */
   constructor(group, seed, database) {
@@ -67,6 +74,7 @@ export class ExtremeCalls {
   }
 
   next() {
+    if (this.#queued.length > 0) return this.#queued.shift();
     const random = this.#random;
     const key = pick(random, keysByGroup[this.#group]);
     if (chance(random, 6))
@@ -82,12 +90,13 @@ export class ExtremeCalls {
   /** Calls that the generator seldom hits upon. */
   #ownCall(key) {
     const random = this.#random;
-    const many = (element) => Array.from({ length: pick(random, [1, 3, 130, 520]) }, element).flat();
+    const many = (element) => Array.from({ length: pick(random, [1, 3, 3, 130, 130, 520]) }, element).flat();
     const name = () => pick(random, ["", "m", "m", "y".repeat(70)]) + random.below(pick(random, [3, 600]));
     switch (this.#group) {
       case "stream":
         return this.#streamCall(key);
       case "list":
+        if (chance(random, 50)) return ["LREM", key, pick(random, ["0", "2", "-2"]), `m${random.below(3)}`];
         return [pick(random, ["LPUSH", "RPUSH"]), key, ...many(name)];
       case "set":
         return ["SADD", key, ...many(chance(random, 50) ? name : () => pick(random, times))];
@@ -133,15 +142,18 @@ export class ExtremeCalls {
       pick(random, ["a", "b"]),
       "v".repeat(pick(random, [1, 1, 2100, 4100])),
     ];
-    const lower = () => ["XSETID", key, "9-0", "MAXDELETEDID", "0-1"];
     const calls = [
-      ...[add, add, add, add, lower, lower],
+      ...[add, add, add, add],
+      () => this.#takeBack(key) ?? add(),
+      () => this.#takeBack(key) ?? add(),
       () => ["XSETID", key, id()],
       () => ["XSETID", key, id()],
       () => ["XSETID", key, id(), "ENTRIESADDED", pick(random, counters)],
       () => ["XDEL", key, id(), id(), id(), id()],
       () => ["XDEL", key, id(), id(), id(), id()],
       () => ["XTRIM", key, "MINID", id()],
+      () => ["XACK", key, "g", ...Array.from({ length: 8 }, id)],
+      () => ["XGROUP", "CREATE", key, "g", "0"],
       () => [
         "XGROUP",
         pick(random, ["CREATE", "SETID"]),
@@ -188,6 +200,18 @@ export class ExtremeCalls {
     return pick(random, calls)();
   }
 
+  /** Deletes the newest entry, at times trims all others too, and sets the last ID back behind it. Null without an entry. */
+  #takeBack(key) {
+    const stream = this.#database().peek(key, true)?.value;
+    const [newest, before] = stream instanceof StreamValue ? stream.entriesBackwards().take(2) : [];
+    if (newest === undefined) return null;
+    const isEmptied = before === undefined || chance(this.#random, 40);
+    if (isEmptied) this.#queued.push(["XTRIM", key, "MINID", idText(newest)]);
+    this.#queued.push(["XSETID", key, idText(stream.lastId), "MAXDELETEDID", "0-1"]);
+    this.#queued.push(["XSETID", key, isEmptied ? "0-1" : idText(before)]);
+    return ["XDEL", key, idText(newest)];
+  }
+
   /** What the key holds, or a value in one of Redis' own forms, with a few changes and a checksum that fits. */
   #payload(key) {
     const random = this.#random;
@@ -195,6 +219,8 @@ export class ExtremeCalls {
     const [form, , bytes] = pick(random, values);
     const isOwn = held !== undefined && chance(random, 75);
     const content = bytesOf(isOwn ? dumpOf(held.value).slice(0, -10) : String.fromCharCode(form) + bytes);
+    const timeAt = content.indexOf(upperHalfOfNow, random.below(content.length)) - 4;
+    if (timeAt >= 0 && chance(random, 50)) content.writeBigInt64LE(pick(random, words), timeAt);
     for (let changes = random.below(3); changes > 0; changes--) {
       // Counters and times are near the ends.
       const distance = random.below(Math.min(content.length, pick(random, [20, 80, Infinity])));

@@ -25,9 +25,10 @@ import { reloaded } from "../../keyspace/reloaded.ts";
 import { startMs } from "../harness.ts";
 import { ExtremeCalls, groups } from "./extreme-calls.ts";
 
-const firstSeed = Number(process.env["SEED"] ?? 1);
+const firstSeed = Number(process.env["SEED"] ?? 2);
 const seeds = Array.from({ length: Number(process.env["SEEDS"] ?? 1) }, (_, at) => firstSeed + at);
-const count = Number(process.env["COUNT"] ?? 500);
+/** Streams have by far the most states, and their commands are cheap. */
+const countFor = (group) => Number(process.env["COUNT"] ?? (group === "stream" ? 2000 : 200));
 const commandsPerCheck = 50;
 const table = new CommandTable();
 const caller = { ...nobody, mayRunLong: true };
@@ -54,6 +55,7 @@ class Replica {
 /** `levelAt` gives the feature level of each entry. */
 function runHistory(group, seed, levelAt) {
   const random = new SeededRandom(seed);
+  const count = countFor(group);
   // One has applied the whole log. The other restarts from its snapshots, and packs and defragments.
   const [steady, restarted] = [new Replica(), new Replica()];
   const calls = new ExtremeCalls(group, seed, () => steady.keyspace.db(0));
@@ -89,8 +91,16 @@ function checkValues(keyspace, hasOldValues) {
     for (const entry of database.entries()) {
       expect(sizeOfKey(entry)).toBe(recountKey(entry));
       checkMigration(keyspace, database.index, entry);
+      const { value } = entry;
+      if (!hasOldValues && value instanceof StreamValue)
+        expect(
+          value
+            .entries()
+            .filter((id) => value.has(id))
+            .toArray(),
+        ).toHaveLength(value.size);
       // Below level 9, as in Redis, XSETID and XADD can make a stream whose very entries are out of order. RESTORE refuses that.
-      if (hasOldValues && isScrambled(entry.value)) isExportable = false;
+      if (hasOldValues && isScrambled(value)) isExportable = false;
       else checkRestore(entry);
     }
   }
@@ -172,13 +182,14 @@ test.each(groups)(
   (group) => {
     for (const seed of seeds) runHistory(group, seed, () => featureLevel);
   },
-  10_000 + seeds.length * count * 20,
+  seeds.length * countFor("stream") * 20,
 );
 
 test.each(["stream", "hash"])(
   `and so is every state of group %s that feature level 8 leaves (SEED=${firstSeed})`,
   (group) => {
-    for (const seed of seeds) runHistory(group, seed, (index) => (index < count * 0.8 ? 8 : featureLevel));
+    for (const seed of seeds)
+      runHistory(group, seed, (index) => (index < countFor(group) * 0.8 ? 8 : featureLevel));
   },
-  10_000 + seeds.length * count * 20,
+  seeds.length * countFor("stream") * 20,
 );

@@ -125,11 +125,6 @@ export class KeyEntry implements WrittenKey {
     return this.store.records.dataBytesOf(this.row);
   }
 
-  /** What name and value take of memory, looking at up to `samples` elements of a collection. */
-  memoryBytes(samples: number): number {
-    return this.store.records.memoryOf(this.row, samples);
-  }
-
   /** Whether both stand for the same key. */
   is(other: KeyEntry): boolean {
     return this.row === other.row && this.store === other.store;

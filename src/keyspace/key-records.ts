@@ -21,12 +21,11 @@ import {
 } from "./collections/collection-at-rest.ts";
 import { integerBytes, keyBytes } from "./collections/data-size.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
-import { packMemory, textMemory } from "./collections/memory.ts";
 import { KeyRows } from "./key-rows.ts";
 import { leaveValue } from "./left-behind.ts";
 import { Objects } from "./objects.ts";
 import { RowQueue } from "./row-queue.ts";
-import { classFor, placeBytesFor, placeBytesMax } from "./size-classes.ts";
+import { classFor, placeBytesMax } from "./size-classes.ts";
 import { lengthOf, StringBuffer, type StringValue } from "./string-value.ts";
 import { dataBytesOf, type Value, type ValueType, valueType } from "./value.ts";
 
@@ -256,20 +255,6 @@ export class KeyRecords {
   /** Measures the objects that were used since `dataBytes` was last read, so that no single read has many to measure. */
   measure(): void {
     this.#objects.measure();
-  }
-
-  /** What name and value take, looking at up to `samples` elements of a collection. One that can rest counts as if it did. */
-  memoryOf(row: number, samples: number): number {
-    const record = this.rows.recordOf(row);
-    const head = this.#headOf(record);
-    const place = this.#blocks.bytesAt(record);
-    const name = ((head >>> nameShift) & nameMask) === isApart ? textMemory(this.nameOf(row)) : 0;
-    if ((head & kindMask) !== objectKind) return place + name;
-    const value = this.#objects.get(this.#objectPlaceOf(record));
-    if (typeof value !== "object") return place + name + textMemory(value);
-    if (value instanceof StringBuffer) return place + name + packMemory(value.bytes);
-    const bytes = restingBytesOf(nameLengthOf(head), value);
-    return name + (bytes > 0 ? placeBytesFor(bytes) : place + value.memoryBytes(samples));
   }
 
   /** A word of the record, and one 64 bytes on: whoever has read them finds all of a small one in the processor's cache. */

@@ -7,7 +7,7 @@
 
 import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
 
-export const bytesPerRow = 32;
+const bytesPerRow = 32;
 
 /** Of what is known of a row in doubles, and in words of 32 bits. */
 const versionAt = 0;

@@ -22,11 +22,6 @@ export function classFor(bytes: number): number {
   return classByUnits[(bytes + unitBytes - 1) >>> 4]!;
 }
 
-/** How large that place is. */
-export function placeBytesFor(bytes: number): number {
-  return classUnits[classFor(bytes)]! * unitBytes;
-}
-
 function allClasses(): number[] {
   const sizes: number[] = [];
   for (let bytes = unitBytes; bytes <= fineBytesMax; bytes += unitBytes) sizes.push(bytes / unitBytes);

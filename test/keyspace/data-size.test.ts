@@ -76,10 +76,9 @@ test("defragmentation and packing leave the size as it is", () => {
   expect(h.keyspace.storedBytes).toBeLessThan(stored);
 });
 
-test("MEMORY USAGE answers the key's size from feature level 9 on, and the old estimate below it", () => {
+test("MEMORY USAGE answers the key's size, whatever SAMPLES says", () => {
   const h = new CommandHarness();
   h.run("SET k value");
   expect(h.run("MEMORY USAGE k")).toBe("(integer) 78");
-  h.keyspace.level = 8;
-  expect(h.run("MEMORY USAGE k")).toBe("(integer) 68");
+  expect(h.run("MEMORY USAGE k SAMPLES 1")).toBe("(integer) 78");
 });

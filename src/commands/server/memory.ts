@@ -2,16 +2,12 @@
 // asked, so what Redis tells of its own has no counterpart here and is left out.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { replicatedLimitsLevel } from "../../base/version.ts";
-import { memoryOfKey, sizeOfKey } from "../../keyspace/key-memory.ts";
+import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, ContainerCommand, DataCommand, LocalCommand } from "../command.ts";
 import type { MemoryFigures } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
-
-/** Below feature level 9, as many elements of a collection are looked at unless SAMPLES says otherwise. */
-const samplesByDefault = 5;
 
 /** From here on DOCTOR looks closer, and complains. */
 const diagnosableBytes = 5 * 1024 * 1024;
@@ -33,19 +29,17 @@ const usage = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", token: "SAMPLES", optional: true },
   ],
-  run({ db, keyspace, reply }, args) {
-    let samples: number | bigint = samplesByDefault;
+  run({ db, reply }, args) {
+    // The size is known without looking at elements, so SAMPLES is only checked.
     for (let at = 3; at < args.length; at += 2) {
       if (args[at]?.toLowerCase() !== "samples" || at + 1 === args.length) return reply.error(errors.syntax);
       const count = parseInteger(args[at + 1] ?? "");
       if (count === null) return reply.error(errors.notAnInteger);
       if (count < 0) return reply.error(errors.syntax);
-      samples = count;
     }
     const entry = db.peek(args[2] ?? "");
     if (entry === undefined) reply.nil();
-    else if (keyspace.level >= replicatedLimitsLevel) reply.integer(sizeOfKey(entry));
-    else reply.integer(memoryOfKey(entry, samples === 0 ? Infinity : Number(samples)));
+    else reply.integer(sizeOfKey(entry));
   },
 } as const satisfies DataCommand;
 

@@ -26,8 +26,6 @@ export interface Collection {
    * after every few numbers and texts: the writer may begin a new chunk there. It must not change meanwhile.
    */
   write(writer: PartWriter): Generator<void, void, void>;
-  /** For MEMORY USAGE below feature level 9: about how much memory it takes, looking at up to `samples` elements. */
-  memoryBytes(samples: number): number;
 }
 
 /** What comes by `bulk` and `bulkSlice`, from where texts lie as bytes, is the same as by `text`. */

@@ -24,16 +24,12 @@ import {
   removeEntries,
   replaceEntry,
 } from "./listpack.ts";
-import { packMemory, tableObjectBytes } from "./memory.ts";
 import { readPack, writePack } from "./pack-parts.ts";
 import { StringTable } from "./string-table.ts";
 
 /** Redis' hash-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const packedFieldsMax = 512;
 const packedTextMax = 64;
-
-/** What the deadline of a field takes in memory. */
-const bytesPerDeadline = 130;
 
 export class HashValue implements Collection {
   readonly type = "hash";
@@ -238,12 +234,6 @@ export class HashValue implements Collection {
       hash.setDeadline(field, reader.integer("deadline of a field", 1, Number.MAX_VALUE));
     }
     return hash;
-  }
-
-  memoryBytes(): number {
-    const deadlineBytes = (this.#deadlines?.size ?? 0) * bytesPerDeadline;
-    if (this.#pack !== null) return deadlineBytes + packMemory(this.#pack);
-    return deadlineBytes + tableObjectBytes + this.#table!.memoryBytes;
   }
 
   #setInPack(pack: Listpack, position: number, field: string, value: string): void {

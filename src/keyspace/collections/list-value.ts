@@ -35,7 +35,6 @@ import {
   removeEntries,
   replaceEntry,
 } from "./listpack.ts";
-import { packMemory, textMemory } from "./memory.ts";
 
 export class ListValue implements Collection {
   readonly type = "list";
@@ -234,13 +233,6 @@ export class ListValue implements Collection {
       list.#elementBytes += elementBytesOf(node);
     }
     return list;
-  }
-
-  memoryBytes(samples: number): number {
-    const looked = this.#nodes.slice(0, samples);
-    let total = 0;
-    for (const node of looked) total += typeof node === "string" ? textMemory(node) : packMemory(node);
-    return looked.length === 0 ? 0 : Math.round((total * this.#nodes.length) / looked.length);
   }
 
   /** The node that holds `index`, and the place in it; looked for from the nearer end. */

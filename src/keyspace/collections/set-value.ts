@@ -23,7 +23,6 @@ import {
   nextEntry,
   removeEntries,
 } from "./listpack.ts";
-import { integersMemory, packMemory, tableObjectBytes } from "./memory.ts";
 import { readPack, writePack } from "./pack-parts.ts";
 import { StringTable } from "./string-table.ts";
 
@@ -194,12 +193,6 @@ export class SetValue implements Collection {
       yield;
       this.writeMember(position, writer);
     }
-  }
-
-  memoryBytes(): number {
-    if (this.#pack !== null) return packMemory(this.#pack);
-    if (this.#integers !== null) return integersMemory(this.size);
-    return tableObjectBytes + this.#table!.memoryBytes;
   }
 
   /** What {@link write} has written. */

@@ -26,7 +26,6 @@ import {
   previousEntry,
   removeEntries,
 } from "./listpack.ts";
-import { packMemory, tableObjectBytes } from "./memory.ts";
 import { readPack, writePack } from "./pack-parts.ts";
 import { type ScoredPlace, ScoreTree } from "./score-tree.ts";
 import { StringTable } from "./string-table.ts";
@@ -34,9 +33,6 @@ import { StringTable } from "./string-table.ts";
 /** Redis' zset-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const packedMembersMax = 128;
 const packedTextMax = 64;
-
-/** What the tree was measured to take for a member: its leaves are three quarters full. */
-const treePlaceBytes = 26;
 
 interface MemberTable {
   readonly members: StringTable;
@@ -227,12 +223,6 @@ export class SortedSetValue implements Collection {
       this.writeMember(position, writer);
       writer.number(this.scoreAt(position));
     }
-  }
-
-  memoryBytes(): number {
-    if (this.#pack !== null) return packMemory(this.#pack);
-    const { members } = this.#table!;
-    return tableObjectBytes + members.memoryBytes + members.size * treePlaceBytes;
   }
 
   /** What {@link write} has written. */

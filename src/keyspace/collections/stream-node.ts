@@ -25,7 +25,6 @@ import {
   previousEntry,
   replaceEntry,
 } from "./listpack.ts";
-import { packMemory } from "./memory.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
 
 /** Redis' stream-node-max-bytes and -entries: the same on all nodes of the cluster, whatever their configuration. */
@@ -78,10 +77,6 @@ export class StreamNode implements StreamId {
   /** See `Collection.dataBytes`. */
   get dataBytes(): number {
     return nodeBytes + bytesOfPack(this.#pack);
-  }
-
-  get memoryBytes(): number {
-    return packMemory(this.#pack);
   }
 
   /** How many entries are there and not deleted. */

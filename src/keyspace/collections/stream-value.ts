@@ -236,18 +236,6 @@ export class StreamValue implements Collection {
     }
   }
 
-  memoryBytes(samples: number): number {
-    const looked: StreamNode[] = [];
-    for (const node of this.#nodes.from()) if (looked.push(node) >= samples) break;
-    let total = 0;
-    for (const node of looked) total += node.memoryBytes;
-    const perNode = looked.length === 0 ? 0 : total / looked.length;
-    let groupBytes = 0;
-    for (const group of this.groups.from())
-      groupBytes += (1 + group.consumers.size) * readerBytes + group.pending.size * pendingBytes;
-    return Math.round(ownBytes + this.#nodes.size * perNode + groupBytes);
-  }
-
   /** The node where `id` is, if it is anywhere: the last that begins at or before it, or the first. */
   #nodeFor(id: StreamId): StreamNode | undefined {
     return this.#nodes.find(id) ?? this.#nodes.before(id) ?? this.#nodes.first;
@@ -309,11 +297,6 @@ export function textBytesOf(texts: readonly string[]): number {
   for (let index = 0; index < texts.length; index++) total += texts[index]!.length;
   return total;
 }
-
-/** For `memoryBytes`: what the stream itself takes; a group or a consumer; a pending entry with its places in two lists. */
-const ownBytes = 450;
-const readerBytes = 400;
-const pendingBytes = 105;
 
 function placeOf(node: StreamNode, id: StreamId): EntryPlace | undefined {
   for (const entry of node.entries()) {

@@ -64,13 +64,6 @@ export class StringTable {
     return this.#texts;
   }
 
-  /** What it takes of memory. O(1). */
-  get memoryBytes(): number {
-    // All pages are as long as the first.
-    const pageBytes = this.#pages.length * this.#pages[0]!.length * 4;
-    return this.#texts.memoryBytes + this.#index.memoryBytes + pageBytes;
-  }
-
   /** See `Collection.dataBytes`. */
   get dataBytes(): number {
     return tableBytes + this.#size * tableElementBytes + this.#texts.dataBytes;

@@ -3,7 +3,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { memoryOfKey } from "../../keyspace/key-memory.ts";
+import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { type ValueType, valueType } from "../../keyspace/value.ts";
 
@@ -18,8 +18,6 @@ export interface FoundKey {
 const lookMsMax = 1;
 /** Keys between two glances at the clock. */
 const stepKeys = 64;
-/** Elements of a collection that are looked at. */
-const samples = 5;
 export const keptMax = 50;
 
 export class LargestKeys {
@@ -93,5 +91,5 @@ export class LargestKeys {
 }
 
 function foundAt(dbIndex: number, entry: KeyEntry): FoundKey {
-  return { key: entry.key, dbIndex, type: valueType(entry.value), bytes: memoryOfKey(entry, samples) };
+  return { key: entry.key, dbIndex, type: valueType(entry.value), bytes: sizeOfKey(entry) };
 }

@@ -66,9 +66,8 @@ function runHistory(group, seed, levelAt) {
     try {
       const call = { command: found.command, args, dbIndex: 0, caller };
       const [reply, otherReply] = [steady, restarted].map((each) => each.apply(index, levelAt(index), call));
-      // Access times are each node's own, and so was the memory of a key.
-      if (!/^object$/i.test(args[0]) && !(/^memory$/i.test(args[0]) && levelAt(index) < 9))
-        expect(otherReply).toBe(reply);
+      // Access times are each node's own.
+      if (!/^object$/i.test(args[0])) expect(otherReply).toBe(reply);
       if (random.below(4) === 0) restarted.keyspace.tidy(true);
       expect(restarted.keyspace.dataBytes).toBe(steady.keyspace.dataBytes);
       if (random.below(commandsPerCheck) > 0 && index < count) continue;

@@ -44,8 +44,8 @@ test("sets of integers take little while they rest, and go on as they were", () 
   }
   for (let round = 0; round < 2; round++) {
     while (keyspace.tidy(true));
-    // The place of a record with a head of 8 bytes, the name and 1 + 10 * 3 more. As a listpack they would take 80.
-    expect(db.peek("set:7")?.memoryBytes(5)).toBe(48);
+    // The key, its name and 1 + 10 * 3 bytes.
+    expect(db.peek("set:7")?.recordBytes).toBe(72 + 5 + 31);
     for (let at = 0; at < setCount; at++) {
       const set = db.find(`set:${at}`)?.value;
       if (!(set instanceof SetValue)) throw new Error("a set");

@@ -237,7 +237,12 @@ test("a list that grows at either end takes little more than its elements", () =
       if (isFront) list.pushFront("x".repeat(98));
       else list.pushBack("x".repeat(98));
     // Each has a head of two bytes and its length behind it.
-    expect(list.memoryBytes(Infinity)).toBeLessThan(10_000 * 101 * 1.05);
+    // A node writes itself as a slice of its whole buffer.
+    let capacity = 0;
+    const writer = { number() {}, bulkSlice: (bytes) => (capacity += bytes.length) };
+    for (const _ of list.write(writer));
+    expect(capacity).toBeGreaterThan(10_000 * 100);
+    expect(capacity).toBeLessThan(10_000 * 101 * 1.05);
   }
 });
 

@@ -11,6 +11,14 @@ groups:
           summary: "{{ $labels.job }} takes no writes: there is no leader."
           description: A majority of the nodes has to run and reach each other. `vlot status` says which do not.
 
+      - alert: VlotHalted
+        expr: vlot_raft_halted == 1
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has halted at a command that crashed it twice."
+          description: "`vlot doctor` names the command, and `vlot skip` skips it."
+
       - alert: VlotNodeDown
         expr: up == 0 and on (job) group(vlot_raft_term) by (job)
         for: 1m

@@ -12,6 +12,7 @@ import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cl
 import { recover } from "./cli/recover.ts";
 import { restore } from "./cli/backup/restore.ts";
 import { nameProcess, selfCommand } from "./cli/self-command.ts";
+import { skip } from "./cli/skip.ts";
 import { status } from "./cli/status.ts";
 import { top } from "./cli/top.ts";
 import { wait } from "./cli/wait.ts";
@@ -80,6 +81,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     usage: "certs --dir D host...",
     summary: "make certificates for TLS, if you have none",
     run: certs,
+  },
+  skip: {
+    usage: "skip [host:port] [--yes]",
+    summary: "skip a command that crashes all nodes",
+    run: skip,
   },
   recover: {
     usage: "recover --dir D --force-new-cluster",

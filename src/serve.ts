@@ -7,6 +7,7 @@ import { messageOf } from "./base/message-of.ts";
 import { CommandTable } from "./commands/table.ts";
 import type { Config } from "./config/config.ts";
 import {
+  commandExitStatus,
   ConfigError,
   damagedExitStatus,
   diskExitStatus,
@@ -16,6 +17,7 @@ import {
 import type { HostLink } from "./host/host-link.ts";
 import { demandExecutableMemory } from "./node/executable-memory.ts";
 import { advertisedAddress } from "./node/membership/advertised-address.ts";
+import { CommandFailure } from "./node/replica/command-failure.ts";
 import type { SnapshotWorker } from "./node/snapshots/snapshot-worker.ts";
 import { systemClock } from "./node/system-clock.ts";
 import { systemRandom } from "./node/system-random.ts";
@@ -38,6 +40,7 @@ import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { isForeign, StorageError } from "./storage/errors.ts";
+import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { keepProgramInMemory, releaseMappedFiles } from "./storage/disk/mapped-files.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { CertificateError } from "./tls/certificate-files.ts";
@@ -234,6 +237,8 @@ class ServingProcess {
   }
 
   #makeServing(): ServingNode {
+    const disk = new SystemDisk();
+    const directory = this.#config.get("dir");
     return new ServingNode({
       config: this.#config,
       configFile: this.#options.configFile,
@@ -243,8 +248,9 @@ class ServingProcess {
       security: this.#security,
       network: new BunNetwork(this.#clock, undefined, () => this.#security.exit),
       heartbeats: this.#makeHeartbeats(),
-      disk: new SystemDisk(),
-      directory: this.#config.get("dir"),
+      disk,
+      directory,
+      applyMarker: new ApplyMarkerFile(disk, directory),
       commands: new CommandTable(),
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,
@@ -267,6 +273,7 @@ class ServingProcess {
         ended: () => this.#exit(okExitStatus),
         failed: (error) => {
           this.#logger.warning(`Stopping at once: ${error.message}`);
+          if (error instanceof CommandFailure) this.#logStacks(error.cause);
           this.#exit(statusOf(error));
         },
       },
@@ -295,12 +302,16 @@ class ServingProcess {
 
   /** An error that nobody expected. The runtime would tell it to standard error, and wait for whoever reads that. */
   readonly #endBroken = (error: unknown): never => {
+    this.#logStacks(error);
+    return this.#exit(brokenExitStatus);
+  };
+
+  #logStacks(error: unknown): void {
     for (let cause = error; cause !== undefined; cause = cause instanceof Error ? cause.cause : undefined) {
       const text = (cause instanceof Error ? cause.stack : undefined) ?? messageOf(cause);
       for (const line of text.split("\n")) this.#logger.warning(line);
     }
-    return this.#exit(brokenExitStatus);
-  };
+  }
 
   #exit(status: number): never {
     this.#supervision.end();
@@ -318,6 +329,7 @@ function isWrongPath(error: Error): boolean {
 }
 
 function statusOf(error: Error): number {
+  if (error instanceof CommandFailure) return commandExitStatus;
   if (error instanceof DiskError) return diskExitStatus;
   if (!(error instanceof StorageError)) return startExitStatus;
   return isForeign(error) ? foreignExitStatus : damagedExitStatus;

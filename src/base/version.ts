@@ -74,5 +74,8 @@ export const countedWaitersLevel = 9;
 /** The first level at which Lua's libraries have 64-bit integers where Redis has them. */
 export const lua64BitLevel = 9;
 
+/** The first level at which an operator can skip a command, and the log names the user of every command. */
+export const skippedCommandsLevel = 9;
+
 /** The Redis version whose commands, replies and error texts are ours; clients choose features by it. */
 export const redisVersion = "7.2.7";

@@ -1,7 +1,7 @@
 // What the subcommands ask running nodes, as any client could.
 
 import type { Address } from "../config/option.ts";
-import { callRemote } from "../node/requests/remote-call.ts";
+import { callRemote, type RemoteCall } from "../node/requests/remote-call.ts";
 import { systemClock } from "../node/system-clock.ts";
 import type { Credentials } from "../peer/hello.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
@@ -24,9 +24,13 @@ export function askNode(
   args: readonly string[],
   network = commandNetwork,
 ): Promise<ReplyValue | Unanswered> {
+  return callNode({ ...address, credentials: login, args, network, timeoutMs });
+}
+
+/** As `askNode`, for a command that needs a timeout of its own. */
+export function callNode(call: Omit<RemoteCall, "clock">): Promise<ReplyValue | Unanswered> {
   return new Promise((resolve) => {
-    const { host, port } = address;
-    callRemote({ network, clock: systemClock, host, port, credentials: login, args, timeoutMs }, (answer) =>
+    callRemote({ ...call, clock: systemClock }, (answer) =>
       resolve(
         answer.kind === "reply"
           ? answer.value

@@ -46,6 +46,7 @@ export function subcommandFlags(
 const switches: ReadonlySet<string> = new Set([
   "as-is",
   "follow",
+  "force",
   "force-new-cluster",
   "help",
   "insecure",

@@ -2,23 +2,27 @@
 // new cluster out of what one node has: its snapshot and its whole log, also entries of which it never heard that they were
 // committed. The old files are kept. It is said before what may be lost, and nothing is done without a yes.
 
+import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { featureLevel } from "../base/version.ts";
 import { leaveOthers } from "../commands/shards/shard-entries.ts";
 import { CommandTable } from "../commands/table.ts";
-import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
+import { commandExitStatus, ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { segmentSizeOf } from "../node/configured.ts";
+import { CommandFailure } from "../node/replica/command-failure.ts";
 import { replayedState, type ReplayedState, storedStateIn } from "../node/snapshots/snapshot-maker.ts";
 import { type CheckedNode, checkDirectory } from "../storage/check/check-directory.ts";
 import { DataDirectory, type NodeFiles } from "../storage/data-directory.ts";
+import { ApplyMarkerFile, noMarker } from "../storage/notes/apply-marker.ts";
 import type { Identity } from "../storage/notes/identity.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { counted, statusOf } from "./check.ts";
+import { isConfirmed } from "./confirmation.ts";
 import { withFailuresTold } from "./failures.ts";
 import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from "./founding.ts";
 
-const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--yes] [--addr host:port]
+const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-index N] [--yes] [--addr host:port]
 
 For a cluster that has lost a majority of its nodes for good: founds a new one with what this node has. Choose the node whose
 last entry is the newest (vlot check), and stop it first. Writes that only the lost nodes had are gone. Its old files
@@ -26,15 +30,21 @@ are kept in the directory, as recovered-<id>.
 
 Never start other nodes of the old cluster again with their files: let them join the new one with empty directories.
 
-  --yes    do not ask
-  --addr   where the node will be reached, if not as before`;
+  --to-index  keep the log only up to this index, to leave out a command that crashes the node and all writes after it.
+              While a majority of the nodes runs, vlot skip leaves out that command alone.
+  --yes       do not ask
+  --addr      where the node will be reached, if not as before`;
 
 /** Recovers; the exit status is one of the table in docs/operations.md. */
 export async function recover(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags, config } = foundingArguments("recover", args, env, ["force-new-cluster", "yes"]);
+  const { words, flags, config } = foundingArguments("recover", args, env, [
+    "force-new-cluster",
+    "to-index",
+    "yes",
+  ]);
   if (flags.has("help")) {
     console.log(usage);
     return 0;
@@ -44,6 +54,7 @@ export async function recover(
     throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
   }
   const path = namedDirectory("recover", config);
+  const toIndex = indexFlag(flags.get("to-index"));
   return withFailuresTold("recover", async () => {
     const report = checkDirectory(new ReadOnlyDisk(), path);
     const status = statusOf(report);
@@ -55,13 +66,16 @@ export async function recover(
       );
       return status;
     }
-    const refusal = report.node === null ? "there is no node" : refusalOf(report.node);
+    const haltIndex = toIndex === null && report.node !== null ? haltIndexOf(report.node, path) : null;
+    if (haltIndex !== null)
+      return failAt(haltIndex, `the node has crashed twice in a command at log index ${haltIndex}`);
+    const refusal = report.node === null ? "there is no node" : refusalOf(report.node, toIndex);
     if (report.node === null || refusal !== null) {
       console.error(`vlot recover: ${refusal} in ${path}. Nothing has been changed.`);
       return startExitStatus;
     }
-    for (const line of warningsOf(report.node)) console.log(line);
-    if (!flags.has("yes") && !isConfirmed()) {
+    for (const line of warningsOf(report.node, toIndex)) console.log(line);
+    if (!flags.has("yes") && !isConfirmed("recover", "Found a new cluster with the data of this node?")) {
       console.error("vlot recover: nothing has been changed.");
       return startExitStatus;
     }
@@ -70,7 +84,8 @@ export async function recover(
     const directory = DataDirectory.open({ disk: new SystemDisk(), path, segmentSizeBytes });
     const { files } = directory;
     if (files === null) throw new Error("a directory with a node, as the check has found");
-    const state = stateIn(files);
+    const state = stateIn(files, toIndex ?? files.log.lastIndex);
+    if (state instanceof CommandFailure) return failAt(state.command.index, state.message);
     // It may lack the end of the log, and with that the word that slots have gone to other shards.
     leaveOthers(state.keyspace);
     const identity = founderAt(address ?? files.identity.address, config);
@@ -81,9 +96,35 @@ export async function recover(
   });
 }
 
+function indexFlag(text: string | undefined): number | null {
+  if (text === undefined) return null;
+  const index = parseSafeInteger(text) ?? 0;
+  if (index > 0) return index;
+  throw new ConfigError("BAD_VALUE", "--to-index takes a log index, a whole number from 1", usageExitStatus);
+}
+
+/** The entry at which the node has halted, or would at its next start; null when there is none. */
+function haltIndexOf({ identity }: CheckedNode, path: string): number | null {
+  const marker = identity === null ? noMarker : new ApplyMarkerFile(new ReadOnlyDisk(), path).open(identity);
+  return marker.position > 0 ? marker.index : null;
+}
+
+function failAt(index: number, problem: string): number {
+  console.error(`vlot recover: ${problem}. Nothing has been changed.`);
+  console.error(`--to-index ${index - 1} keeps everything before that entry, and nothing after it.`);
+  return commandExitStatus;
+}
+
 /** Why there is nothing to do here; null when there is. */
-function refusalOf(node: CheckedNode): string | null {
-  if (lastOf(node).index === 0) return "there are no data";
+function refusalOf(node: CheckedNode, toIndex: number | null): string | null {
+  const lastIndex = lastOf(node).index;
+  if (lastIndex === 0) return "there are no data";
+  if (toIndex !== null) {
+    const firstIndex = Math.max(1, node.snapshot?.point.index ?? 0);
+    return toIndex >= firstIndex && toIndex <= lastIndex
+      ? null
+      : `--to-index must be from ${firstIndex} to ${lastIndex} for the snapshot and the log`;
+  }
   const { identity, membership } = node;
   const members = membership?.membership.members ?? [];
   const isAlone = members.length === 1 && members[0]?.id === identity?.nodeId;
@@ -98,34 +139,39 @@ function lastOf({ log, snapshot }: CheckedNode): { readonly index: number; reado
   return snapshot?.point ?? { index: 0, stampMs: 0 };
 }
 
-function warningsOf(node: CheckedNode): string[] {
+function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
   const { identity, hardState, membership, snapshot } = node;
   const { index, stampMs } = lastOf(node);
-  const openCount = index - Math.max(hardState?.securedIndex ?? 0, snapshot?.point.index ?? 0);
+  const keptIndex = toIndex ?? index;
+  const openCount = keptIndex - Math.max(hardState?.securedIndex ?? 0, snapshot?.point.index ?? 0);
   const others = (membership?.membership.members ?? []).filter(({ id }) => id !== identity?.nodeId);
   return [
     `Node ${identity?.nodeId} of cluster ${identity?.clusterId} has entries up to ${index}, the last of ${new Date(stampMs).toISOString()}.`,
-    "What the others have acknowledged after that is lost.",
+    keptIndex < index
+      ? `Only the entries up to ${keptIndex} are kept. All writes after that are lost, acknowledged or not.`
+      : "What the others have acknowledged after that is lost.",
     openCount > 0
       ? `It is not known here whether the last ${counted(openCount, "entry was", "entries were")} committed. They are kept: a write may appear that failed.`
       : "All of them are known to be committed.",
-    `The other members were: ${others.map(({ id, host, port }) => `${id} at ${formatAddress({ host, port })}`).join(", ")}.`,
-    "None of them may ever be started again with its old files: there would be two clusters.",
+    ...(others.length === 0
+      ? []
+      : [
+          `The other members were: ${others.map(({ id, host, port }) => `${id} at ${formatAddress({ host, port })}`).join(", ")}.`,
+          "None of them may ever be started again with its old files: there would be two clusters.",
+        ]),
   ];
 }
 
-function isConfirmed(): boolean {
-  if (process.stdin.isTTY) return confirm("Found a new cluster with the data of this node?");
-  console.error("vlot recover: there is no terminal to ask on; --yes answers.");
-  return false;
-}
-
-function stateIn(files: NodeFiles): ReplayedState {
-  const state = storedStateIn(files, files.log.lastIndex);
-  const steps = replayedState(new SystemDisk(), new CommandTable(), state);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
+function stateIn(files: NodeFiles, toIndex: number): ReplayedState | CommandFailure {
+  const steps = replayedState(new SystemDisk(), new CommandTable(), storedStateIn(files, toIndex));
+  try {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  } catch (error) {
+    if (error instanceof CommandFailure) return error;
+    throw error;
   }
 }
 

@@ -12,18 +12,21 @@ export interface WatchCommand {
   readonly name: string;
   /** Its own flags, as `--help` shows them, by their names. */
   readonly flags: Readonly<Record<string, string>>;
+  /** What `--help` says below the usage line. */
+  readonly about?: string;
   readonly readsSettings: boolean;
 }
 
 export interface WatchedCluster {
   readonly watch: ShardsWatch;
+  readonly login: Credentials | null;
   /** Text by name. */
   readonly flags: ReadonlyMap<string, string>;
 }
 
 /** Null after `--help` was answered. Throws ConfigError. */
 export function watchedCluster(
-  { name, flags: own, readsSettings }: WatchCommand,
+  { name, flags: own, about, readsSettings }: WatchCommand,
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): WatchedCluster | null {
@@ -32,13 +35,13 @@ export function watchedCluster(
   if (flags.has("help")) {
     const shown = Object.values(own).map((flag) => `[${flag}]`);
     console.log(
-      `Usage: vlot ${name} [host:port] ${shown.join(" ")} [--user name] [--password word] [--tls]\n\n${encryptionUsage}`,
+      `Usage: vlot ${name} [host:port] ${shown.join(" ")} [--user name] [--password word] [--tls]\n\n${about === undefined ? "" : `${about}\n\n`}${encryptionUsage}`,
     );
     return null;
   }
   encryptConnections(flags, env);
   const login = loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"], flags.get("user"));
-  return { watch: clusterWatch(addressArgument(words[0] ?? ""), login, readsSettings), flags };
+  return { watch: clusterWatch(addressArgument(words[0] ?? ""), login, readsSettings), login, flags };
 }
 
 /** Looks from the node at `start` on, as `login`. */

@@ -16,7 +16,9 @@ import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { DataCommand, LocalCommand } from "./command.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort } from "./diagnosis/ports.ts";
 import type { DenialLog } from "./acl/denial-log.ts";
+import type { ScriptStops } from "./execution.ts";
 import type { InnerCalls } from "./inner-calls.ts";
+import type { HaltPort } from "./raft/halt.ts";
 import type { User } from "./acl/user.ts";
 import type { CommandTable } from "./table.ts";
 import type { Transaction } from "./transactions/transaction.ts";
@@ -48,6 +50,10 @@ export interface DataContext {
   readonly mayWait: boolean;
   /** A script makes the call. False below feature level 5, where that made no difference to any command. */
   readonly isForScript: boolean;
+  /** Every replica runs the command. Otherwise it is a read, and must change no replicated state. */
+  readonly isLogged: boolean;
+  /** Of this node alone: a logged command may add to them, and must not depend on them. */
+  readonly stoppedScripts: ScriptStops;
   /** The command has waited, and is tried again. */
   readonly isRetried: boolean;
   /**
@@ -404,6 +410,8 @@ export interface ClusterPort {
   /** `target` 0 picks the most caught-up voter. */
   transferLeadership(target: number, done: (error: string | null) => void): void;
   timeoutNow(): string | null;
+  /** Null before INIT and JOIN. */
+  readonly halts: HaltPort | null;
   /**
    * Tells `done` on how many other nodes' disks everything is that is committed now, when there are `wanted`, and after
    * `patienceMs` (0: never) at the latest. `who` waits once at a time.

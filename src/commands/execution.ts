@@ -14,11 +14,12 @@ import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { noReply } from "../resp/no-reply.ts";
 import type { Reply } from "../resp/reply.ts";
+import { refusalOfCalls } from "./call-refusal.ts";
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
-import { MemoryGuard, outOfMemoryRefusal } from "./memory-guard.ts";
+import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { refusalByShard, slotOfCall, type SlottedCall, touchesForeignKeys } from "./shards/ownership.ts";
 import type { CommandTable } from "./table.ts";
 import { mayHaveNews } from "./waiting/news.ts";
@@ -44,6 +45,12 @@ export interface WaitingAnswers {
   wallMs(): number;
 }
 
+/** The scripts that were stopped on this node lately, by their ids. */
+export interface ScriptStops {
+  add(id: string): void;
+  has(id: string): boolean;
+}
+
 /** What running commands means to this node beyond the state; other replicas do other things then. */
 export interface ExecutionEvents {
   readonly waiting: WaitingAnswers;
@@ -57,6 +64,7 @@ export interface ExecutionEvents {
   progressed(): void;
   /** Who hears of the commands that run within one whose answer is heard here. */
   innerCalls(): InnerCalls;
+  readonly stoppedScripts: ScriptStops;
 }
 
 /** For a node, or a tool, that has no clients. */
@@ -67,6 +75,7 @@ export const noEvents: ExecutionEvents = {
   logged: () => undefined,
   progressed: () => undefined,
   innerCalls: () => unheardCalls,
+  stoppedScripts: { add: () => undefined, has: () => false },
 };
 
 /** Below feature level 9, a command's seed and waiter id are `index * commandsPerEntryMax + ordinal`. */
@@ -210,6 +219,14 @@ export class Execution implements DataContext {
     return this.#retried !== null;
   }
 
+  get isLogged(): boolean {
+    return !this.#isRead;
+  }
+
+  get stoppedScripts(): ScriptStops {
+    return this.#events.stoppedScripts;
+  }
+
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void {
     const outerReply = this.reply;
     const outerDbIndex = this.dbIndex;
@@ -283,7 +300,7 @@ export class Execution implements DataContext {
   #performWithinLimit(call: Call): void {
     const { command, args, caller } = call;
     if (isOutOfMemory(this.keyspace, this.keyspace.limits)) {
-      const refusal = outOfMemoryRefusal(call, this.commands);
+      const refusal = refusalOfCalls(call, this.commands, errors.outOfMemory, needsMemory);
       if (refusal !== null) return this.reply.error(refusal);
       if (command.runsOthers === true) this.caller = { ...caller, noMemory: true };
     }

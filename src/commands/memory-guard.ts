@@ -9,12 +9,10 @@
 import { evictDownTo } from "../keyspace/immediate-eviction.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { excessBytes, hasEvictableKeys } from "../keyspace/memory-limit.ts";
-import { errorFor, errors } from "../resp/errors.ts";
 import { noReply } from "../resp/no-reply.ts";
+import type { Invocation } from "./call-refusal.ts";
 import type { DataCommand } from "./command.ts";
 import { evictCommand } from "./server/eviction.ts";
-import type { CommandTable } from "./table.ts";
-import { transactionOf } from "./transactions/execute.ts";
 
 const megabyte = 1024 * 1024;
 
@@ -51,7 +49,7 @@ export class MemoryGuard {
 
   /** Once the allowance is used: calls `run` unless `command` would add more. False when it was refused. */
   runUnlessGrowing(command: DataCommand, run: () => void): boolean {
-    if (command.flags.includes("denyoom") || this.#growing.has(command)) return false;
+    if (needsMemory({ command }) || this.#growing.has(command)) return false;
     const beforeBytes = this.#keyspace.dataBytes;
     run();
     if (this.#keyspace.dataBytes > beforeBytes && command.runsOthers !== true) this.#growing.add(command);
@@ -71,33 +69,7 @@ export class MemoryGuard {
   }
 }
 
-/** A command with its arguments. */
-interface Invocation {
-  readonly command: DataCommand;
-  readonly args: readonly string[];
-}
-
-/** Whether a command needs memory, by its flag. */
-export function needsMemory({ command }: Invocation): boolean {
+/** Whether a command needs memory, by its flag. Scripts do not have it: they learn of a shortage by `Caller.noMemory`. */
+export function needsMemory({ command }: Pick<Invocation, "command">): boolean {
   return command.flags.includes("denyoom");
-}
-
-/**
- * The error reply to a call while no memory is left, if `isRefused` holds for it or for a command of its transaction; else null.
- * Scripts are not refused here: they learn of it by `Caller.noMemory`.
- */
-export function outOfMemoryRefusal(
-  call: Invocation,
-  commands: CommandTable,
-  isRefused: (call: Invocation) => boolean = needsMemory,
-): string | null {
-  const { command, args } = call;
-  if (command.runsOthers !== true) return isRefused(call) ? errors.outOfMemory : null;
-  const calls = command.internal === true ? (transactionOf(args)?.calls ?? []) : [];
-  const hasRefused = calls.some((inner) => {
-    const found = commands.lookup(inner.args);
-    if (found.kind === "error" || found.command.scope !== "data") return false;
-    return isRefused({ command: found.command, args: inner.args });
-  });
-  return hasRefused ? errorFor.transactionDiscarded(errors.outOfMemory) : null;
 }

@@ -11,6 +11,9 @@ export const damagedExitStatus = 4;
 /** Status when the disk refuses. */
 export const diskExitStatus = 6;
 
+/** Status when applying a command of the log has thrown. */
+export const commandExitStatus = 7;
+
 export type ConfigErrorCode =
   | "UNKNOWN_FLAG"
   | "UNKNOWN_DIRECTIVE"

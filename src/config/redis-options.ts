@@ -219,7 +219,7 @@ export const redisOptions = [
     default: "0",
     when: "runtime",
     scope: "cluster",
-    help: "Memory that the data may take. Beyond it keys are evicted as maxmemory-policy says; where that leaves none, the leader refuses commands that need more, and goes on with all others. Give half of what the smallest machine can spare: the process takes more than its data. 0 is no limit.",
+    help: "Limit on the size of the data (used_memory). Beyond it keys are evicted as maxmemory-policy says; where that leaves none, commands that need memory are refused. Give half of what the smallest machine can spare: buffers, scripts and garbage come on top. 0 is no limit.",
   },
   {
     name: "maxmemory-policy",

@@ -55,6 +55,8 @@ export class Keyspace {
   level = featureLevel;
   /** Replicated; what the leader has put into the log of its configuration. */
   limits: Limits = defaultLimits;
+  /** Replicated; scripts that were stopped, by id, and until which time of the clock they are refused. */
+  readonly refusedScripts = new Map<string, number>();
   readonly #timeline = new Timeline();
   #isBehind = false;
   /** A database was full when the entry begun last was. */

@@ -10,6 +10,7 @@ import {
   readEditions,
   readFollowing,
   readLimits,
+  readRefusedScripts,
   readSettings,
   readWaiterCount,
   readWaiters,
@@ -17,6 +18,7 @@ import {
   writeEditions,
   writeFollowing,
   writeLimits,
+  writeRefusedScripts,
   writeSettings,
   writeWaiterCount,
   writeWaiters,
@@ -73,5 +75,11 @@ export const stateParts: readonly StatePart[] = [
     isPresent: ({ waiters }) => waiters.issuedCount > 0,
     write: writeWaiterCount,
     read: readWaiterCount,
+  },
+  {
+    kind: "refused-scripts",
+    isPresent: ({ refusedScripts }) => refusedScripts.size > 0,
+    write: writeRefusedScripts,
+    read: readRefusedScripts,
   },
 ];

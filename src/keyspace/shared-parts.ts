@@ -116,6 +116,28 @@ export function* readLimits(reader: PartReader, keyspace: Keyspace): PartSteps<v
   };
 }
 
+/** Pauses after each script. */
+export function* writeRefusedScripts(
+  { refusedScripts }: Keyspace,
+  writer: PartWriter,
+): Generator<void, void, void> {
+  writer.number(refusedScripts.size);
+  for (const [id, untilMs] of refusedScripts) {
+    writer.text(id);
+    writer.number(untilMs);
+    yield;
+  }
+}
+
+/** Reads what `writeRefusedScripts` wrote. */
+export function* readRefusedScripts(first: PartReader, { refusedScripts }: Keyspace): PartSteps<void> {
+  let reader = first;
+  for (let count = reader.integer("count of scripts", 0, MAX_SAFE_INTEGER); count > 0; count--) {
+    reader = yield* more(reader);
+    refusedScripts.set(reader.text(), reader.double("time"));
+  }
+}
+
 /** Writes how many waiter ids have been issued. */
 export function* writeWaiterCount({ waiters }: Keyspace, writer: PartWriter): Generator<void, void, void> {
   writer.number(waiters.issuedCount);

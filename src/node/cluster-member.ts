@@ -19,6 +19,7 @@ import {
 } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
 import type { SnapshotStore } from "../storage/snapshots/snapshot-store.ts";
+import { haltErrors } from "../resp/halt-errors.ts";
 import { Administration } from "./membership/administration.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
 import { Compactor } from "./snapshots/compactor.ts";
@@ -27,6 +28,8 @@ import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
 import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { HaltRecovery } from "./halt-recovery.ts";
+import { ApplyGuard } from "./replica/apply-guard.ts";
 import { LeaderLimits } from "./leader-limits.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
@@ -49,6 +52,7 @@ import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";
 import { StateMachine } from "./replica/state-machine.ts";
+import { StoppedScripts } from "./stopped-scripts.ts";
 import { Ticks } from "./ticks.ts";
 import { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
@@ -84,6 +88,8 @@ export class ClusterMember {
   readonly trace: WriteTrace;
   readonly readIndexService: ReadIndexService;
   readonly ticks: Ticks;
+  readonly stoppedScripts: StoppedScripts;
+  readonly haltRecovery: HaltRecovery;
   readonly #limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
@@ -126,6 +132,7 @@ export class ClusterMember {
     this.#relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
     this.exchange = new SnapshotExchange({ ...options, snapshots: files.snapshots, member: this });
     this.transport = this.#newTransport(linkOptions);
+    this.stoppedScripts = new StoppedScripts(options);
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
@@ -138,6 +145,7 @@ export class ClusterMember {
     });
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: this.replica });
     this.#limits = new LeaderLimits({ ...options, member: this });
+    this.haltRecovery = new HaltRecovery({ ...options, member: this });
     const doorOpened = (): void => this.#doorOpened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, doorOpened });
     this.#users = new UsersInForce({ ...files, ...options.events, logger });
@@ -241,14 +249,17 @@ export class ClusterMember {
       },
       logged: (level, text) => logger[level](text),
       progressed: () => heartbeats?.progressed(),
+      stoppedScripts: this.stoppedScripts,
     };
+    const stateMachine = new StateMachine(commands, execution);
     return new Replica({
       ...this.#options,
       ...files,
       raft: this.raft,
       room,
       blocked,
-      stateMachine: new StateMachine(commands, execution),
+      stateMachine,
+      guard: new ApplyGuard({ ...this.#options, raft: this.raft, stateMachine }),
       holdsWrites: () => this.compactor.holdsWrites,
       trace: this.trace,
       send: this.trace.sending((message) => this.#send(message)),
@@ -256,7 +267,8 @@ export class ClusterMember {
         changed: () => this.#changed(),
         repliesWritten: () => events.repliesWritten(),
         truncating: () => this.transport.dropQueuedEntries(),
-        applied: (index) => {
+        applied: (index, tookMs) => {
+          this.compactor.applied(tookMs);
           if (this.trace.isOn) this.trace.mark("applied", index);
           this.administration.applied(index);
           this.proxyOrigin.applied();
@@ -320,6 +332,7 @@ export class ClusterMember {
     this.compactor.stop();
     this.#relocation.stop();
     this.replica.stop();
+    this.replica.guard.rest();
     this.transport.stop();
   }
 
@@ -354,12 +367,23 @@ export class ClusterMember {
   /** The error reply to a command that has waited for a leader as long as it may. */
   get waitRefusal(): string {
     if (this.replica.isThrottled) return errors.throttled;
-    return this.isReplaying ? errors.loading : errors.clusterDown;
+    return this.haltError ?? (this.isReplaying ? errors.loading : errors.clusterDown);
+  }
+
+  /** The error reply to what needs this node's data while it has halted at a command; null while it has not. */
+  get haltError(): string | null {
+    const { halt } = this.replica.guard;
+    return halt === null ? null : haltErrors.halted(halt.index, halt.position);
   }
 
   /** The error reply to a write that must not enter the log of this leader; null for others. */
   writeRefusal(request: Request): string | null {
-    return this.#limits.refusalOf(request) ?? this.sharding.refusalOf(request);
+    const { keyspace } = this.replica.stateMachine;
+    return (
+      this.#limits.refusalOf(request) ??
+      this.stoppedScripts.refusalOf(request, keyspace) ??
+      this.sharding.refusalOf(request)
+    );
   }
 
   /** The feature level at which the cluster runs. */
@@ -417,6 +441,7 @@ export class ClusterMember {
     this.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
     this.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
     this.administration.tick();
+    this.haltRecovery.look();
     this.compactor.tick();
     this.lending.tick();
     this.checkpoint.look();

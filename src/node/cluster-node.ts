@@ -11,6 +11,7 @@ import type {
   PeerHello,
   SentElsewhere,
 } from "../commands/context.ts";
+import type { HaltPort } from "../commands/raft/halt.ts";
 import type { Address } from "../config/option.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
 import { refusals } from "../peer/hello.ts";
@@ -222,7 +223,8 @@ export class ClusterNode implements ClusterPort, StatusSource {
   // ── What commands see and ask ───────────────────────────────────────────────────────────────────────────────────
 
   get state(): NodeState {
-    return this.#member?.isReplaying === true ? "loading" : this.#life.state;
+    const member = this.#member;
+    return member?.isReplaying === true && member.haltError === null ? "loading" : this.#life.state;
   }
 
   get clusterId(): string {
@@ -251,7 +253,9 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   stateError(): string | null {
-    return this.#noClusterError() ?? (this.state === "loading" ? errors.loading : null);
+    return (
+      this.#noClusterError() ?? this.#member?.haltError ?? (this.state === "loading" ? errors.loading : null)
+    );
   }
 
   get isLoading(): boolean {
@@ -313,6 +317,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   timeoutNow(): string | null {
     return this.#present().administration.timeoutNow();
+  }
+
+  get halts(): HaltPort | null {
+    return this.#member === null ? null : this.#present().haltRecovery;
   }
 
   save(done: Done): void {

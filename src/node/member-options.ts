@@ -13,6 +13,7 @@ import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
 import type { LogIndex } from "../raft/types.ts";
 import type { NodeFiles } from "../storage/data-directory.ts";
 import type { Disk } from "../storage/disk/disk.ts";
+import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
 import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
 import type { ProxyTargetOptions } from "./followers/proxy-target.ts";
 import type { Advertised } from "./membership/relocation.ts";
@@ -38,6 +39,8 @@ export interface ClusterMemberOptions extends Pick<SparingOptions, "areTogether"
   readonly disk: Disk;
   readonly snapshotWorker: SnapshotWorker;
   readonly files: NodeFiles;
+  /** Left out where nothing is kept across restarts. */
+  readonly applyMarker?: ApplyMarkerStore | undefined;
   /** Puts the snapshot at `path` in the place of the node's log and snapshot, durably. Throws DiskError. */
   readonly install: (path: string, size: SnapshotSize) => void;
   readonly advertised: Advertised;
@@ -64,7 +67,7 @@ export interface MemberEvents {
   usersChanged(definitions: Definitions): void;
   /** This node is a member no longer, and that is committed. */
   removed(): void;
-  /** The disk failed in a way that no node may survive. */
+  /** The disk failed in a way that no node may survive, or a command could not be applied. */
   failed(error: Error): void;
 }
 

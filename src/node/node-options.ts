@@ -15,7 +15,7 @@ import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 export interface ClusterNodeOptions extends Pick<
   ClusterMemberOptions,
-  "areTogether" | "executedFor" | "siblings"
+  "applyMarker" | "areTogether" | "executedFor" | "siblings"
 > {
   readonly config: Config;
   readonly clock: Clock;

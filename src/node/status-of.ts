@@ -53,6 +53,7 @@ export function raftStatusOf(
     votingNodeCount: members.filter(({ voting }) => voting).length,
     peers: member === null ? [] : peersOf(member, nowMs),
     loading: member?.loadingStatus ?? null,
+    halt: replica?.guard.halt ?? null,
     log: {
       entryCount: replica === undefined ? 0 : replica.log.lastIndex - replica.log.firstIndex + 1,
       currentIndex: raft?.lastIndex ?? 0,

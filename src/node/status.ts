@@ -2,6 +2,7 @@
 // only these records.
 
 import type { LeaderHistory } from "./leader-history.ts";
+import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";
 import type { ScriptStatus } from "../commands/scripting/status.ts";
 import type { LongWait } from "./requests/long-waits.ts";
@@ -59,6 +60,8 @@ export interface RaftStatus {
   readonly peers: readonly PeerStatus[];
   /** Null when this node has its data, or is to have none. */
   readonly loading: LoadingStatus | null;
+  /** The command at which this node has halted; null while it applies the log. */
+  readonly halt: NamedCommand | null;
   readonly log: LogStatus;
   readonly snapshot: SnapshotStatus;
   readonly proxy: ProxyStatus;

@@ -4,7 +4,7 @@
 // replace a member removes one voter too: who takes its place begins as a learner, and learners count for nothing.
 
 import { assert } from "../base/assert.ts";
-import type { LogIndex, Member, Membership, MembershipRecord, NodeId } from "./types.ts";
+import type { CommandPosition, LogIndex, Member, Membership, MembershipRecord, NodeId } from "./types.ts";
 import { emptyMembership, hostLengthMax, isNodeId, levelOf } from "./types.ts";
 
 export type MembershipChange =
@@ -25,7 +25,9 @@ export type MembershipChange =
    */
   | { readonly kind: "update-address"; readonly id: NodeId; readonly host: string; readonly port: number }
   /** Every member can do what feature level `level` asks for, which is above the present one. */
-  | { readonly kind: "raise-level"; readonly level: number };
+  | { readonly kind: "raise-level"; readonly level: number }
+  /** The members stay as they are; the entry carries the skip of a command. */
+  | { readonly kind: "skip"; readonly command: CommandPosition };
 
 /**
  * Why a change makes no sense: the id is or was a member; it is none; it votes already; it is the last voter but not
@@ -34,7 +36,9 @@ export type MembershipChange =
 export type ChangeRefusal = "id-used" | "unknown-id" | "already-voter" | "last-voter" | "bad-member";
 
 /** The configuration after `change`. */
-export function changeMembership(current: Membership, change: MembershipChange): Membership | ChangeRefusal {
+export function changeMembership(before: Membership, change: MembershipChange): Membership | ChangeRefusal {
+  const { skip: _, ...current } = before;
+  if (change.kind === "skip") return { ...current, skip: change.command };
   if (change.kind === "add-learner") return withLearner(current, change.id, change);
   if (change.kind === "raise-level") {
     assert(change.level > levelOf(current), "the feature level only rises");

@@ -34,6 +34,15 @@ export interface Membership {
   readonly usedIds: readonly NodeId[];
   /** The feature level at which the cluster runs (base/version.ts); it never goes down. Left out for level 1. */
   readonly level?: number;
+  /** In the one entry by which an operator skips a command (node/replica/skipped-commands.ts). It means nothing to the core. */
+  readonly skip?: CommandPosition;
+}
+
+/** Where a command stands in the log. */
+export interface CommandPosition {
+  readonly index: LogIndex;
+  /** Among the commands of that entry, from 1. */
+  readonly position: number;
 }
 
 export const emptyMembership: Membership = { members: [], usedIds: [] };

@@ -105,13 +105,16 @@ export class Supervision {
   }
 }
 
-function isServing({ state, leaderId, loading }: RaftStatus): boolean {
-  if (state === "uninitialized" || state === "joining") return true;
+function isServing({ state, leaderId, loading, halt }: RaftStatus): boolean {
+  // A halted node counts as started: `systemctl start` must return, so that the operator can go on.
+  if (halt !== null || state === "uninitialized" || state === "joining") return true;
   return state === "up" && leaderId !== 0 && loading === null;
 }
 
 /** For `systemctl status`. */
-function describe({ state, role, leaderId, loading }: RaftStatus): string {
+function describe({ state, role, leaderId, loading, halt }: RaftStatus): string {
+  if (halt !== null)
+    return `Halted at a command that crashed it twice (log index ${halt.index}): see vlot doctor`;
   if (state === "uninitialized") return "Ready to accept connections; belongs to no cluster yet";
   if (state === "joining") return "Joining a cluster";
   if (state === "replacing") return "Files are damaged: waiting to be replaced";

@@ -2,7 +2,7 @@
 // people read the message, which says what was found, where, and what to do. A failing system call is a `DiskError`
 // (disk.ts) instead.
 
-import type { LogIndex, Term } from "../raft/types.ts";
+import type { CommandPosition, LogIndex, Term } from "../raft/types.ts";
 
 export type StorageErrorCode =
   /** Another process uses the directory. */
@@ -40,7 +40,9 @@ export type StorageErrorCode =
   /** Written by a later version of vlot. */
   | "NEWER_FORMAT"
   /** A peer's entry does not continue this log although index and term fit: the histories differ. */
-  | "LOG_DIVERGED";
+  | "LOG_DIVERGED"
+  /** This node has applied a command that the cluster has skipped. */
+  | "STATE_DIVERGED";
 
 /** The files of this node cannot be used as they are; `path` names the file or directory. */
 export class StorageError extends Error {
@@ -79,6 +81,7 @@ const damageCodes: readonly StorageErrorCode[] = [
   "SEGMENT_SIZE_WRONG",
   "SNAPSHOT_DAMAGED",
   "TRUNCATION_OUTDATED",
+  "STATE_DIVERGED",
 ];
 
 /** Whether the files may be in order, but are not this process's to use. */
@@ -163,5 +166,15 @@ export function logDiverged(directory: string, index: LogIndex): StorageError {
     `entry ${index} from a peer does not continue the log in ${directory}, although index and term fit: one of the two ` +
       "logs has been changed behind Raft's back. Nothing has been written. Let `vlot check` look at the directories of both " +
       `nodes. ${rejoinAdvice}`,
+  );
+}
+
+/** The error for a node that has applied the command at `index` and `position`, and now finds that it was skipped. */
+export function stateDiverged({ index, position }: CommandPosition): StorageError {
+  return new StorageError(
+    "STATE_DIVERGED",
+    "",
+    `this node has applied the command at log index ${index}, position ${position}, which an operator has skipped: its data ` +
+      `differ from those of the cluster. ${rejoinAdvice}`,
   );
 }

@@ -4,6 +4,7 @@
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding, Severity } from "./finding.ts";
+import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import { cliAddress, durationText } from "./phrases.ts";
 import { writesWaiting } from "./writes-waiting.ts";
@@ -24,6 +25,7 @@ export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAns
 type ClusterRule = (nodes: readonly NodeView[]) => readonly Finding[];
 
 const clusterRules: readonly ClusterRule[] = [
+  haltedNodes,
   leaderMissing,
   nodesAway,
   nodesRefusing,

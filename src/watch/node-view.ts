@@ -2,6 +2,7 @@
 
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { haltIn, type HaltView } from "./halted-nodes.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
 import { workloadIn } from "./workload.ts";
 
@@ -54,6 +55,8 @@ export interface NodeView {
   readonly appliedIndex: number | null;
   /** Entries that it has yet to get, counted from the leader's last; null without a leader. */
   readonly lag: number | null;
+  /** The command at which it has halted; null while it applies the log. */
+  readonly halt: HaltView | null;
   readonly isDiskFull: boolean;
   readonly diskFreeBytes: number | null;
   readonly diskTotalBytes: number | null;
@@ -99,6 +102,7 @@ export function nodeView(
     index,
     appliedIndex: number("raft_last_applied_index"),
     lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
+    halt: haltIn(info),
     isDiskFull: info.get("raft_disk_full") === "yes",
     diskFreeBytes: number("machine_disk_free_bytes"),
     diskTotalBytes: number("machine_disk_total_bytes"),

@@ -126,7 +126,7 @@ export const snapshotProtections: readonly Protection[] = [
     edits: [
       {
         file: "node/snapshots/snapshot-exchange.ts",
-        find: "return this.#options.member.raft.wantsSnapshot(id);",
+        find: "return this.#options.member.raft.wantsSnapshot(id) || this.#endsHalt(id);",
         replace: "return id.index > 0;",
       },
     ],

@@ -103,7 +103,7 @@ testHistories(
     const { clusterId, nodeId } = logOptions(disk);
     const path = "data/snapshot";
     const owner = { clusterId, nodeId };
-    const state = { owner, logDirectory, previous: null, founding: null, toIndex };
+    const state = { owner, logDirectory, previous: null, founding: null, skips: [], toIndex };
     const task = { ...state, format: "snapshot", path, isUrgent: false } as const;
     const steps = makeSnapshot(disk, commands, task);
     let changes = 0;

@@ -2,6 +2,7 @@
 
 import type { Command } from "../command.ts";
 import { bootstrapCommands } from "./bootstrap.ts";
+import { haltCommands } from "./halt.ts";
 import { inspectionCommands } from "./inspection.ts";
 import { membershipCommands } from "./membership.ts";
 import { peerCommands } from "./peer.ts";
@@ -13,4 +14,5 @@ export const raftCommands: readonly Command[] = [
   ...peerCommands,
   ...snapshotCommands,
   ...bootstrapCommands,
+  ...haltCommands,
 ];

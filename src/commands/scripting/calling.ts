@@ -42,7 +42,12 @@ function runFunction(context: DataContext, args: readonly string[], isReadOnly: 
   const keyCount = keyCountOf(args, errors.functionKeyCount);
   if (typeof keyCount === "string") return reply.error(keyCount);
   const { library, registered } = found;
-  const runnable = { program: programOf(library), flags: registered.flags, functionName: registered.name };
+  const runnable = {
+    sha: library.sha,
+    program: programOf(library),
+    flags: registered.flags,
+    functionName: registered.name,
+  };
   runScript(context, runnable, { args, keyCount, isReadOnly });
 }
 

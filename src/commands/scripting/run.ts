@@ -6,20 +6,26 @@ import { replicatedLimitsLevel } from "../../base/version.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { scriptErrorFor } from "../../resp/script-errors.ts";
+import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
 import type { DataContext } from "../context.ts";
 import { CommandHost } from "./command-host.ts";
 import type { ScriptFlag } from "./flags.ts";
 import { engines } from "./programs.ts";
+import { scriptId } from "./script-id.ts";
 
 /** EVAL, EVALSHA, FCALL and their kin: name, script, count of keys, keys, arguments. */
 const keyCountAt = 2;
 export const firstKeyAt = 3;
 
+/** For so long a script that has run into its step limit is refused. Part of feature level 9. */
+export const refusedAfterStopMs = 60_000;
+
 const host = new CommandHost();
 
 /** Of a script; `flags` is null for one without a first line, which may do everything. */
 export interface Runnable {
+  /** Of the script, or of the function's library. */
+  readonly sha: string;
   readonly program: Program;
   readonly flags: ReadonlySet<ScriptFlag> | null;
   /** For a library. */
@@ -44,6 +50,7 @@ export function runScript(
   const { program, flags, functionName } = runnable;
   const refusal = flags === null ? null : refusalFor(context, flags, call.isReadOnly);
   if (refusal !== null) return reply.error(refusal);
+  if (wasStopped(context, runnable)) return reply.error(scriptErrors.refusedAfterStop);
   host.begin(context, {
     isReadOnly: call.isReadOnly || flags?.has("no-writes") === true,
     allowsOom: flags?.has("allow-oom") === true,
@@ -57,8 +64,28 @@ export function runScript(
   };
   const outcome = engines[program.variant].run(program, args, host, reply);
   host.end();
-  if (outcome === "stopped") reply.error(stoppedError(args.limits));
-  else if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
+  if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
+  if (outcome !== "stopped") return;
+  reply.error(stoppedError(args.limits));
+  noteStop(context, scriptId(runnable.sha, functionName));
+}
+
+function wasStopped(
+  { isLogged, keyspace, nowMs, stoppedScripts }: DataContext,
+  { sha, functionName }: Runnable,
+): boolean {
+  if (!isLogged) return stoppedScripts.has(scriptId(sha, functionName));
+  const { refusedScripts } = keyspace;
+  return refusedScripts.size > 0 && (refusedScripts.get(scriptId(sha, functionName)) ?? 0) > nowMs;
+}
+
+/** Calls that are in the log behind this one were admitted before the leader knew: every replica has to refuse them. */
+function noteStop({ isLogged, keyspace, nowMs, stoppedScripts }: DataContext, id: string): void {
+  stoppedScripts.add(id);
+  if (!isLogged || keyspace.level < replicatedLimitsLevel) return;
+  const { refusedScripts } = keyspace;
+  for (const [other, untilMs] of refusedScripts) if (untilMs <= nowMs) refusedScripts.delete(other);
+  refusedScripts.set(id, nowMs + refusedAfterStopMs);
 }
 
 function limitsFor({ caller, keyspace }: DataContext): ScriptLimits {

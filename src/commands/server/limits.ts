@@ -29,6 +29,7 @@ export const limitsCommand: DataCommand = {
     const evicts = evictionScopes.find((scope) => scope === args[2]);
     const scriptSteps = parseSafeInteger(args[3] ?? "") ?? -1;
     if (memoryBytes < 0 || evicts === undefined || scriptSteps < 0) return reply.error(errors.syntax);
+    if (scriptSteps !== keyspace.limits.scriptSteps) keyspace.refusedScripts.clear();
     keyspace.limits = { memoryBytes, evicts, scriptSteps };
     reply.ok();
   },

@@ -43,7 +43,8 @@ export const defineCommand: DataCommand = {
       const { editions } = keyspace;
       if (told === null) return reply.error(errors.syntax);
       if (editions === null) return reply.error(shardErrors.notListening);
-      if (told.some(isUnreadable)) return reply.error(shardErrors.libraryTooNew);
+      if (told.some((each) => isUnreadable(each, keyspace.level)))
+        return reply.error(shardErrors.libraryTooNew);
       for (const definition of told) hear(keyspace, editions, definition);
     }
     reply.ok();
@@ -69,8 +70,8 @@ function hear({ definitions }: Keyspace, editions: Editions, told: ToldDefinitio
 }
 
 /** A library for a newer build than this one. */
-function isUnreadable({ kind, text }: ToldDefinition): boolean {
-  return kind === "library" && text !== null && typeof compiledLibrary(text) === "string";
+function isUnreadable({ kind, text }: ToldDefinition, level: number): boolean {
+  return kind === "library" && text !== null && typeof compiledLibrary(text, level) === "string";
 }
 
 /** The arguments behind `hear` for what has changed behind `revision`, as much as one entry takes; and how far that goes. */

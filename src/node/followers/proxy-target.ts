@@ -268,11 +268,11 @@ class ProxiedClient implements Requester {
     this.#isHeld = denied === null && this.#options.holds(request);
     if (this.#isHeld) return false;
     if (denied === null && this.#redirectionOf(request) !== null) return this.#sendBack(item);
+    this.user = item.user;
     const refusal = denied ?? (found.isWrite ? writeRefusal(request) : null);
     if (refusal !== null) return this.#answerError(item, refusal);
     this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
-    this.user = item.user;
     if (item.term !== 0 && found.isWrite)
       request.origin = { node: this.#session.from, requestId: item.requestId };
     if (!found.isWrite) this.#options.submitRead(request);

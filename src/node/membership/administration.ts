@@ -9,7 +9,7 @@ import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
 import type { CampaignRefusal, Raft } from "../../raft/raft.ts";
-import type { LogIndex, Member, NodeId } from "../../raft/types.ts";
+import type { CommandPosition, LogIndex, Member, NodeId } from "../../raft/types.ts";
 import { nodeIdMax, noNode } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Log } from "../../storage/log/log.ts";
@@ -164,6 +164,11 @@ export class Administration {
       if (error === null) this.#tellRemoved(id);
       done(error);
     });
+  }
+
+  /** Appends the skip of a command; the caller has made sure that no member has applied it. */
+  skipCommand(command: CommandPosition, done: Done): void {
+    this.#change({ kind: "skip", command }, done);
   }
 
   #tellRemoved(id: NodeId): void {

@@ -10,6 +10,7 @@ import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { SparingOptions } from "../requests/sparing.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
+import type { ApplyGuard } from "./apply-guard.ts";
 import type { LogRoom } from "./log-room.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -23,6 +24,7 @@ export interface ReplicaOptions extends Pick<SparingOptions, "areTogether"> {
   readonly room: LogRoom;
   readonly hardState: HardStateFile;
   readonly stateMachine: StateMachine;
+  readonly guard: ApplyGuard;
   /** The same that the state machine tells of answers. */
   readonly blocked: BlockedRequests;
   /** No more writes are to get into the log for now: it has to be compacted first. */
@@ -48,10 +50,10 @@ export interface ReplicaEvents {
   repliesWritten(): void;
   /** Entries of the log are about to be replaced: nobody may go on using views of them. */
   truncating(): void;
-  /** All entries up to `index` have been applied. */
-  applied(index: LogIndex): void;
+  /** All entries up to `index` have been applied; the turn that did so took `tookMs`. */
+  applied(index: LogIndex, tookMs: number): void;
   /** A snapshot has taken the place of log and state: what was under way in either has come to nothing, or nobody can tell. */
   restored(): void;
-  /** The disk failed in a way that no node may survive: stop at once, acknowledge nothing. */
+  /** The disk failed in a way that no node may survive, or a command could not be applied: stop at once, acknowledge nothing. */
   failed(error: Error): void;
 }

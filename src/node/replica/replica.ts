@@ -20,6 +20,8 @@ import { StorageError } from "../../storage/errors.ts";
 import type { HardStateFile } from "../../storage/notes/hard-state.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
+import type { ApplyGuard } from "./apply-guard.ts";
+import { CommandFailure } from "./command-failure.ts";
 import { EntryRunner } from "./entry-runner.ts";
 import { Fullness } from "./fullness.ts";
 import { HardStateWriter } from "./hard-state-writer.ts";
@@ -35,6 +37,7 @@ import type { ReplicaOptions, ReceivedSnapshot, ReplicaEvents } from "./replica-
 import { answerUnknown } from "../requests/refusals.ts";
 import type { Request, Requester } from "../requests/request.ts";
 import { RoundWatch } from "../requests/round-watch.ts";
+import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { SyncStatistics } from "./sync-statistics.ts";
 
@@ -46,6 +49,7 @@ export class Replica {
   readonly raft: Raft;
   readonly log: Log;
   readonly stateMachine: StateMachine;
+  readonly guard: ApplyGuard;
   readonly reads: Reads;
   readonly roundWatch: RoundWatch;
   readonly sync: LogSync;
@@ -84,6 +88,7 @@ export class Replica {
     this.raft = options.raft;
     this.log = options.log;
     this.stateMachine = options.stateMachine;
+    this.guard = options.guard;
     this.#config = options.config;
     this.#clock = options.clock;
     // Slots that came from another shard have brought its time along.
@@ -158,8 +163,7 @@ export class Replica {
   /** Applies the rest of the entry at hand, if some is left: whoever compares states needs whole ones. */
   finishEntry(): void {
     if (!this.stateMachine.isWithinEntry) return;
-    this.#runner.goOn(Infinity);
-    this.#proposer.answerRefusedBatches();
+    this.#applyUpTo(this.stateMachine.appliedIndex + 1, Infinity);
     this.#schedule();
   }
 
@@ -288,6 +292,14 @@ export class Replica {
     return isInstalled;
   }
 
+  /** Ends a halt: goes on from another member's state after a committed entry of this log. */
+  resumeFrom(state: LoadedState): void {
+    this.stateMachine.restore(state);
+    this.raft.applied(state.head.point.index);
+    this.#events.restored();
+    this.#schedule();
+  }
+
   /** As `readEntries`; null when an own record that it looks at is damaged, and this node stops. */
   #readEntries(request: AppendEntries, records: Uint8Array): readonly Entry[] | string | null {
     try {
@@ -311,6 +323,7 @@ export class Replica {
     const nowMs = this.#clock.monotonicMs();
     this.raft.tick(nowMs);
     this.#handleReady();
+    this.guard.rest();
     this.#expireDueKeys();
     this.#proposer.giveUpStalled(nowMs, this.#ledTerm !== 0);
     this.#blocked.tick(nowMs, this.raft.leaderId !== noNode, this.#config.get("leader-wait-timeout"));
@@ -356,7 +369,7 @@ export class Replica {
   /** Once the earliest deadline has passed, moves the replicated clock, also when nobody writes. True if it shall move. */
   #expireDueKeys(): boolean {
     if (!this.raft.canServe || this.pendingProposals > 0 || this.#fullness.refusesWrites) return false;
-    if (!this.stateMachine.isLoaded) return false;
+    if (!this.stateMachine.isLoaded || this.guard.halt !== null) return false;
     const isDue = this.stateMachine.nextDeadlineMs <= this.#time.nowMs();
     if (isDue) this.#intake.requestClock();
     return isDue;
@@ -428,7 +441,8 @@ export class Replica {
   }
 
   #fail(error: unknown): void {
-    if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
+    if (!(error instanceof DiskError || error instanceof StorageError || error instanceof CommandFailure))
+      throw error;
     this.stop();
     this.#events.failed(error);
   }
@@ -467,26 +481,38 @@ export class Replica {
     const target = Math.min(this.raft.commitIndex, this.log.lastIndex);
     if (machine.appliedIndex >= target || !machine.isLoaded || this.#stopped) return;
     const isAwaited = this.#ledTerm === 0 && this.sync.isUnderWay;
-    const untilMs = this.#clock.monotonicMs() + (isAwaited ? awaitedApplySliceMs : applySliceMs);
-    while (machine.appliedIndex < target) {
-      if (!machine.isWithinEntry) {
-        const entry = this.#verifiedEntry(machine.appliedIndex + 1);
-        if (entry === null) return;
-        this.#applyEntry(entry, untilMs);
-      } else this.#runner.goOn(untilMs);
-      if (!machine.isWithinEntry) this.#proposer.answerRefusedBatches();
-      if (this.#clock.monotonicMs() >= untilMs && machine.appliedIndex < target) {
-        this.syncs.applyThrottled++;
-        this.#schedule();
-        break;
-      }
-    }
+    const startMs = this.#clock.monotonicMs();
+    const endMs = this.#applyUpTo(target, startMs + (isAwaited ? awaitedApplySliceMs : applySliceMs));
+    if (endMs === null) return;
     this.#takeBackBlocked();
     this.raft.applied(machine.appliedIndex);
-    this.#events.applied(machine.appliedIndex);
+    this.#events.applied(machine.appliedIndex, endMs - startMs);
     this.#handleReady();
     // An entry frees a thousand keys: a million with one deadline must not wait for a tick each time.
     if (machine.keyspace.isBehind && this.#expireDueKeys()) this.#schedule();
+  }
+
+  /** Applies entries until `target` or `untilMs` is reached. Returns the time then; null when nothing could be applied, or this node stops. */
+  #applyUpTo(target: LogIndex, untilMs: number): number | null {
+    const machine = this.stateMachine;
+    let nowMs: number | null = null;
+    try {
+      while (machine.appliedIndex < target) {
+        if (machine.isWithinEntry) this.#runner.goOn(untilMs);
+        else if (!this.#applyEntry(machine.appliedIndex + 1, untilMs)) break;
+        if (!machine.isWithinEntry) this.#proposer.answerRefusedBatches();
+        nowMs = this.#clock.monotonicMs();
+        if (nowMs >= untilMs && machine.appliedIndex < target) {
+          this.syncs.applyThrottled++;
+          this.#schedule();
+          break;
+        }
+      }
+    } catch (error) {
+      this.#fail(error);
+      return null;
+    }
+    return nowMs;
   }
 
   /** The entry as it reads back from the log; null when it is damaged, and this node stops. */
@@ -499,15 +525,17 @@ export class Replica {
     }
   }
 
-  /** Runs an entry, or what of it can be run until `untilMs`. */
-  #applyEntry(entry: Entry, untilMs: number): void {
-    const { index } = entry;
-    const machine = this.stateMachine;
-    machine.beginEntry(entry);
+  /** Runs an entry, or what of it can be run until `untilMs`. False when it may not be applied yet. */
+  #applyEntry(index: LogIndex, untilMs: number): boolean {
+    const plan = this.guard.planFor(index);
+    if (plan === "wait") return false;
+    const entry = this.log.entry(index);
+    this.stateMachine.beginEntry(entry, plan);
     const requests = this.#proposer.takeRequestsOf(index, entry.term);
     if (requests !== null) {
       this.#runner.runRequests(requests, untilMs);
     } else if (entry.kind === "command") this.#runner.runBody(index, untilMs);
+    return true;
   }
 
   // ── Requests that wait for keys ─────────────────────────────────────────────────────────────────────────────────

@@ -17,9 +17,18 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { argsForTheRest, type Caller } from "../../keyspace/waiters.ts";
-import { type Entry, levelOf, type LogIndex, type NodeId, type Term } from "../../raft/types.ts";
+import {
+  type CommandPosition,
+  type Entry,
+  levelOf,
+  type LogIndex,
+  type NodeId,
+  type Term,
+} from "../../raft/types.ts";
+import { haltErrors } from "../../resp/halt-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { stateDiverged } from "../../storage/errors.ts";
 import {
   batchProblem,
   bodyStart,
@@ -28,6 +37,7 @@ import {
   type MayBeLogged,
   type PassedFrom,
 } from "../requests/batch.ts";
+import { CommandFailure, namedCommand } from "./command-failure.ts";
 import { type PrefetchedCall, prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
 
@@ -41,6 +51,14 @@ export interface PassedWrites {
   replyTo(requestId: number): Reply;
   /** It has run; `waiterId` is its number as a waiter when its answer is yet to come, else 0. */
   hasRun(requestId: number, waiterId: number): void;
+}
+
+/** How to apply an entry that is not applied as usual. */
+export interface EntryPlan {
+  /** Positions of the commands to leave out, from 1. */
+  readonly skipped: readonly number[];
+  /** Is told of each of the other commands. */
+  readonly watcher: { began(index: LogIndex, position: number): void; ended(): void } | null;
 }
 
 const never = (): boolean => false;
@@ -61,6 +79,11 @@ export class StateMachine {
   readonly #events: ExecutionEvents;
   #keyspace = new Keyspace(databaseCount);
   #execution: Execution;
+  /** Of the entry begun last, and the position of its newest command. */
+  #plan: EntryPlan | null = null;
+  #position = 0;
+  /** Commands that were left out here, until their skips are applied. */
+  #leftOut: CommandPosition[] = [];
   /** Commands of the body that is being run, which are run together. */
   readonly #collected: Required<LoggedCall>[] = [];
 
@@ -115,15 +138,19 @@ export class StateMachine {
     this.stampMs = head.point.stampMs;
     this.isWithinEntry = false;
     this.isLoaded = true;
+    this.#leftOut = [];
     for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
     this.#events.settingsChanged(keyspace.settings);
   }
 
-  /** Starts an entry: moves the replicated clock, which ends what is due. */
-  beginEntry({ index, stampMs, term, membership = null }: EntryHead): void {
+  /** Starts an entry: moves the replicated clock, which ends what is due. Throws StorageError at the skip of a command that was applied here. */
+  beginEntry({ index, stampMs, term, membership = null }: EntryHead, plan: EntryPlan | null = null): void {
     const isNext = index === this.#begunIndex + 1 && !this.isWithinEntry;
     assert(this.isLoaded && isNext, "entries applied in order, each once");
+    if (membership?.skip !== undefined) this.#confirmSkip(membership.skip);
     this.#begunIndex = index;
+    this.#plan = plan;
+    this.#position = 0;
     this.stampMs = stampMs;
     this.#execution.beginEntry(index, stampMs, term);
     if (membership !== null) this.#execution.setLevel(levelOf(membership));
@@ -156,9 +183,17 @@ export class StateMachine {
     return batchProblem(body, this.#mayBeLogged);
   }
 
-  /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */
+  /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. Throws CommandFailure. */
   run(call: Call, reply: Reply): number {
-    return this.#execution.run(call, reply);
+    this.#position++;
+    try {
+      return this.#plan === null
+        ? this.#execution.run(call, reply)
+        : this.#runAsPlanned(this.#plan, call, reply);
+    } catch (error) {
+      const at = { index: this.#begunIndex, position: this.#position };
+      throw new CommandFailure(namedCommand(at, call, this.#commands, this.#keyspace.level), error);
+    }
   }
 
   /** Runs a read on the applied state. Returns as `run`. */
@@ -189,6 +224,28 @@ export class StateMachine {
   /** This node may not answer reads any more: those that wait are taken back. */
   dropReads(): void {
     this.#execution.dropReads();
+  }
+
+  #runAsPlanned({ skipped, watcher }: EntryPlan, call: Call, reply: Reply): number {
+    const index = this.#begunIndex;
+    const position = this.#position;
+    if (skipped.includes(position)) {
+      this.#leftOut.push({ index, position });
+      reply.error(haltErrors.skipped);
+      return 0;
+    }
+    watcher?.began(index, position);
+    const waiterId = this.#execution.run(call, reply);
+    watcher?.ended();
+    return waiterId;
+  }
+
+  #confirmSkip(skip: CommandPosition): void {
+    const at = this.#leftOut.findIndex(
+      ({ index, position }) => index === skip.index && position === skip.position,
+    );
+    if (at === -1) throw stateDiverged(skip);
+    this.#leftOut.splice(at, 1);
   }
 
   readonly #mayBeLogged: MayBeLogged = (command) =>

@@ -250,6 +250,17 @@ export function forEachCommand(
   return at;
 }
 
+/** The command at `position`, from 1, in the body of a `command` entry; null when it has fewer. */
+export function commandAt(body: Uint8Array, position: number): LoggedCall | null {
+  let found: LoggedCall | null = null;
+  let count = 0;
+  forEachCommand(body, (dbIndex, args, caller) => {
+    if (++count === position) found = { dbIndex, args, caller };
+    return found !== null;
+  });
+  return found;
+}
+
 /** What is asked of a command that came from another node. One object for all of them, filled anew for each. */
 class ReceivedCommand implements CommandHead {
   dbIndex = 0;

@@ -2,13 +2,20 @@
 // From feature level 9 on every replica checks maxmemory when it applies the command; the check here only keeps writes out of the log
 // that would be refused anyway. Below that level it is the only one.
 
-import { replicatedLimitsLevel, sessionsLevel, sharedSettingsLevel } from "../../base/version.ts";
+import {
+  replicatedLimitsLevel,
+  sessionsLevel,
+  sharedSettingsLevel,
+  skippedCommandsLevel,
+} from "../../base/version.ts";
+import { defaultUserName } from "../../commands/acl/user.ts";
 import type { DataCommand } from "../../commands/command.ts";
-import { needsMemory, outOfMemoryRefusal } from "../../commands/memory-guard.ts";
+import { refusalOfCalls } from "../../commands/call-refusal.ts";
+import { needsMemory } from "../../commands/memory-guard.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
-import { errorFor } from "../../resp/errors.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
 import type { Request } from "./request.ts";
 
 export interface Admission {
@@ -35,6 +42,10 @@ export function refusalOfWrite(
 ): string | null {
   const { command, args } = request;
   const refusal = levelRefusal(command, level);
+  const { user } = request.requester;
+  // For an operator who has to find out who sent it. A command without a name is the default user's.
+  if (level >= skippedCommandsLevel && user !== defaultUserName && user !== "" && command.runsOthers !== true)
+    request.caller = { user, noMemory: false, mayRunLong: false };
   if (level >= sessionsLevel && command.waits?.(args) === true) request.caller = { ...request.caller };
   const goesByLevel = command.runsOthers === true || command.goesByLevel === true;
   if (level >= sharedSettingsLevel && goesByLevel) request.caller = { ...request.caller, mayRunLong: true };
@@ -43,7 +54,7 @@ export function refusalOfWrite(
   // The client's earlier writes may yet free memory.
   if (isCheckedLater && request.requester.pendingWrites > 0) return null;
   if (command.runsOthers === true && !isCheckedLater) request.caller = { ...request.caller, noMemory: true };
-  return outOfMemoryRefusal(request, commands, (call) => {
+  return refusalOfCalls(request, commands, errors.outOfMemory, (call) => {
     const filled = call.command.fills?.(call.args);
     return needsMemory(call) || (filled !== undefined && keyspace.databases[filled]?.isFull === true);
   });

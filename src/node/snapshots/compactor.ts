@@ -11,6 +11,8 @@
 // How much is enough: `log-max-file-size`, or the size of the last snapshot if that is more. So however large the data are,
 // writing them again and again costs about as much as the log itself, and log and snapshot stay in proportion.
 //
+// A snapshot is also made when slow commands, such as long scripts, have taken more time than it will: a restart would repeat them.
+//
 // Some of the log that it covers is kept: a quarter of that size, so that a follower which is a little behind still finds its
 // entries; and what a follower needs that is getting a snapshot now, or it would never catch up, up to twice that size.
 //
@@ -31,6 +33,7 @@ import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader, type SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
 import type { Replica } from "../replica/replica.ts";
+import { isBeforeSkip } from "../replica/skipped-commands.ts";
 import type { Done } from "../requests/request.ts";
 import { type ReplayedState, storedStateIn, writeState } from "./snapshot-maker.ts";
 import type { SnapshotJob, SnapshotResult, SnapshotWorker } from "./snapshot-worker.ts";
@@ -81,6 +84,11 @@ const patienceSteps = 8;
 const unsyncedBytesMax = 16 * 1024 * 1024;
 /** An entry so long that it is applied in slices ends soon. */
 const withinEntryPauseMs = 2;
+/** A turn of applying the log that takes so long has met a slow command. */
+const slowTurnMs = 250;
+/** Slow commands are worth a snapshot when together they took this long, and as long as writing the data at this rate. */
+const slowMsMin = 1000;
+const snapshotBytesPerMs = 50_000;
 /** Between two steps, of half a megabyte each: 100 MB/s. */
 const freeingPauseMs = 5;
 /** Bytes that are read back at once, which takes about half a millisecond, and the pause after that. */
@@ -95,6 +103,9 @@ export class Compactor {
   #isPatient = false;
   /** Those who wait for the next snapshot that covers all that was applied when they asked. */
   #waiting: { readonly index: LogIndex; readonly done: Done }[] = [];
+  /** What slow commands have taken since the last snapshot was begun, and the entry of the last of them. */
+  #slowMs = 0;
+  #slowIndex: LogIndex = 0;
   #created = 0;
   #last: { readonly tookSeconds: number; readonly atSeconds: number } | null = null;
   #failures = 0;
@@ -157,6 +168,14 @@ export class Compactor {
     this.tick();
   }
 
+  /** A turn of applying the log has taken `tookMs`. */
+  applied(tookMs: number): void {
+    if (tookMs < slowTurnMs) return;
+    const { appliedIndex, isWithinEntry } = this.#options.replica.stateMachine;
+    this.#slowMs += tookMs;
+    this.#slowIndex = isWithinEntry ? appliedIndex + 1 : appliedIndex;
+  }
+
   /** Time has passed, or the log has grown. */
   tick(): void {
     if (!this.#isFreeing) this.#free();
@@ -178,11 +197,12 @@ export class Compactor {
     const { clock, replica, isAllowed } = this.#options;
     if (this.#stopped || this.#making !== null || clock.monotonicMs() < this.#retryAtMs) return;
     if (!replica.stateMachine.isLoaded || !isAllowed()) return;
-    const wantedIndex = this.#waiting.at(-1)?.index ?? 0;
+    const wantedIndex = Math.max(this.#waiting.at(-1)?.index ?? 0, this.#isReplaySlow ? this.#slowIndex : 0);
     if (wantedIndex === 0 && !this.#isInDoubt && this.#logSizes < this.#patience) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
     // Names become durable only with all that the system has to write: for 500 MB a node would stand still for a second.
     if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return;
+    if (isBeforeSkip(replica.guard.skips, toIndex)) return;
     const isNews = toIndex > this.#coveredIndex || this.#isInDoubt;
     if (toIndex < wantedIndex || !isNews) return replica.syncSoon();
     // A state that commands still change cannot be written: when this entry has been applied.
@@ -244,6 +264,15 @@ export class Compactor {
     return 1 + (this.#options.files.identity.nodeId % patienceSteps) / (2 * patienceSteps);
   }
 
+  get #isReplaySlow(): boolean {
+    const { config, replica } = this.#options;
+    if (this.#slowMs < slowMsMin || this.#slowIndex <= this.#coveredIndex) return false;
+    return (
+      config.get("log-max-file-size") > 0 &&
+      this.#slowMs >= replica.stateMachine.keyspace.dataBytes / snapshotBytesPerMs
+    );
+  }
+
   get #isUrgent(): boolean {
     return this.#logSizes >= this.#patience + hurryAfterSizes;
   }
@@ -257,6 +286,7 @@ export class Compactor {
       const { index, term } = state?.point ?? { index: toIndex, term: replica.log.termAt(toIndex) };
       const making = { path, toIndex: index, toTerm: term, revision, sinceMs: clock.monotonicMs() };
       this.#making = making;
+      this.#slowMs = 0;
       logger.notice(
         `Compacting the log: a snapshot of everything up to entry ${making.toIndex} is being made`,
       );

@@ -3,6 +3,8 @@
 //
 //   chunks ──► file ──whole──► synced ──► loaded and verified ──► InstallSnapshot to the core ──► in the place of everything
 //                                                   └──► not wanted any more, or bad: the file goes, all stays as it was
+//
+// A node that has halted at a command (replica/apply-guard.ts) also takes a snapshot of entries that it has: for the state alone.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -72,7 +74,7 @@ export class SnapshotExchange implements SnapshotHost {
   // ── As a leader ─────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** The core wants `message.to` to have the newest snapshot; it says so again and again until it has one. */
-  deliver({ to, term }: InstallSnapshot): void {
+  deliver({ to, term }: Pick<InstallSnapshot, "term" | "to">): void {
     this.#options.member.transport.snapshotSender.deliver(to, term, () => this.#open());
   }
 
@@ -120,7 +122,17 @@ export class SnapshotExchange implements SnapshotHost {
   }
 
   wants(id: SnapshotId): boolean {
-    return this.#options.member.raft.wantsSnapshot(id);
+    return this.#options.member.raft.wantsSnapshot(id) || this.#endsHalt(id);
+  }
+
+  /** Whether this node has halted at an entry that the snapshot covers, and has all entries that it covers. */
+  #endsHalt({ index, term }: Pick<SnapshotId, "index" | "term">): boolean {
+    const { raft, replica } = this.#options.member;
+    const { guard, log } = replica;
+    if (guard.halt === null || index < guard.halt.index) return false;
+    return (
+      index <= Math.min(raft.commitIndex, raft.stableIndex, log.durableIndex) && log.termAt(index) === term
+    );
   }
 
   create(): SnapshotSink {
@@ -164,10 +176,12 @@ export class SnapshotExchange implements SnapshotHost {
     if (receipt === null) return this.#discard(incoming);
     const snapshot = snapshotPointOf(state.head);
     const { from, term } = receipt;
-    const isInstalled = member.replica.receiveSnapshot(
-      { kind: "InstallSnapshot", from, to: member.id, term, snapshot },
-      { state, install: () => install(incoming.path, size) },
-    );
+    const isInstalled = this.#endsHalt(snapshot)
+      ? this.#adopt(incoming, state, size)
+      : member.replica.receiveSnapshot(
+          { kind: "InstallSnapshot", from, to: member.id, term, snapshot },
+          { state, install: () => install(incoming.path, size) },
+        );
     if (isInstalled) {
       this.#incoming = null;
       incoming.file.close();
@@ -178,6 +192,17 @@ export class SnapshotExchange implements SnapshotHost {
       this.#discard(incoming);
       receiver.failed();
     }
+  }
+
+  /** Takes the snapshot as if this node had made it, and keeps the log, whose later entries it has acknowledged. False when the disk refuses. */
+  #adopt({ path }: Incoming, state: LoadedState, size: SnapshotSize): boolean {
+    const { member, snapshots } = this.#options;
+    const done = (error: DiskError | null): void => {
+      if (error !== null) this.failed(error);
+    };
+    if (this.#attempt(() => snapshots.adopt(path, size, done)) === null) return false;
+    member.replica.resumeFrom(state);
+    return true;
   }
 
   #giveUp(incoming: Incoming, error: Error): void {

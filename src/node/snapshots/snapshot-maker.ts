@@ -15,6 +15,7 @@ import { SnapshotReader, type SnapshotSize, SnapshotWriter } from "../../storage
 import { storedEntries } from "../../storage/log/stored-entries.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 import { writeRdbFile } from "./rdb-file.ts";
+import { planForSkips, type Skip, skipsIn } from "../replica/skipped-commands.ts";
 import { StateLoader } from "../replica/state-loader.ts";
 import { StateMachine } from "../replica/state-machine.ts";
 
@@ -26,6 +27,8 @@ export interface StoredState {
   readonly previous: string | null;
   /** The first configuration, on the node that founded the cluster. */
   readonly founding: Membership | null;
+  /** Those in the whole log, also behind `toIndex`. */
+  readonly skips: readonly Skip[];
   /** The last entry to cover; durable, and what the snapshot in force covers at least. */
   readonly toIndex: LogIndex;
 }
@@ -53,6 +56,7 @@ export function storedStateIn(
     logDirectory: log.directory,
     previous: snapshots.newest?.path ?? null,
     founding: foundingMembership(identity, hardState.level),
+    skips: skipsIn(log.memberships()),
     toIndex,
   };
 }
@@ -100,7 +104,7 @@ export function* writeState(
 export function* replayedState(
   disk: Disk,
   commands: CommandTable,
-  { owner, logDirectory, previous, founding, toIndex }: StoredState,
+  { owner, logDirectory, previous, founding, skips, toIndex }: StoredState,
 ): Generator<void, ReplayedState, undefined> {
   const machine = new StateMachine(commands);
   let point: ChainPoint = chainStart;
@@ -113,7 +117,7 @@ export function* replayedState(
   }
   const entries = storedEntries({ disk, directory: logDirectory, owner, after: point, toIndex });
   for (const { entry, point: reached } of entries) {
-    machine.beginEntry(entry);
+    machine.beginEntry(entry, planForSkips(skips, entry.index));
     if (entry.kind === "command" && entry.record !== null) machine.runBody(bodyOf(entry.record));
     if (entry.membership !== null) membership = { index: entry.index, membership: entry.membership };
     point = reached;

@@ -40,6 +40,7 @@ export interface ClientIdentity {
 /** What nodes ask of each other. */
 const nodeCommands: ReadonlySet<string> = new Set([
   "raft.bootstrap",
+  "raft.halt",
   "raft.introduce",
   "raft.node",
   "raft.peer",

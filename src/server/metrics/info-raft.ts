@@ -61,9 +61,23 @@ function general(status: RaftStatus): readonly Field[] {
     ...(typeof status.outdatedShards === "number"
       ? [["raft_outdated_shards", status.outdatedShards] satisfies Field]
       : []),
+    ...haltFields(status),
     ["raft_num_nodes", status.nodeCount],
     ["raft_num_voting_nodes", status.votingNodeCount],
     ...status.peers.map((peer): Field => [`raft_node${peer.position}`, describePeer(peer)]),
+  ];
+}
+
+function haltFields({ halt }: RaftStatus): readonly Field[] {
+  if (halt === null) return [["raft_halted", "no"]];
+  return [
+    ["raft_halted", "yes"],
+    ["raft_halted_index", halt.index],
+    ["raft_halted_position", halt.position],
+    ["raft_halted_command", halt.name],
+    ["raft_halted_key", halt.key ?? ""],
+    ["raft_halted_db", halt.dbIndex],
+    ["raft_halted_user", halt.user ?? ""],
   ];
 }
 

@@ -1,6 +1,7 @@
 // The body of a `membership` record: msgpackr of `[[[id, host, port, voting], …], [used id, …], feature level]`. Arrays
 // rather than objects, so that the bytes depend on nothing but the membership. Level 1 is left out: the builds that know no
-// other do not know the third element either.
+// other do not know the third element either. An entry that skips a command, from level 9 on, has a fourth:
+// `[high half of the index, low half, position]`.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
 // arrays that claim four thousand million elements). So it only sees bytes that `isPlain` has walked through:
@@ -8,7 +9,14 @@
 //   array (0x9n, 0xdc, 0xdd)   integer (up to 0x7f, 0xcc, 0xcd, 0xce)   string (0xan, 0xbn, 0xd9, 0xda)   boolean (0xc2, 0xc3)
 
 import { Packr, Unpackr } from "msgpackr/pack";
-import { hostLengthMax, isNodeId, levelOf, type Member, type Membership } from "../../raft/types.ts";
+import {
+  type CommandPosition,
+  hostLengthMax,
+  isNodeId,
+  levelOf,
+  type Member,
+  type Membership,
+} from "../../raft/types.ts";
 
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
@@ -17,6 +25,11 @@ const unpackr = new Unpackr({ useRecords: false });
 export function encodeMembership(membership: Membership): Uint8Array {
   const members = membership.members.map((member) => [member.id, member.host, member.port, member.voting]);
   const level = levelOf(membership);
+  const { skip } = membership;
+  if (skip !== undefined) {
+    const skipped = [Math.floor(skip.index / 2 ** 32), skip.index % 2 ** 32, skip.position];
+    return packr.pack([members, membership.usedIds, level, skipped]);
+  }
   return packr.pack(level === 1 ? [members, membership.usedIds] : [members, membership.usedIds, level]);
 }
 
@@ -24,8 +37,8 @@ export function encodeMembership(membership: Membership): Uint8Array {
 export function decodeMembership(body: Uint8Array): Membership | null {
   if (!isPlain(body)) return null;
   const value: unknown = unpackr.unpack(body);
-  if (!Array.isArray(value) || value.length < 2 || value.length > 3) return null;
-  const [rawMembers, rawIds, level]: unknown[] = value;
+  if (!Array.isArray(value) || value.length < 2 || value.length > 4) return null;
+  const [rawMembers, rawIds, level, rawSkip]: unknown[] = value;
   if (!Array.isArray(rawMembers) || !Array.isArray(rawIds) || !rawIds.every(isNodeId)) return null;
   const members: Member[] = [];
   for (const raw of rawMembers) {
@@ -34,7 +47,18 @@ export function decodeMembership(body: Uint8Array): Membership | null {
     members.push(member);
   }
   if (value.length === 2) return { members, usedIds: rawIds };
-  return typeof level === "number" && level > 1 ? { members, usedIds: rawIds, level } : null;
+  if (typeof level !== "number" || level <= 1) return null;
+  if (value.length === 3) return { members, usedIds: rawIds, level };
+  const skip = skipOf(rawSkip);
+  return skip === null ? null : { members, usedIds: rawIds, level, skip };
+}
+
+function skipOf(raw: unknown): CommandPosition | null {
+  if (!Array.isArray(raw) || raw.length !== 3) return null;
+  const [high, low, position]: unknown[] = raw;
+  if (typeof high !== "number" || typeof low !== "number" || typeof position !== "number") return null;
+  const index = high * 2 ** 32 + low;
+  return Number.isSafeInteger(index) ? { index, position } : null;
 }
 
 function memberOf(raw: unknown): Member | null {

@@ -28,6 +28,12 @@ const rows: readonly Row[] = [
   ["commit_index", "gauge", "The last entry known to be committed.", ({ log }) => log.commitIndex],
   ["applied_index", "gauge", "The last entry that the data contain.", ({ log }) => log.lastAppliedIndex],
   ["apply_lag_entries", "gauge", "Committed entries that are not applied yet.", applyLag],
+  [
+    "halted",
+    "gauge",
+    "1 while the node has halted at a command that crashed it twice.",
+    ({ halt }) => flag(halt !== null),
+  ],
   ["log_bytes", "gauge", "What the files of the log take.", ({ log }) => log.fileBytes],
   [
     "disk_full",

@@ -7,6 +7,7 @@
 import type { CommandTable } from "../../../src/commands/table.ts";
 import { forEachCommand } from "../../../src/node/requests/batch.ts";
 import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
+import { planForSkips, type Skip } from "../../../src/node/replica/skipped-commands.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
@@ -26,12 +27,13 @@ interface CommittedEntry {
 }
 
 export class ReferenceState {
-  readonly machine: StateMachine;
+  machine: StateMachine;
   readonly #commands: CommandTable;
   /** By index: digests of the places that were compared. */
   readonly #digests = new Map<LogIndex, string>();
   /** By index, from 1. */
   readonly #entries: CommittedEntry[] = [{ stampMs: 0, term: 0, membership: null, body: null }];
+  readonly #skips: Skip[] = [];
   readonly #committed = new Map<string, number>();
   readonly #claimed = new Map<string, number>();
   /** How many states and snapshots were compared. */
@@ -45,10 +47,9 @@ export class ReferenceState {
 
   /** All entries of `log` up to `committedIndex` are committed. */
   advance(log: Log, committedIndex: LogIndex): void {
-    const { machine } = this;
     try {
-      while (machine.appliedIndex < committedIndex && machine.appliedIndex + 1 >= log.firstIndex) {
-        const index = machine.appliedIndex + 1;
+      while (this.machine.appliedIndex < committedIndex && this.machine.appliedIndex + 1 >= log.firstIndex) {
+        const index = this.machine.appliedIndex + 1;
         const { kind, stampMs, term, membership } = log.entry(index);
         // A copy: segments are damaged, and removed.
         const entry = {
@@ -58,7 +59,8 @@ export class ReferenceState {
           body: kind === "command" ? log.body(index).slice() : null,
         };
         this.#entries.push(entry);
-        execute(machine, entry);
+        if (membership?.skip !== undefined) this.#replayWithout({ ...membership.skip, skipIndex: index });
+        this.#applyNext(this.machine);
         if (entry.body !== null) this.#count(entry.body);
         this.#digestIfDue();
       }
@@ -86,8 +88,7 @@ export class ReferenceState {
     const machine = new StateMachine(this.#commands);
     machine.restore(state);
     if (!this.#digests.has(this.machine.appliedIndex)) this.#noteDigest();
-    while (!this.#digests.has(machine.appliedIndex))
-      execute(machine, this.#entries[machine.appliedIndex + 1] as CommittedEntry);
+    while (!this.#digests.has(machine.appliedIndex)) this.#applyNext(machine);
     this.snapshots++;
     if (machine.keyspace.digest() === this.#digests.get(machine.appliedIndex)) return;
     throw new Violation(
@@ -121,6 +122,24 @@ export class ReferenceState {
     );
   }
 
+  /** The reference has applied a command that turns out to be skipped, which no replica may have done. */
+  #replayWithout(skip: Skip): void {
+    for (const index of this.#digests.keys()) if (index >= skip.index) this.#digests.delete(index);
+    this.#skips.push(skip);
+    this.machine = new StateMachine(this.#commands);
+    while (this.machine.appliedIndex + 1 < skip.skipIndex) {
+      this.#applyNext(this.machine);
+      this.#digestIfDue();
+    }
+  }
+
+  #applyNext(machine: StateMachine): void {
+    const index = machine.appliedIndex + 1;
+    const { stampMs, term, membership, body } = this.#entries[index] as CommittedEntry;
+    machine.beginEntry({ index, stampMs, term, membership }, planForSkips(this.#skips, index));
+    if (body !== null) machine.runBody(body);
+  }
+
   #count(body: Uint8Array): void {
     forEachCommand(body, (_dbIndex, args) => {
       const text = textOf(args);
@@ -139,11 +158,6 @@ export class ReferenceState {
   #noteDigest(): void {
     this.#digests.set(this.machine.appliedIndex, this.machine.keyspace.digest());
   }
-}
-
-function execute(machine: StateMachine, { stampMs, term, membership, body }: CommittedEntry): void {
-  machine.beginEntry({ index: machine.appliedIndex + 1, stampMs, term, membership });
-  if (body !== null) machine.runBody(body);
 }
 
 function textOf(args: readonly string[]): string {

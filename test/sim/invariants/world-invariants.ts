@@ -14,6 +14,7 @@
 // It costs as much as has changed since the last look, and nothing that happens depends on it.
 
 import { CommandTable } from "../../../src/commands/table.ts";
+import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { decodeMessage } from "../../../src/peer/message-codec.ts";
@@ -196,7 +197,7 @@ export class WorldInvariants implements StepObserver {
     if (snapshot !== null) replayed.restore(loadedFrom(disk, snapshot.path));
     for (let index = replayed.appliedIndex + 1; index <= stateMachine.appliedIndex; index++) {
       const entry = log.entry(index);
-      replayed.beginEntry(entry);
+      replayed.beginEntry(entry, planForSkips(member.replica.guard.skips, index));
       if (entry.kind === "command") replayed.runBody(log.body(index));
     }
     if (replayed.keyspace.digest() === stateMachine.keyspace.digest()) return;

@@ -395,9 +395,9 @@ const application: readonly Mutant[] = [
     edits: [
       {
         file: "node/replica/replica.ts",
-        find: "machine.beginEntry(entry);",
+        find: "this.stateMachine.beginEntry(entry, plan);",
         replace:
-          "machine.beginEntry({ ...entry, stampMs: Math.max(this.#clock.wallMs(), machine.keyspace.clockMs) });",
+          "this.stateMachine.beginEntry({ ...entry, stampMs: Math.max(this.#clock.wallMs(), this.stateMachine.keyspace.clockMs) }, plan);",
       },
     ],
   },

@@ -10,6 +10,7 @@ import type { StorageError } from "../../../src/storage/errors.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
 import type { ProcessEnd, StepObserver } from "./step-observer.ts";
 import type { Trace } from "./trace.ts";
+import { VirtualApplyMarker } from "./virtual-apply-marker.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 import { type Settings, VirtualProcess } from "./virtual-process.ts";
 import { MachineClocks, type VirtualTime } from "./virtual-time.ts";
@@ -57,6 +58,8 @@ export class VirtualMachine {
   readonly clocks: MachineClocks;
   readonly #options: MachineOptions;
   #disk: MemoryDisk;
+  /** Beside the disk, whose faults would strike in the middle of commands: it outlives a process, but no power cut. */
+  #applyMarker = new VirtualApplyMarker();
   #process: VirtualProcess | null = null;
   /** The observers know of the process. */
   #isKnown = false;
@@ -144,6 +147,7 @@ export class VirtualMachine {
     this.#options.network.abandon(this.name, silently);
     if (silently) {
       this.#disk.crash(this.#options.random);
+      this.#applyMarker = new VirtualApplyMarker();
       this.#options.network.switchOff(this.name);
     } else {
       this.#disk.killProcess();
@@ -169,6 +173,7 @@ export class VirtualMachine {
       clocks: this.clocks,
       network,
       disk: this.#disk,
+      applyMarker: this.#applyMarker,
       seed: random.uint32(),
       settings,
       logger: loggerOf(this.name),
@@ -188,6 +193,7 @@ export class VirtualMachine {
           if (failed === undefined) throw error;
           failed(this, error);
         },
+        crashed: () => this.#end("killed"),
         struck: () => this.#end(this.#endToCome),
       },
     });

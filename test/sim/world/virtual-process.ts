@@ -13,11 +13,14 @@ import { findOption } from "../../../src/config/options.ts";
 import type { ClusterNode } from "../../../src/node/cluster-node.ts";
 import type { Siblings } from "../../../src/node/member-options.ts";
 import type { Server } from "../../../src/server/server.ts";
+import { CommandFailure } from "../../../src/node/replica/command-failure.ts";
+import type { ApplyMarkerStore } from "../../../src/storage/notes/apply-marker.ts";
 import { ServingNode } from "../../../src/serving-node.ts";
 import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { StepwiseWorker } from "../../node/snapshots/stepwise-worker.ts";
 import { type MemoryDisk, PowerCut } from "../../storage/memory-disk.ts";
+import { PlantedFailure } from "./planted-command.ts";
 import { virtualMemory } from "./virtual-memory.ts";
 import type { Station, VirtualNetwork } from "./virtual-network.ts";
 import type { EndHandlers, VirtualEnd } from "./virtual-stream.ts";
@@ -38,6 +41,7 @@ export interface ProcessOptions {
   readonly clocks: MachineClocks;
   readonly network: VirtualNetwork;
   readonly disk: MemoryDisk;
+  readonly applyMarker: ApplyMarkerStore;
   readonly seed: number;
   readonly settings: Settings;
   /** What its build can do. */
@@ -61,6 +65,8 @@ export interface ProcessEvents {
   ended(left: boolean): void;
   /** It has ended with another status, as the executable does on such an error. */
   failed(error: DiskError | StorageError): void;
+  /** A command with a planted failure has ended it. */
+  crashed(): void;
   /** The disk says that the time that was set for an end has come. */
   struck(): void;
 }
@@ -115,6 +121,7 @@ export class VirtualProcess implements Station {
       network: network.of(this),
       disk,
       directory: dataPath,
+      applyMarker: options.applyMarker,
       commands,
       featureLevel: options.featureLevel,
       siblings: options.siblings && siblingsAt(options.siblings),
@@ -260,6 +267,10 @@ export class VirtualProcess implements Station {
   }
 
   #exitWith(error: Error): never {
+    if (error instanceof CommandFailure) {
+      if (!(error.cause instanceof PlantedFailure)) throw error.cause;
+      this.#exit(() => this.#options.events.crashed());
+    }
     if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
     this.#options.logger.warning(`Ends: ${error.message}`);
     this.#exit(() => this.#options.events.failed(error));

@@ -43,7 +43,7 @@ export interface WorldOptions {
   /** Whether the invariants are checked at every step; true without it. */
   readonly isWatched?: boolean;
   readonly tearsSectors?: boolean;
-  /** As in MachineOptions; not for a world that is watched. */
+  /** As in MachineOptions; in a world that is watched, they must give the usual results. */
   readonly commands?: CommandTable;
   /** As in MachineOptions. */
   readonly failed?: (machine: VirtualMachine, error: DiskError | StorageError) => void;

@@ -1,0 +1,76 @@
+// `vlot skip`: shows the command at which the nodes of a cluster have halted and, after a yes, has all of them leave it out.
+
+import { skipArgs } from "../commands/raft/halt.ts";
+import type { Credentials } from "../peer/hello.ts";
+import type { ClusterView } from "../watch/cluster-watch.ts";
+import { commandToSkip, type HaltView } from "../watch/halted-nodes.ts";
+import { callNode } from "./ask-node.ts";
+import { isConfirmed } from "./confirmation.ts";
+import { commandNetwork } from "./encryption.ts";
+import { addressArgument } from "./flags.ts";
+import { printable } from "./printable.ts";
+import { watchedCluster } from "./watched-cluster.ts";
+
+const about = `Skips the command at which the nodes have halted because it crashed them twice. The command was never acknowledged, and
+everything after it in the log is applied as usual. All members must be running.
+
+  --yes    do not ask
+  --force  skip although a member does not answer, or had applied the command before a restart: it may have been acknowledged`;
+
+/** The leader first waits for the answers of all members. */
+const timeoutMs = 30_000;
+
+/** Exit status 0 when a command was skipped in every shard that needed it, 1 otherwise. */
+export async function skip(
+  args: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<number> {
+  const command = { name: "skip", flags: { yes: "--yes", force: "--force" }, about, readsSettings: false };
+  const watched = watchedCluster(command, args, env);
+  if (watched === null) return 0;
+  const { cluster, shards } = await watched.watch.look();
+  const stuck = shards.flatMap((shard) => {
+    const halt = commandToSkip(shard.nodes);
+    return halt === null ? [] : [{ shard, halt }];
+  });
+  const problems = stuck.length === 0 ? [nothingToSkip(cluster)] : [];
+  for (const { shard, halt } of stuck) {
+    const problem = await skipIn(shard, halt, watched);
+    if (problem !== null) problems.push(problem);
+  }
+  for (const problem of problems) console.error(printable(`vlot skip: ${problem}`));
+  return problems.length === 0 ? 0 : 1;
+}
+
+function nothingToSkip({ nodes }: ClusterView): string {
+  if (nodes.every(({ problem }) => problem !== null)) return `no node answers: ${nodes[0]?.problem}`;
+  if (nodes.every(({ halt }) => halt === null)) return "no node has halted, so there is nothing to skip.";
+  return "a node has applied the command, so it cannot be skipped. The halted nodes take that node's state by themselves.";
+}
+
+/** What went wrong; null when the command was skipped. */
+async function skipIn(
+  { nodes }: ClusterView,
+  { index, position, text }: HaltView,
+  { flags, login }: { readonly flags: ReadonlyMap<string, string>; readonly login: Credentials | null },
+): Promise<string | null> {
+  const halted = nodes.filter(({ halt }) => halt !== null).map(({ address }) => address);
+  console.log(printable(`${halted.join(", ")}: halted at ${text}.`));
+  const leader = nodes.find(({ role }) => role === "leader");
+  if (leader === undefined) return "there is no leader. Start a majority of the nodes, then try again.";
+  if (!flags.has("yes") && !isConfirmed("skip", "Skip this command on all nodes?"))
+    return "nothing has been changed.";
+  const args = ["RAFT.SKIP", ...skipArgs({ index, position, isForced: flags.has("force") })];
+  const answer = await callNode({
+    ...addressArgument(leader.address),
+    credentials: login,
+    args,
+    network: commandNetwork,
+    timeoutMs,
+  });
+  if (answer.kind === "unreachable")
+    return `the leader does not answer (${answer.reason}). vlot doctor shows whether it has skipped.`;
+  if (answer.kind === "error") return answer.text.replace(/^(ERR|TRYAGAIN) /, "").replace("FORCE", "--force");
+  console.log("Skipped. The nodes apply the rest of their logs and serve again.");
+  return null;
+}

@@ -1,0 +1,133 @@
+// RAFT.SKIP, by which an operator has all replicas leave out a command that crashes them, and RAFT.HALT, by which nodes ask each other
+// about such a command (node/halt-recovery.ts).
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { errors } from "../../resp/errors.ts";
+import type { LocalCommand } from "../command.ts";
+import { outcomeLater } from "../outcome-later.ts";
+import { raftFacts } from "./facts.ts";
+
+/** How far a node has applied the log. */
+export interface ApplyState {
+  readonly nodeId: number;
+  readonly appliedIndex: number;
+  /** Including earlier runs of the process. */
+  readonly highestAppliedIndex: number;
+  /** The command at which it has halted; both 0 when it has not. */
+  readonly haltIndex: number;
+  readonly haltPosition: number;
+}
+
+export interface SkipRequest {
+  readonly index: number;
+  readonly position: number;
+  /** Skip although the command may have been acknowledged. */
+  readonly isForced: boolean;
+}
+
+/** What these commands ask of a member. */
+export interface HaltPort {
+  readonly state: ApplyState;
+  /** `done` is told an error reply, or null once the skip is committed. Only a leader is asked with `mayForward` false. */
+  skip(request: SkipRequest, mayForward: boolean, done: (error: string | null) => void): void;
+  /** Has this leader send member `nodeId` a snapshot that covers the entry at `index`, now or when asked again. An error reply, or null. */
+  sendSnapshot(nodeId: number, index: number): string | null;
+}
+
+const positionArguments = [
+  { name: "index", type: "integer" },
+  { name: "position", type: "integer" },
+  { name: "force", type: "pure-token", token: "FORCE", optional: true },
+] as const;
+
+const skip: LocalCommand = {
+  ...raftFacts,
+  name: "raft.skip",
+  summary: "Has all nodes leave out the command of the log at which they have halted.",
+  complexity: "O(N) where N is the number of nodes.",
+  arity: -3,
+  arguments: positionArguments,
+  run({ client, cluster, reply }, args) {
+    const request = skipRequestOf(args.slice(1));
+    if (request === null) return reply.error(errors.syntax);
+    if (cluster.halts === null) return reply.error(errors.noCluster);
+    cluster.halts.skip(request, true, outcomeLater(client));
+  },
+};
+
+const halt: LocalCommand = {
+  ...raftFacts,
+  name: "raft.halt",
+  summary: "Tells another node how far this one has applied the log, or helps one that has halted.",
+  arity: -2,
+  arguments: [
+    {
+      name: "operation",
+      type: "oneof",
+      arguments: [
+        { name: "state", type: "pure-token", token: "STATE" },
+        { name: "skip", type: "block", token: "SKIP", arguments: positionArguments },
+        {
+          name: "snapshot",
+          type: "block",
+          token: "SNAPSHOT",
+          arguments: [
+            { name: "node-id", type: "integer" },
+            { name: "index", type: "integer" },
+          ],
+        },
+      ],
+    },
+  ],
+  run({ client, cluster: { halts }, reply }, args) {
+    if (halts === null) return reply.error(errors.noCluster);
+    const word = args[1]?.toUpperCase();
+    if (word === "STATE" && args.length === 2) {
+      reply.array(stateFields.length);
+      for (const field of stateFields) reply.integer(halts.state[field]);
+      return;
+    }
+    const request = word === "SKIP" ? skipRequestOf(args.slice(2)) : null;
+    if (request !== null) return halts.skip(request, false, outcomeLater(client));
+    const [nodeId = null, index = null] = args.slice(2).map((text) => parseSafeInteger(text));
+    if (word !== "SNAPSHOT" || args.length !== 4 || nodeId === null || index === null)
+      return reply.error(errors.syntax);
+    const error = halts.sendSnapshot(nodeId, index);
+    if (error === null) reply.ok();
+    else reply.error(error);
+  },
+};
+
+/** In the order of the reply to RAFT.HALT STATE. */
+const stateFields = ["nodeId", "appliedIndex", "highestAppliedIndex", "haltIndex", "haltPosition"] as const;
+
+/** The state in the integers of a reply to RAFT.HALT STATE. */
+export function applyStateOf([
+  nodeId = 0,
+  appliedIndex = 0,
+  highestAppliedIndex = 0,
+  haltIndex = 0,
+  haltPosition = 0,
+]: readonly number[]): ApplyState {
+  return { nodeId, appliedIndex, highestAppliedIndex, haltIndex, haltPosition };
+}
+
+/** The arguments that follow RAFT.SKIP or RAFT.HALT SKIP. */
+export function skipArgs({ index, position, isForced }: SkipRequest): string[] {
+  return [String(index), String(position), ...(isForced ? ["FORCE"] : [])];
+}
+
+function skipRequestOf([
+  indexText = "",
+  positionText = "",
+  force,
+  ...rest
+]: readonly string[]): SkipRequest | null {
+  const index = parseSafeInteger(indexText) ?? 0;
+  const position = parseSafeInteger(positionText) ?? 0;
+  const isForced = force?.toUpperCase() === "FORCE";
+  if (index < 1 || position < 1 || (force !== undefined && !isForced) || rest.length > 0) return null;
+  return { index, position, isForced };
+}
+
+export const haltCommands: readonly LocalCommand[] = [halt, skip];

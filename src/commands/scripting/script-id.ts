@@ -1,0 +1,23 @@
+// The id by which a script or function is remembered when it was stopped: the SHA-1 of a script, or a function's name with the SHA-1 of its
+// library, so that a corrected library is not refused.
+
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { sha1Hex } from "../../script/script-engine.ts";
+import type { Invocation } from "../call-refusal.ts";
+import { functionNamed } from "./libraries.ts";
+
+/** The id of a script, or of a function in the library `sha`. */
+export function scriptId(sha: string, functionName?: string): string {
+  return functionName === undefined ? sha : `${functionName}@${sha}`;
+}
+
+/** The id of what the call would run; null for a command that runs no script, and for a function that there is not. */
+export function scriptIdOf(
+  { command: { name }, args: [, called = ""] }: Invocation,
+  keyspace: Keyspace,
+): string | null {
+  if (name.startsWith("evalsha")) return called.toLowerCase();
+  if (name.startsWith("eval")) return sha1Hex(called);
+  const found = name.startsWith("fcall") ? functionNamed(keyspace, called, false) : undefined;
+  return found === undefined ? null : scriptId(found.library.sha, found.registered.name);
+}

@@ -1,0 +1,190 @@
+// How a node that has halted at a command (replica/apply-guard.ts) gets going again.
+//
+//   a member has applied the command   a halted leader hands over to it; halted followers ask the leader for a snapshot that covers it
+//   no member has                      an operator skips it: the leader asks all members how far they are, then appends the skip
+//
+// No acknowledged write is lost by a skip. A write is acknowledged only by a node that has applied it, and the skip is refused if any
+// member has applied the command or may have. The commands behind it were committed and never answered: they are applied now.
+
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/logger.ts";
+import { skippedCommandsLevel } from "../base/version.ts";
+import {
+  type ApplyState,
+  applyStateOf,
+  type HaltPort,
+  skipArgs,
+  type SkipRequest,
+} from "../commands/raft/halt.ts";
+import type { Config } from "../config/config.ts";
+import { formatAddress } from "../config/parse-value.ts";
+import type { Network } from "../peer/connection.ts";
+import { type LogIndex, type Member, type NodeId } from "../raft/types.ts";
+import { errors } from "../resp/errors.ts";
+import { haltErrors } from "../resp/halt-errors.ts";
+import type { ClusterMember } from "./cluster-member.ts";
+import { askLeader, askNode } from "./requests/leader-call.ts";
+import type { Done } from "./requests/request.ts";
+
+export interface HaltRecoveryOptions {
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly network: Network;
+  readonly member: Pick<
+    ClusterMember,
+    | "administration"
+    | "compactor"
+    | "exchange"
+    | "id"
+    | "leader"
+    | "level"
+    | "members"
+    | "raft"
+    | "replica"
+    | "snapshots"
+  >;
+}
+
+/** A member and what it has answered; `state` is null when it has not. */
+export interface MemberState {
+  readonly member: Member;
+  readonly state: ApplyState | null;
+}
+
+const askIntervalMs = 1000;
+
+/** The recovery of one member; it also answers for the member when others have halted. */
+export class HaltRecovery implements HaltPort {
+  readonly #options: HaltRecoveryOptions;
+  #nextAskMs = 0;
+
+  constructor(options: HaltRecoveryOptions) {
+    this.#options = options;
+  }
+
+  get state(): ApplyState {
+    const { id, replica } = this.#options.member;
+    const { halt, highestAppliedIndex } = replica.guard;
+    const { appliedIndex } = replica.stateMachine;
+    return {
+      nodeId: id,
+      appliedIndex,
+      highestAppliedIndex,
+      haltIndex: halt?.index ?? 0,
+      haltPosition: halt?.position ?? 0,
+    };
+  }
+
+  /** Looks for a member that has applied the command, while this node is halted. To be called periodically. */
+  look(): void {
+    const { clock, member } = this.#options;
+    const { halt } = member.replica.guard;
+    if (halt === null) return;
+    // Membership changes are answered when they are applied, which may be never.
+    member.administration.applied(member.raft.commitIndex);
+    if (clock.monotonicMs() < this.#nextAskMs) return;
+    this.#nextAskMs = clock.monotonicMs() + askIntervalMs;
+    if (member.raft.role !== "leader")
+      this.#askLeader(["SNAPSHOT", String(member.id), String(halt.index)], () => undefined);
+    else
+      for (const other of member.members)
+        if (other.voting && other.id !== member.id) this.#handOverIfAhead(other);
+  }
+
+  #handOverIfAhead(other: Member): void {
+    const { logger, member } = this.#options;
+    this.#stateOf(other, (state) => {
+      const { halt } = member.replica.guard;
+      if (halt === null || state === null || state.appliedIndex < halt.index) return;
+      if (member.raft.role !== "leader" || member.raft.isTransferring) return;
+      logger.notice(
+        `Node ${other.id} has applied the command at which this node has halted: handing leadership to it`,
+      );
+      member.administration.transferLeadership(other.id, () => undefined);
+    });
+  }
+
+  sendSnapshot(nodeId: NodeId, index: LogIndex): string | null {
+    const { compactor, exchange, members, raft, replica, snapshots } = this.#options.member;
+    if (raft.role !== "leader") return errors.notLeader;
+    if (!members.some(({ id }) => id === nodeId)) return errors.nodeIdUnknown;
+    if (replica.stateMachine.appliedIndex < index) return haltErrors.notApplied;
+    if ((snapshots.newest?.point.index ?? 0) >= index)
+      exchange.deliver({ to: nodeId, term: raft.currentTerm });
+    else if (compactor.making === null) compactor.request(() => undefined);
+    return null;
+  }
+
+  skip(request: SkipRequest, mayForward: boolean, done: Done): void {
+    const { members, raft } = this.#options.member;
+    if (raft.role !== "leader")
+      return mayForward ? this.#askLeader(["SKIP", ...skipArgs(request)], done) : done(errors.notLeader);
+    const states: MemberState[] = [];
+    for (const member of members) {
+      this.#stateOf(member, (state) => {
+        if (states.push({ member, state }) < members.length) return;
+        // A member that has joined meanwhile was not asked.
+        if (this.#options.member.members !== members) done(errors.votingChangeInProgress);
+        else this.#appendSkip(request, states, done);
+      });
+    }
+  }
+
+  #appendSkip(request: SkipRequest, states: readonly MemberState[], done: Done): void {
+    const { logger, member } = this.#options;
+    const { index, position } = request;
+    const { halt, skips } = member.replica.guard;
+    if (skips.some((skip) => skip.index === index && skip.position === position))
+      return done(haltErrors.alreadySkipped);
+    const refusal = skipRefusal(request, states);
+    if (refusal !== null) return done(refusal);
+    if (halt === null) return done(haltErrors.notHalted);
+    if (member.level < skippedCommandsLevel) return done(haltErrors.levelTooLow);
+    member.administration.skipCommand({ index, position }, (error) => {
+      if (error === null)
+        logger.warning(`An operator has skipped the command at log index ${index}, position ${position}`);
+      done(error);
+    });
+  }
+
+  #stateOf(other: Member, done: (state: ApplyState | null) => void): void {
+    if (other.id === this.#options.member.id) return done(this.state);
+    askNode({ ...this.#options, address: other, args: ["RAFT.HALT", "STATE"] }, (answer) => {
+      const items = answer?.kind === "array" ? answer.items : [];
+      const state = applyStateOf(items.map((item) => (item.kind === "integer" ? Number(item.value) : 0)));
+      // Another node may have its address now.
+      done(state.nodeId === other.id ? state : null);
+    });
+  }
+
+  #askLeader(args: readonly string[], done: Done): void {
+    askLeader({ ...this.#options, leader: this.#options.member.leader, args: ["RAFT.HALT", ...args] }, done);
+  }
+}
+
+/** The error reply to a skip, given the states of all members; null when it may be appended. */
+export function skipRefusal(
+  { index, position, isForced }: SkipRequest,
+  states: readonly MemberState[],
+): string | null {
+  const nameWhere = (holds: (state: ApplyState | null) => boolean): string | null => {
+    const member = states.find(({ state }) => holds(state))?.member;
+    return member === undefined ? null : `node ${member.id} at ${formatAddress(member)}`;
+  };
+  if (nameWhere((state) => state?.haltIndex === index && state.haltPosition === position) === null)
+    return haltErrors.nobodyHaltedThere(index, position);
+  const ahead = nameWhere((state) => state !== null && state.appliedIndex >= index);
+  if (ahead !== null) return haltErrors.appliedBy(ahead);
+  const running = nameWhere((state) => state?.haltIndex === 0);
+  if (running !== null) return haltErrors.notThereYet(running);
+  if (isForced) return null;
+  const earlier = nameWhere(
+    (state) =>
+      state !== null &&
+      (state.highestAppliedIndex >= index || (state.haltIndex === index && state.haltPosition > position)),
+  );
+  if (earlier !== null) return haltErrors.appliedEarlierBy(earlier);
+  const silent = nameWhere((state) => state === null);
+  return silent === null ? null : haltErrors.silent(silent);
+}

@@ -1,0 +1,131 @@
+// Keeps a node from crashing for ever on one command of its log, be it by an exception or because the process is killed in it.
+//
+//   first run    the apply marker names the few entries that are being applied; the process dies
+//   second run   within those entries the marker names each command; the process dies again
+//   third run    the node halts: it applies everything before that command's entry and no more, and still takes part in Raft
+//
+// The halt ends when a skip of the command is committed, or when a snapshot that covers the entry arrives (node/halt-recovery.ts).
+
+import type { Logger } from "../../base/logger.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import type { Raft } from "../../raft/raft.ts";
+import type { LogIndex, Membership } from "../../raft/types.ts";
+import type { NodeFiles } from "../../storage/data-directory.ts";
+import { type ApplyMarker, type ApplyMarkerStore, noMarker } from "../../storage/notes/apply-marker.ts";
+import { commandAt } from "../requests/batch.ts";
+import { commandText, type NamedCommand, namedCommand } from "./command-failure.ts";
+import { planForSkips, type Skip, skipsIn } from "./skipped-commands.ts";
+import type { EntryPlan, StateMachine } from "./state-machine.ts";
+
+export interface ApplyGuardOptions {
+  readonly raft: Pick<Raft, "commitIndex" | "id" | "membership">;
+  readonly files: Pick<NodeFiles, "identity" | "log">;
+  readonly stateMachine: StateMachine;
+  readonly commands: CommandTable;
+  readonly logger: Logger;
+  /** Left out where nothing is kept across restarts. */
+  readonly applyMarker?: ApplyMarkerStore | undefined;
+}
+
+/** Entries that one write of the marker covers. */
+const entriesPerMarker = 8;
+
+export class ApplyGuard {
+  readonly #options: ApplyGuardOptions;
+  /** Where the previous process died. */
+  #found: ApplyMarker;
+  /** The first entry that the marker covers now; 0 for none. */
+  #markedIndex: LogIndex = 0;
+  #halt: NamedCommand | null = null;
+  /** The membership for which the following two were computed. */
+  #membership: Membership | null = null;
+  #skips: readonly Skip[] = [];
+  #isMember = false;
+
+  constructor(options: ApplyGuardOptions) {
+    this.#options = options;
+    this.#found = options.applyMarker?.open(options.files.identity) ?? noMarker;
+  }
+
+  /** The command before whose entry this node has halted; null while it applies the log. */
+  get halt(): NamedCommand | null {
+    if (this.#halt !== null && this.#options.stateMachine.appliedIndex >= this.#halt.index) this.#halt = null;
+    return this.#halt;
+  }
+
+  /** This node has applied at least so far, in this run of the process or in an earlier one. */
+  get highestAppliedIndex(): LogIndex {
+    return Math.max(this.#found.highestAppliedIndex, this.#options.stateMachine.appliedIndex);
+  }
+
+  /** All skips in this node's log, committed or not. */
+  get skips(): readonly Skip[] {
+    const { files, raft } = this.#options;
+    if (raft.membership !== this.#membership) {
+      this.#membership = raft.membership;
+      this.#skips = skipsIn(files.log.memberships());
+      this.#isMember = raft.membership.usedIds.includes(raft.id);
+    }
+    return this.#skips;
+  }
+
+  /** To be called before the committed entry at `index` is begun: how to apply it, null for as usual, or that it has to wait. */
+  planFor(index: LogIndex): EntryPlan | null | "wait" {
+    const { skips } = this;
+    // A new node first needs the log up to its own membership, with all skips of the commands before that.
+    if (!this.#isMember) return "wait";
+    const plan = planForSkips(skips, index);
+    const { commitIndex } = this.#options.raft;
+    if (plan !== null && skips.some((skip) => skip.index === index && skip.skipIndex > commitIndex))
+      return "wait";
+    const found = this.#found;
+    if (found.position > 0) {
+      // The marker stays as it is until the command has been dealt with.
+      if (index < found.index) return plan;
+      if (index === found.index && plan?.skipped.includes(found.position) !== true && this.#halts())
+        return "wait";
+      this.#halt = null;
+      this.#found = { ...noMarker, highestAppliedIndex: found.highestAppliedIndex };
+    }
+    if (this.#markedIndex === 0 || index >= this.#markedIndex + entriesPerMarker) this.#mark(index);
+    const isSuspect = this.#found.index > 0 && index >= found.index && index < found.index + entriesPerMarker;
+    return isSuspect ? { skipped: plan?.skipped ?? [], watcher: this.#watcher } : plan;
+  }
+
+  /** To be called periodically and at an orderly stop: a death between entries is no entry's fault. */
+  rest(): void {
+    if (this.#markedIndex !== 0 && !this.#options.stateMachine.isWithinEntry) this.#mark(0);
+  }
+
+  readonly #watcher: EntryPlan["watcher"] = {
+    began: (index, position) => this.#write(index, position),
+    ended: () => this.#write(this.#markedIndex, 0),
+  };
+
+  #mark(index: LogIndex): void {
+    this.#markedIndex = index;
+    this.#write(index, 0);
+  }
+
+  #write(index: LogIndex, position: number): void {
+    const appliedIndex = index === 0 ? this.#options.stateMachine.appliedIndex : index - 1;
+    const highestAppliedIndex = Math.max(this.#found.highestAppliedIndex, appliedIndex);
+    this.#options.applyMarker?.write({ index, position, highestAppliedIndex });
+  }
+
+  /** False when the marker names a command that the log does not have, as after files were put back from a copy. */
+  #halts(): boolean {
+    if (this.#halt !== null) return true;
+    const { commands, files, logger, stateMachine } = this.#options;
+    const { index, position } = this.#found;
+    const call =
+      files.log.entry(index).kind === "command" ? commandAt(files.log.body(index), position) : null;
+    if (call === null) return false;
+    this.#halt = namedCommand(this.#found, call, commands, stateMachine.keyspace.level);
+    logger.warning(
+      `Halted: this node crashed twice while applying ${commandText(this.#halt)}. It still takes part in Raft, but applies no ` +
+        "further commands. If another member has applied this one, the node takes that member's state. Otherwise run vlot skip.",
+    );
+    return true;
+  }
+}

@@ -1,0 +1,76 @@
+// A command of the log that could not be applied, and how it is named to operators. Only its name, its first key and its user are
+// shown: the other arguments may be large or secret.
+
+import { messageOf } from "../../base/message-of.ts";
+import { skippedCommandsLevel } from "../../base/version.ts";
+import { defaultUserName } from "../../commands/acl/user.ts";
+import { keysOf } from "../../commands/keys-of.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import { transactionOf } from "../../commands/transactions/execute.ts";
+import type { CommandPosition } from "../../raft/types.ts";
+import type { LoggedCall } from "../requests/batch.ts";
+
+/** A command of the log. The texts are printable ASCII: other bytes, quotes and backslashes are written as `\xNN`. */
+export interface NamedCommand extends CommandPosition {
+  readonly name: string;
+  /** Null for a command without keys. */
+  readonly key: string | null;
+  readonly dbIndex: number;
+  /** Null when the log does not record it: for the node's own commands, and for most below feature level 9. */
+  readonly user: string | null;
+}
+
+/** Applying a command has thrown. The state may be half changed, so the process must exit. */
+export class CommandFailure extends Error {
+  override readonly name = "CommandFailure";
+  readonly command: NamedCommand;
+
+  constructor(command: NamedCommand, cause: unknown) {
+    super(`Failed to apply ${commandText(command)}: ${messageOf(cause)}`, { cause });
+    this.command = command;
+  }
+}
+
+const shownBytesMax = 200;
+
+/** Names `call`, which stands at `at` in a log of feature level `level`. */
+export function namedCommand(
+  at: CommandPosition,
+  call: LoggedCall,
+  commands: CommandTable,
+  level: number,
+): NamedCommand {
+  const { args, caller, dbIndex } = call;
+  const found = commands.lookup(args);
+  const isTransaction = found.fullName === "raft.exec";
+  const isInternal = found.kind === "command" && found.command.internal === true;
+  const calls = isTransaction ? (transactionOf(args)?.calls ?? []) : [call];
+  const key = calls.map((each) => firstKeyOf(each.args, commands)).find((each) => each !== undefined);
+  const unnamed = level >= skippedCommandsLevel && !isInternal ? defaultUserName : null;
+  return {
+    index: at.index,
+    position: at.position,
+    name: isTransaction ? "EXEC" : escaped(found.fullName.toUpperCase().replace("|", " ")),
+    key: key === undefined ? null : escaped(key),
+    dbIndex,
+    user: caller.user === "" ? unnamed : escaped(caller.user),
+  };
+}
+
+/** For a sentence: `SET of key "k" by user "ann" (log index 12, position 3)`. */
+export function commandText({ index, position, name, key, dbIndex, user }: NamedCommand): string {
+  const ofKey = key === null ? "" : ` of key "${key}"${dbIndex === 0 ? "" : ` in database ${dbIndex}`}`;
+  return `${name}${ofKey}${user === null ? "" : ` by user "${user}"`} (log index ${index}, position ${position})`;
+}
+
+function firstKeyOf(args: readonly string[], commands: CommandTable): string | undefined {
+  const found = commands.lookup(args);
+  return found.kind === "error" ? undefined : args[keysOf(found.command, args)[0] ?? -1];
+}
+
+function escaped(bytes: string): string {
+  const shown = bytes
+    .slice(0, shownBytesMax)
+    .replace(/[^ -~]|["\\]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`);
+  return bytes.length > shownBytesMax ? `${shown}...` : shown;
+}

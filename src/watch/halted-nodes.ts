@@ -1,0 +1,60 @@
+// Nodes that have halted at a command which crashed them twice, and what is to be done about it.
+
+import type { Finding } from "./finding.ts";
+import type { InfoSections } from "./info-fields.ts";
+import type { NodeView } from "./node-view.ts";
+
+/** The command at which a node has halted. */
+export interface HaltView {
+  readonly index: number;
+  readonly position: number;
+  /** Names the command, its first key and its user, for people. */
+  readonly text: string;
+}
+
+/** From a node's INFO; null when it has not halted. */
+export function haltIn(info: InfoSections): HaltView | null {
+  if (info.get("raft_halted") !== "yes") return null;
+  const index = Number(info.get("raft_halted_index"));
+  const position = Number(info.get("raft_halted_position"));
+  const part = (words: string, field: string): string =>
+    info.get(field) === "" ? "" : ` ${words} "${info.get(field)}"`;
+  const what = `${info.get("raft_halted_command")}${part("of key", "raft_halted_key")}${part("by user", "raft_halted_user")}`;
+  return { index, position, text: `${what} (log index ${index}, position ${position})` };
+}
+
+/**
+ * The command that has to be skipped in a shard with these nodes: the last one at which any has halted, if no node has applied it.
+ * Nodes that have halted earlier take the state of one that got further.
+ */
+export function commandToSkip(nodes: readonly NodeView[]): HaltView | null {
+  const halts = nodes.flatMap(({ halt }) => halt ?? []);
+  const last = halts.sort((a, b) => a.index - b.index || a.position - b.position).at(-1);
+  return last === undefined || nodes.some(({ appliedIndex }) => (appliedIndex ?? 0) >= last.index)
+    ? null
+    : last;
+}
+
+/** One finding for each node that has halted. */
+export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
+  const toSkip = commandToSkip(nodes);
+  const halted = nodes.filter(({ halt }) => halt !== null);
+  if (toSkip === null)
+    return halted.map(({ address, halt }) => ({
+      severity: "risk",
+      text: `${address} has halted: it crashed twice while applying ${halt?.text}.`,
+      advice:
+        "Another node has applied that command, and this one takes that node's state by itself. Its log says why it crashed: it may have too little memory.",
+      command: "",
+    }));
+  const there = halted.filter(({ halt }) => halt?.index === toSkip.index).map(({ address }) => address);
+  return [
+    {
+      severity: "down",
+      text: `Reads and writes fail: ${there.join(", ")} crashed twice while applying ${toSkip.text}, and no node that answers has applied it.`,
+      advice:
+        "Stop the client that sends this command, then skip the command. No acknowledged write is lost.",
+      command: `vlot skip ${there[0]}`,
+    },
+  ];
+}

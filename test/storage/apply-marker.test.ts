@@ -1,0 +1,43 @@
+import { expect, test } from "bun:test";
+import { ApplyMarkerFile, noMarker } from "../../src/storage/notes/apply-marker.ts";
+import { MemoryDisk } from "./memory-disk.ts";
+
+const owner = { clusterId: "c".repeat(32), nodeId: 7 };
+const marker = { index: 2 ** 40 + 1, position: 3, highestAppliedIndex: 2 ** 40 };
+
+function diskWithMarker() {
+  const disk = new MemoryDisk();
+  disk.makeDirectory("/data");
+  const file = new ApplyMarkerFile(disk, "/data", "build");
+  expect(file.open(owner)).toEqual(noMarker);
+  file.write(marker);
+  return disk;
+}
+
+test("the next process of the same node and build finds the marker", () => {
+  expect(new ApplyMarkerFile(diskWithMarker(), "/data", "build").open(owner)).toEqual(marker);
+});
+
+test("another build tries the command again, and another node finds nothing", () => {
+  const disk = diskWithMarker();
+  expect(new ApplyMarkerFile(disk, "/data", "newer").open(owner)).toEqual({
+    ...noMarker,
+    highestAppliedIndex: 2 ** 40,
+  });
+  expect(new ApplyMarkerFile(disk, "/data", "build").open({ ...owner, nodeId: 8 })).toEqual(noMarker);
+});
+
+test("a marker with any byte changed counts as none", () => {
+  for (let offset = 0; offset < 32; offset++) {
+    const disk = diskWithMarker();
+    const file = disk.open("/data/apply-marker");
+    file.write(Uint8Array.of(disk.read("/data/apply-marker")[offset] ^ 1), offset);
+    expect(new ApplyMarkerFile(disk, "/data", "build").open(owner)).toEqual(noMarker);
+  }
+});
+
+test("a node works without a marker where none can be stored", () => {
+  const file = new ApplyMarkerFile(new MemoryDisk(), "/missing");
+  expect(file.open(owner)).toEqual(noMarker);
+  expect(() => file.write(marker)).not.toThrow();
+});

@@ -8,6 +8,7 @@ import {
   type SourceWord,
   type TargetWord,
 } from "../../commands/shards/move-entries.ts";
+import { partsOfPiece } from "../../commands/shards/piece-parts.ts";
 import { SlotWalk, type WalkPlace, walkStart } from "../../commands/shards/slot-keys.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ArrivalStatus, Departure } from "../../shards/move.ts";
@@ -39,6 +40,15 @@ export interface DriverOptions {
   readonly after: (delayMs: number, callback: () => void) => void;
 }
 
+/** A piece that is sent in several parts. Only the last one moves the progress on. */
+interface SplitPiece {
+  readonly parts: readonly (readonly string[])[];
+  /** How many pieces the target had before the first part. */
+  readonly pieceCount: number;
+  readonly before: Progress;
+  readonly after: Progress;
+}
+
 const retryMs = 50;
 const freeingMs = 2;
 /** Each takes as long as connecting to all of the target's nodes does. */
@@ -54,6 +64,7 @@ export class DepartureDriver {
   #progress: Progress | null = null;
   /** Over the keys as they were when this leader began to copy them, or later. */
   #copying: SlotWalk | null = null;
+  #split: SplitPiece | null = null;
   #freeing: SlotWalk | null = null;
   #freePlace: WalkPlace | null = walkStart;
   #isBusy = false;
@@ -184,14 +195,34 @@ export class DepartureDriver {
       const revision = String(known.revision);
       this.#options.write([moveCommand.name, "copied", this.id, revision], () => undefined);
     }
+    const part = this.#partArgs();
+    if (part !== null) return part;
     // A walk that has begun earlier would miss keys that were created since.
     if (this.#progress === null) this.#copying = null;
     this.#progress ??= firstProgress(keyspace);
     this.#copying ??= new SlotWalk(departure.slots);
     const piece = nextPiece(keyspace, departure, this.#progress, this.#copying);
+    const before = this.#progress;
     this.#progress = piece.progress;
     if (piece.texts === null) return null;
-    return [String(this.#told?.pieceCount), formatProgress(piece.progress), ...piece.texts];
+    const pieceCount = this.#told?.pieceCount ?? 0;
+    const parts = partsOfPiece(piece.texts);
+    if (parts.length === 1) return [String(pieceCount), formatProgress(piece.progress), ...piece.texts];
+    this.#split = { parts, pieceCount, before, after: piece.progress };
+    return this.#partArgs();
+  }
+
+  /** The part that the target lacks next; null when no split piece is under way. */
+  #partArgs(): readonly string[] | null {
+    const split = this.#split;
+    const pieceCount = this.#told?.pieceCount ?? 0;
+    const part = split?.parts[pieceCount - split.pieceCount];
+    if (split === null || part === undefined) {
+      this.#split = null;
+      return null;
+    }
+    this.#progress = part === split.parts.at(-1) ? split.after : split.before;
+    return [String(pieceCount), formatProgress(this.#progress), ...part];
   }
 
   /** Removes some keys of the slots; nobody can add any. */

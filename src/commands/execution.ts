@@ -148,7 +148,7 @@ export class Execution implements DataContext {
     if (waiters.count === 0) return;
     const { clockMs } = this.keyspace;
     for (let due = waiters.dueBy(clockMs); due !== undefined; due = waiters.dueBy(clockMs)) {
-      this.end(due.id, (reply) => reply.nilArray());
+      if (!this.end(due.id, (reply) => reply.nilArray())) waiters.forgetShadowed();
     }
     // Keys that have expired.
     if (waiters.hasReady) this.#serve();
@@ -162,6 +162,7 @@ export class Execution implements DataContext {
     if (!startsCounting) return;
     // In a log of more than 2^32 entries the old ids are not below the new ones. Their clients ask again.
     for (const waiter of [...keyspace.waiters.shared()]) if (waiter.id > countedIdsFrom) this.#drop(waiter);
+    keyspace.waiters.forgetShadowed();
   }
 
   /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */

@@ -150,6 +150,20 @@ export class Waiters {
   /** False when it waits no more. */
   remove(waiter: Waiter): boolean {
     if (!this.#all.delete(waiter.id)) return false;
+    this.#unlink(waiter);
+    return true;
+  }
+
+  /**
+   * Below feature level 9 and past index 2^33 two waiters may have got the same id, of which only one can be found by it. Forgets the
+   * others, which would take elements for ever. O(keys waited for).
+   */
+  forgetShadowed(): void {
+    const linked = new Set([...this.#byKey.values()].flatMap((waiters) => [...waiters]));
+    for (const waiter of linked) if (this.#all.get(waiter.id) !== waiter) this.#unlink(waiter);
+  }
+
+  #unlink(waiter: Waiter): void {
     if (waiter.wait.group !== null) this.#needingKey--;
     for (const key of waiter.wait.keys) {
       const name = `${waiter.dbIndex}:${key}`;
@@ -158,7 +172,6 @@ export class Waiters {
       if (others?.size === 0) this.#byKey.delete(name);
     }
     if (waiter.heapIndex >= 0) this.#deadlines.delete(waiter);
-    return true;
   }
 
   /** A key has changed in whatever way. */

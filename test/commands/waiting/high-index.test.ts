@@ -26,7 +26,7 @@ function replica(keyspace = new Keyspace(databaseCount)) {
     const { command } = table.lookup(args);
     return execution.run({ command, args, dbIndex: 0, caller: nobody }, reply) || replyText(reply.only, 2);
   };
-  const begin = (index) => execution.beginEntry(index, 1000, 1);
+  const begin = (index, stampMs = 1000) => execution.beginEntry(index, stampMs, 1);
   const answerTo = (id) => replyText(replies.get(id).only, 2);
   return { keyspace, execution, run, begin, answerTo, dropped };
 }
@@ -97,4 +97,19 @@ test("waiters whose old ids are above the new ones are dropped at the upgrade, s
   node.begin(2 ** 32 + 2);
   node.execution.setLevel(9);
   expect([node.dropped, node.keyspace.waiters.count]).toEqual([[older], 0]);
+});
+
+test("waiters that got the same id below level 9 neither hang the replay of their log nor take elements after the upgrade", () => {
+  const node = replica();
+  node.keyspace.level = 8;
+  node.begin(2 ** 33);
+  expect(node.run("BLPOP qa 1")).toBe(node.run("BLPOP qb 0"));
+  node.begin(2 ** 33 + 1, 5000);
+  expect(node.run("BLPOP qc 0")).toBe(node.run("BLPOP qd 0"));
+  node.begin(2 ** 33 + 2, 5000);
+  node.execution.setLevel(9);
+  for (const key of ["qa", "qb", "qc", "qd"]) {
+    node.run(`RPUSH ${key} x`);
+    expect(node.run(`LLEN ${key}`)).toBe("(integer) 1");
+  }
 });

@@ -53,6 +53,8 @@ export interface MemberState {
 }
 
 const askIntervalMs = 1000;
+/** What a snapshot may hold beyond twice the data and still be sent. */
+const snapshotSlackBytes = 64 * 1024 * 1024;
 
 /** The recovery of one member; it also answers for the member when others have halted. */
 export class HaltRecovery implements HaltPort {
@@ -110,7 +112,11 @@ export class HaltRecovery implements HaltPort {
     if (raft.role !== "leader") return errors.notLeader;
     if (!members.some(({ id }) => id === nodeId)) return errors.nodeIdUnknown;
     if (replica.stateMachine.appliedIndex < index) return haltErrors.notApplied;
-    if ((snapshots.newest?.point.index ?? 0) >= index)
+    const coveredIndex = snapshots.newest?.point.index ?? 0;
+    const { appliedIndex, keyspace } = replica.stateMachine;
+    // The halted node may lack the memory for data that an operator has deleted since.
+    const isTooLarge = (snapshots.newest?.sizeBytes ?? 0) > 2 * keyspace.dataBytes + snapshotSlackBytes;
+    if (coveredIndex === appliedIndex || (coveredIndex >= index && !isTooLarge))
       exchange.deliver({ to: nodeId, term: raft.currentTerm });
     else if (compactor.making === null) compactor.request(() => undefined);
     return null;

@@ -16,6 +16,7 @@ import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+import { clusterLevels, makeLeader, untilRisen, upgrade } from "../../support/upgrade-steps.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
@@ -36,23 +37,6 @@ function filesOf(node: VlotProcess): Record<string, number> {
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
   return Object.fromEntries(names.sort().map((name) => [name, Bun.hash.crc32(readFileSync(name))]));
-}
-
-async function clusterLevels(nodes: readonly VlotProcess[]): Promise<string[]> {
-  return Promise.all(nodes.map((node) => node.field("cluster_feature_level")));
-}
-
-async function untilRisen(nodes: readonly VlotProcess[]): Promise<void> {
-  await until("the new level", async () =>
-    (await clusterLevels(nodes)).every((level) => level === String(featureLevel)),
-  );
-}
-
-async function upgrade(node: VlotProcess): Promise<void> {
-  expect(await node.stop()).toBe(0);
-  node.executable = vlotExecutable();
-  await node.start();
-  await until("its vote", async () => (await node.field("is_voting")) === "yes");
 }
 
 async function start(place: Place): Promise<{ cluster: Cluster; load: CounterLoad }> {
@@ -131,16 +115,6 @@ scenario("old and new nodes join each other, until the cluster has risen", 30, a
   expect(await leader.field("num_nodes")).toBe("3");
   expect(await leader.ask("GET", "k")).toBe("v");
 });
-
-/** A busy machine may take longer than a transfer has. */
-async function makeLeader(cluster: Cluster, node: VlotProcess): Promise<void> {
-  const id = await node.field("node_id");
-  await until(`${node.name} to lead`, async () => {
-    if ((await node.field("role")) === "leader") return true;
-    await (await cluster.leader()).ask("RAFT.TRANSFER_LEADER", id);
-    return null;
-  });
-}
 
 const types = [
   "string",

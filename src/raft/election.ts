@@ -92,8 +92,9 @@ export function isDisruptive(state: RaftState, request: RequestVote): boolean {
 
 /** RequestVote RPC, receiver implementation; a higher term has been adopted before, except by PreVote. */
 export function handleRequestVote(state: RaftState, request: RequestVote): void {
-  // This candidate's own RequestVote leaves after the sync. A refusal could overtake it, and cost the other node a sync for the term alone.
-  if (request.preVote && state.role === "candidate" && state.savingVoteSinceMs !== null) return;
+  // An election is under way, and the answer would leave together with this node's vote. A grant would then depose the winner; a refusal
+  // could overtake this node's own RequestVote, and cost a sync for the term alone. But the candidate itself may start over.
+  if (request.preVote && state.savingVoteSinceMs !== null && request.from !== state.votedFor) return;
   const voteGranted = request.preVote ? wouldVote(state, request) : mayVote(state, request);
   if (voteGranted && !request.preVote) {
     if (state.votedFor !== request.from) state.voteFor(request.from);

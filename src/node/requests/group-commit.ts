@@ -46,9 +46,11 @@ export class GroupCommit {
   /** The newest entry with a batch, and whether its requesters have their answers. */
   #proposedIndex: LogIndex = 0;
   #isAnswered = true;
-  /** When that entry was proposed, and how long it took until the answers. */
+  /** When that entry was proposed. */
   #proposedMs = 0;
-  #commitMs = Infinity;
+  /** The newest entry whose requesters have their answers, and how long that took. */
+  #answeredIndex: LogIndex = 0;
+  #commitMs = 0;
   /** Of the one that is being gathered; for whom no batch has held a write yet, 0 is long ago. */
   #batchNumber = 3;
   /** How many of those with writes in it had some in one of the two before: they will return. */
@@ -142,12 +144,13 @@ export class GroupCommit {
     if (trace?.isOn === true) trace.mark("replied", index);
     this.#sparing.answered(index);
     this.#sinceMs = this.#options.clock.monotonicMs();
+    this.#answeredIndex = this.#proposedIndex;
     this.#commitMs = this.#sinceMs - this.#proposedMs;
   }
 
-  /** How long it takes to commit a batch, judging by the newest ones; Infinity unless the newest stands after `index`. */
+  /** How long it takes to commit a batch, judging by the newest ones; Infinity unless one after `index` is committed. */
   commitMsAfter(index: LogIndex): number {
-    if (this.#proposedIndex <= index) return Infinity;
+    if (this.#answeredIndex <= index) return Infinity;
     if (this.#isAnswered) return this.#commitMs;
     return Math.max(this.#commitMs, this.#options.clock.monotonicMs() - this.#proposedMs);
   }

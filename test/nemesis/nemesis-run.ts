@@ -61,6 +61,9 @@ export class NemesisRun {
   chapters = 0;
   /** How often shards have begun to move slots. */
   moves = 0;
+  /** The longest sync and the longest stall that any node has logged, in milliseconds: they tell a slow machine from a fault of vlot. */
+  slowestSyncMs = 0;
+  longestStallMs = 0;
   /** Histories that were too hard to judge, by object. */
   readonly undecided: string[] = [];
   readonly #options: NemesisOptions;
@@ -108,6 +111,11 @@ export class NemesisRun {
     for (const { process } of fleets.flatMap(({ machines }) => machines)) {
       const line = process.log.split("\n").find((text) => /assert|expected: |panic|segmentation/i.test(text));
       if (line !== undefined) findings.add(`${process.name} logged: ${line}`);
+      this.slowestSyncMs = Math.max(this.slowestSyncMs, longestMs(process.log, /Slow .*sync.*: (\d+) ms/g));
+      this.longestStallMs = Math.max(
+        this.longestStallMs,
+        longestMs(process.log, /stood still for (\d+) ms/g),
+      );
     }
   }
 
@@ -173,6 +181,11 @@ export class NemesisRun {
     }
     writeFileSync(join(this.evidence, "faults.json"), JSON.stringify(this.faults, null, 1));
   }
+}
+
+/** The greatest number that `pattern` captures in `log`; 0 without any. */
+function longestMs(log: string, pattern: RegExp): number {
+  return [...log.matchAll(pattern)].reduce((longest, [, ms]) => Math.max(longest, Number(ms)), 0);
 }
 
 function told(error: unknown): string {

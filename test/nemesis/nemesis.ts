@@ -116,7 +116,17 @@ function progressLine({ chapters, statistics, faults }: NemesisRun, startMs: num
 }
 
 function report(
-  { chapters, statistics, faults, findings, undecided, evidence, moves }: NemesisRun,
+  {
+    chapters,
+    statistics,
+    faults,
+    findings,
+    undecided,
+    evidence,
+    moves,
+    slowestSyncMs,
+    longestStallMs,
+  }: NemesisRun,
   tookMs: number,
 ): void {
   const { operations, outcomes, longestGap, longestHealthyGap } = statistics;
@@ -129,6 +139,9 @@ function report(
     console.log(`  ${String(count).padStart(9)}  ${name}`);
   console.log(`longest time without an acknowledged write: ${described(longestGap, faults)}`);
   console.log(`  with a majority up and connected: ${described(longestHealthyGap, faults)}`);
+  console.log(
+    `logged by nodes (pauses count too): slowest sync ${slowestSyncMs} ms, longest stall ${longestStallMs} ms`,
+  );
   if (undecided.length > 0) console.log(`too hard to judge: ${undecided.join(", ")}`);
   for (const finding of findings.list) console.log(`\nFOUND ${finding}`);
   if (evidence !== null) console.log(`\nhistories: ${evidence}`);

@@ -1,6 +1,7 @@
 // One history of the simulator: all that follows from one seed. A cluster is formed as the seed's swarm says, clients and
 // faults are let loose on it (the safety phase: nothing wrong may ever happen), then the faults end and the cluster has
 // to come back (the liveness phase: something right must happen), and what the clients were told has to fit together.
+// Some seeds then make disks slow, and the cluster has to keep working while they are.
 
 import { assert } from "../../src/base/assert.ts";
 import { messageOf } from "../../src/base/message-of.ts";
@@ -13,6 +14,7 @@ import type { FaultKind } from "./faults/fault-kinds.ts";
 import type { SnapshotCounts } from "./invariants/world-invariants.ts";
 import { Liveness, type Recovery } from "./liveness.ts";
 import { Operator } from "./operator.ts";
+import { SlowDiskTrial } from "./slow-disk-trial.ts";
 import { Supervisor } from "./world/supervisor.ts";
 import { drawSwarm, type Swarm } from "./swarm.ts";
 import { VirtualWorld } from "./world/virtual-world.ts";
@@ -66,6 +68,7 @@ class History {
   readonly #random: SeededRandom;
   readonly #operator: Operator;
   readonly #supervisor: Supervisor;
+  readonly #context: FaultContext;
   readonly #injector: FaultInjector;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
@@ -85,9 +88,8 @@ class History {
     const random = new SeededRandom(world.random.uint32());
     this.#operator = operator;
     this.#supervisor = supervisor;
-    this.#injector = new FaultInjector(
-      new FaultContext({ world, swarm, random, operator, supervisor, budget }),
-    );
+    this.#context = new FaultContext({ world, swarm, random, operator, supervisor, budget });
+    this.#injector = new FaultInjector(this.#context);
   }
 
   run(): SeedResult {
@@ -119,6 +121,10 @@ class History {
     this.#injector.end();
     const parts = { world, swarm, supervisor: this.#supervisor, operator: this.#operator, workload };
     this.#recovery = new Liveness(parts).run();
+    if (swarm.triesSlowDisks) {
+      new SlowDiskTrial(this.#context).run();
+      new Liveness(parts).run();
+    }
     world.invariants.checkAtRest();
     // Who has just given up has yet to be missed.
     world.run(200);

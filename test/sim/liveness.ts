@@ -12,15 +12,14 @@
 
 import { channels } from "../../src/peer/hello.ts";
 import { noNode } from "../../src/raft/types.ts";
-import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import type { Operator } from "./operator.ts";
 import type { Supervisor } from "./world/supervisor.ts";
 import type { Swarm } from "./swarm.ts";
-import { textOf, type VirtualClient } from "./world/virtual-client.ts";
 import type { VirtualMachine } from "./world/virtual-machine.ts";
 import type { VirtualProcess } from "./world/virtual-process.ts";
 import type { VirtualWorld } from "./world/virtual-world.ts";
 import type { Workload } from "./workload.ts";
+import { WriteProbe } from "./write-probe.ts";
 
 export interface LivenessParts {
   readonly world: VirtualWorld;
@@ -62,7 +61,7 @@ export class Liveness {
     supervisor.hurry();
     // What it has sent still has to be answered; a calm that is full of load would be most of the work.
     workload.stop();
-    const probe = new Probe(world, swarm.electionTimeoutMs);
+    const probe = new WriteProbe(world, swarm.electionTimeoutMs);
     const before = workload.counts.acknowledged;
     const isWritten = (): boolean => probe.isAcknowledged || workload.counts.acknowledged > before;
     let writtenAtMs = -1;
@@ -194,50 +193,3 @@ export class Liveness {
     return true;
   }
 }
-
-/** A client that tries everywhere until somebody has acknowledged its write. */
-class Probe {
-  isAcknowledged = false;
-  readonly #world: VirtualWorld;
-  readonly #patienceMs: number;
-  #isOver = false;
-  #next = 0;
-  #client: VirtualClient | null = null;
-
-  constructor(world: VirtualWorld, patienceMs: number) {
-    this.#world = world;
-    this.#patienceMs = patienceMs;
-    this.#try(null);
-  }
-
-  stop(): void {
-    this.#isOver = true;
-    this.#client?.close();
-  }
-
-  #try(wanted: string | null): void {
-    if (this.#isOver) return;
-    const { running, time, network } = this.#world;
-    const target = wanted ?? running[this.#next++ % Math.max(1, running.length)]?.name;
-    if (target === undefined) return void time.after(retryMs, () => this.#try(null));
-    const client = this.#world.connect(target);
-    this.#client = client;
-    let isOpen = true;
-    const settle = (reply: ReplyValue | null): void => {
-      if (!isOpen) return;
-      isOpen = false;
-      timer.cancel();
-      client.close();
-      const text = reply === null ? "" : textOf(reply);
-      if (text === "OK") this.isAcknowledged = true;
-      else {
-        const address = /^-MOVED \d+ (\w+):/.exec(text)?.[1] ?? "";
-        time.after(retryMs, () => this.#try(network.machineAt(address) || null));
-      }
-    };
-    const timer = time.after(this.#patienceMs, () => settle(null));
-    client.send(["SET", "probe", "1"], settle);
-  }
-}
-
-const retryMs = 2;

@@ -28,6 +28,8 @@ export interface Swarm {
   readonly clockRates: readonly [number, number];
   /** The cluster begins with builds of feature level 1, and whoever starts again has been upgraded. */
   readonly isUpgraded: boolean;
+  /** After the faults, the cluster has to keep working with slow disks (slow-disk-trial.ts). */
+  readonly triesSlowDisks: boolean;
   readonly electionTimeoutMs: number;
   readonly responseTimeoutMs: number;
   readonly connectionTimeoutMs: number;
@@ -86,12 +88,14 @@ export function drawSwarm(seed: number, kinds: readonly FaultKind[] = faultKinds
     safetyMs: draw.between(800, 2500),
     clockRates: readsByLease ? leaseClockRates : anyClockRates,
     isUpgraded: draw.chance(20),
+    triesSlowDisks: kinds.includes("slow-disks") && seed % slowDisksEvery === 0,
   };
 }
 
 /** Draws of their own, behind all seeds. */
 const leaseDraws = 2 ** 40;
 const machinesMax = 12;
+const slowDisksEvery = 5;
 
 function drawProxies(draw: Draw): Set<string> {
   const percent = draw.of([0, 50, 100]);

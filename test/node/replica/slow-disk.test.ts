@@ -34,6 +34,69 @@ test("a leader whose disk hangs in a sync lets another node lead, and stays what
   expect(textOf(world.call(world.leader?.name ?? "", ["GET", "b"]))).toBe("2");
 });
 
+/** Three nodes with the default timeouts, led by n1, of which `names` take `syncMs` for each sync from now on. */
+function slowCluster(names, syncMs, options = {}) {
+  const settings = { "election-timeout": "1000", "request-timeout": "200", "response-timeout": "1000" };
+  const world = new VirtualWorld({ seed: 9, machines: 3, settings, ...options });
+  world.formCluster();
+  const speed = {
+    syncMsMin: syncMs,
+    backgroundMsMax: syncMs + 1,
+    loopMsMax: syncMs + 1,
+    snapshotStepMsMax: 2,
+  };
+  for (const name of names) world.machine(name).diskSpeed = speed;
+  return world;
+}
+
+/** Milliseconds that a write takes at the leader. */
+function writeMs(world) {
+  const startMs = world.time.nowMs;
+  world.expectCall(world.leader.name, ["SET", "key", "value"], /^OK$/);
+  return world.time.nowMs - startMs;
+}
+
+test("followers with 600 ms syncs replace a dead leader in one term, with one sync each off the loop", () => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const world = slowCluster(["n2", "n3"], 600, { seed });
+    for (let count = 0; count < 2; count++) writeMs(world);
+    world.run(3000);
+    const syncedOnLoop = [];
+    for (const { disk } of world.machines)
+      disk.watch = (operation, path) => operation === "sync" && syncedOnLoop.push(path);
+    world.machine("n1").kill();
+    world.run(1000);
+    for (const name of ["n2", "n3"])
+      expect(textOf(world.call(name, ["INFO", "raft"]))).toMatch(/raft_slow_fsyncs:ms=60\d,count=[2-9]/);
+    world.runUntil("another leads", () => world.leader !== undefined, 400);
+    expect(world.leader.process.node.currentTerm).toBe(2);
+    expect(writeMs(world)).toBeLessThan(1300);
+    expect(syncedOnLoop).toEqual([]);
+  }
+});
+
+test("a leader with 800 ms syncs commits on its two fast followers", () => {
+  const world = slowCluster(["n1"], 800);
+  // The first sync may be on the loop.
+  writeMs(world);
+  for (let count = 0; count < 30; count++) {
+    expect(writeMs(world)).toBeLessThan(100);
+    world.run(50);
+  }
+  expect([world.leader.name, world.leader.process.node.currentTerm]).toEqual(["n1", 1]);
+});
+
+test("leadership stays where it is when every disk takes longer than an election timeout", () => {
+  const world = slowCluster(["n1", "n2", "n3"], 1500);
+  // The followers' first sync is on the loop, and no heartbeat thread speaks for them here.
+  world.tryCall("n1", ["SET", "key", "first"]);
+  world.runUntil("a leader serves", () => world.leader?.process.node.disposition === "serve");
+  world.run(5000);
+  const term = world.leader.process.node.currentTerm;
+  for (let count = 0; count < 6; count++) expect(writeMs(world)).toBeLessThan(1600);
+  expect(world.leader.process.node.currentTerm).toBe(term);
+});
+
 test("a leader whose disk hangs leads on when it is the only voter", () => {
   const world = new VirtualWorld({
     seed: 5,

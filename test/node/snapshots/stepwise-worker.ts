@@ -13,7 +13,7 @@ import { type Disk, DiskError } from "../../../src/storage/disk/disk.ts";
 import { isDamage, StorageError } from "../../../src/storage/errors.ts";
 
 export interface StepwiseOptions {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "after">;
   readonly disk: Disk;
   readonly commands: CommandTable;
   /** How long the next step takes. */

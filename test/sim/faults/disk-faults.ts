@@ -18,6 +18,7 @@ import {
   segmentsOn,
   snapshotsOn,
 } from "./log-places.ts";
+import { slowDown } from "./slow-disks.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 
 const segmentHeaderBytes = 128;
@@ -84,6 +85,11 @@ export function diskFaults(context: FaultContext): Readonly<Record<DiskFaultKind
       ),
     "disk-full": () => failing(context, "ENOSPC", (machine) => fill(context, machine)),
     "slow-disk": () => slow(context),
+    "slow-disks": () => {
+      const { end, machines } = slowDown(context, context.world.running);
+      context.lasting(end);
+      return machines.length > 0;
+    },
     "wiped-disk": () => wipe(context),
   };
 }

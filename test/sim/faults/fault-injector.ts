@@ -11,7 +11,7 @@
 //
 // Disk. A power cut keeps of what was not synced any part, in sectors or parts of them, in any order, and of the
 //   directory's changes likewise (memory-disk.ts). A sync or a write fails, space runs out and comes back, syncs take
-//   longer than an election timeout. Bits flip, sectors cannot be read, a disk comes back empty. A disk does not lie
+//   longer than an election timeout, on one machine or on all. Bits flip, sectors cannot be read, a disk comes back empty. A disk does not lie
 //   about a sync that it says was done; and what flips is a record that the disk proves to have been synced, unless the
 //   run asks for more (kindsBeyondThePromise in fault-kinds.ts).
 //

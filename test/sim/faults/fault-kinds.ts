@@ -47,6 +47,7 @@ export const diskFaultKinds = [
   "write-error",
   "disk-full",
   "slow-disk",
+  "slow-disks",
   "wiped-disk",
 ] as const;
 export type DiskFaultKind = (typeof diskFaultKinds)[number];

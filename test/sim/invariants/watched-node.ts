@@ -223,9 +223,13 @@ export class WatchedNode {
     const problem = problemAt(log, index);
     if (problem !== null)
       throw new Violation(12, `${this.name} has taken entry ${index} into its log, which is bad: ${problem}`);
+    const term = log.termAt(index);
+    // Recovery would take the hard state for an old copy.
+    if (term !== this.#lastTerm && term > (this.hardState.stored?.currentTerm ?? Infinity))
+      throw new Violation(2, `${this.name} has entry ${index} in its log before its disk has term ${term}`);
     const crc = log.crcAt(index);
     this.#checksums[index] = crc;
-    this.cluster.log.note(index, log.termAt(index), crc, this.name);
+    this.cluster.log.note(index, term, crc, this.name);
   }
 
   #lookAtConfigurations(log: Log): void {

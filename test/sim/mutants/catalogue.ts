@@ -4,6 +4,7 @@
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
+import { slowDisks } from "./slow-disks.ts";
 import { unions } from "./unions.ts";
 
 const nothing = "";
@@ -561,6 +562,7 @@ const snapshots: readonly Mutant[] = [
 export const mutants: readonly Mutant[] = [
   ...durability,
   ...consensus,
+  ...slowDisks,
   ...answers,
   ...leases,
   ...followerReads,

@@ -38,6 +38,8 @@ export interface MachineOptions {
 
 /** How long the disk takes, and whoever works beside the node. */
 export interface DiskSpeed {
+  /** The fastest sync; 0 without it. */
+  readonly syncMsMin?: number;
   /** The slowest sync in the background. */
   readonly backgroundMsMax: number;
   /** The slowest one for which the process stands still. */
@@ -201,15 +203,18 @@ export class VirtualMachine {
 
   #newDisk(): MemoryDisk {
     const { time, random, trace } = this.#options;
+    const drawMs = (msMax: number): number => {
+      const { syncMsMin = 0 } = this.diskSpeed;
+      return syncMsMin + random.below(Math.ceil((msMax - syncMsMin) * 1000)) / 1000;
+    };
     const disk = new MemoryDisk((complete) => {
-      const takesMs = random.below(this.diskSpeed.backgroundMsMax * 1000) / 1000;
-      time.after(takesMs, () => this.#process?.run(complete));
+      time.after(drawMs(this.diskSpeed.backgroundMsMax), () => this.#process?.run(complete));
     });
     disk.tearsSectors = this.#options.tearsSectors ?? false;
     disk.watch = (operation, path, bytes) => {
       trace.disk(this.name, operation, path, bytes);
       const { loopMsMax } = this.diskSpeed;
-      if (operation === "sync" && loopMsMax > 0) this.#process?.delay(random.below(loopMsMax * 1000) / 1000);
+      if (operation === "sync" && loopMsMax > 0) this.#process?.delay(drawMs(loopMsMax));
     };
     return disk;
   }

@@ -96,6 +96,7 @@ export class VirtualProcess implements Station {
   readonly #options: ProcessOptions;
   #alive = true;
   #inStep = false;
+  #isBeside = false;
   /** What happens while the process stands still. */
   #delayed: (() => void)[] | null = null;
   #wakesAtMs = 0;
@@ -108,7 +109,10 @@ export class VirtualProcess implements Station {
     this.#options = options;
     this.name = name;
     this.clock = new VirtualClock(time, this, clocks);
-    this.snapshotWorker = new StepwiseWorker({ clock: this.clock, disk, commands, stepMs });
+    const workerClock = {
+      after: (ms: number, step: () => void) => this.clock.after(ms, () => this.#runBeside(step)),
+    };
+    this.snapshotWorker = new StepwiseWorker({ clock: workerClock, disk, commands, stepMs });
     // Both ways of making a snapshot, whatever the data are.
     this.snapshotWorker.isPreferred = options.seed % 2 === 0;
     for (const [option, text] of Object.entries(options.settings)) load(this.config, option, text);
@@ -211,7 +215,17 @@ export class VirtualProcess implements Station {
 
   /** The step under way takes `forMs` longer. */
   delay(forMs: number): void {
-    if (this.#inStep) this.busyMs += forMs;
+    if (this.#inStep && !this.#isBeside) this.busyMs += forMs;
+  }
+
+  /** Runs a step of the snapshot worker, which stands for a child process: its syncs do not stop this one. */
+  #runBeside(step: () => void): void {
+    this.#isBeside = true;
+    try {
+      step();
+    } finally {
+      this.#isBeside = false;
+    }
   }
 
   /** SIGTERM. */

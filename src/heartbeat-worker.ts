@@ -30,7 +30,8 @@ let ordersObeyed = 0;
 addEventListener("message", ({ data }: MessageEvent<SharedArrayBuffer | LinkOrder>) => {
   if (data instanceof SharedArrayBuffer) return void run(new HeartbeatBoard(data));
   links.obey(data);
-  ordersObeyed++;
+  // Wraps as the board's count of orders does.
+  ordersObeyed = (ordersObeyed + 1) | 0;
 });
 
 async function run(board: HeartbeatBoard): Promise<never> {

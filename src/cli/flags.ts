@@ -64,7 +64,7 @@ const switches: ReadonlySet<string> = new Set([
 
 /** A whole number from `min` on; throws ConfigError with the range otherwise. */
 export function numberFlag(flag: string, text: string, min: number, max: number): number {
-  const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= min && value <= max) return value;
   throw new ConfigError("BAD_VALUE", `--${flag} takes a whole number from ${min} to ${max}`, usageExitStatus);
 }

@@ -244,7 +244,9 @@ export class ClusterInvariants {
   readonly #entries = new Map<string, KnownEntry>();
   /** By index and term: one place in the log may have seen several. */
   readonly #configurations = new Map<string, KnownConfiguration>();
+  /** From `#baseIndex` on. */
   readonly #committed: Committed[] = [{ term: 0, byTerm: 0 }];
+  #baseIndex: LogIndex = 0;
 
   constructor(isOnDisk: IsOnDisk) {
     this.#isOnDisk = isOnDisk;
@@ -252,10 +254,16 @@ export class ClusterInvariants {
 
   /** The greatest index that any node has known as committed. */
   get committedIndex(): LogIndex {
-    return this.#committed.length - 1;
+    return this.#baseIndex + this.#committed.length - 1;
   }
 
-  /** Term of the committed entry at `index`, in `[0, committedIndex]`. */
+  /** The cluster was bootstrapped from a snapshot at `index`, of `term`. To be called before any node is checked. */
+  beginAt(index: LogIndex, term: Term): void {
+    this.#baseIndex = index;
+    this.#committed[0] = { term, byTerm: 0 };
+  }
+
+  /** Term of the committed entry at `index`, from the log's beginning up to `committedIndex`. */
   committedTermAt(index: LogIndex): Term {
     return this.#committedAt(index).term;
   }
@@ -414,7 +422,7 @@ export class ClusterInvariants {
       this.#leaders.get(byTerm) === id,
       `a leader commits by counting entries of its own term: node ${id}, entry ${commitIndex} of term ${byTerm}`,
     );
-    for (let index = this.#committed.length; index <= commitIndex; index++) {
+    for (let index = this.committedIndex + 1; index <= commitIndex; index++) {
       const term = raft.termAt(index);
       this.#committed.push({ term, byTerm });
       // A leader may use a new configuration from the very step on in which it commits an entry by the old one.
@@ -432,7 +440,7 @@ export class ClusterInvariants {
   }
 
   #committedAt(index: LogIndex): Committed {
-    const committed = this.#committed[index];
+    const committed = this.#committed[index - this.#baseIndex];
     hold("Commitment", committed !== undefined, `entry ${index} is known as committed`);
     return committed;
   }

@@ -13,7 +13,14 @@
 // The bytes of entries stay outside; of sizes the core only knows what `entrySizeBytes` says.
 
 import { assert } from "../base/assert.ts";
-import type { Entry, LogIndex, LogView, SnapshotPoint, Term } from "./types.ts";
+import {
+  type Entry,
+  type LogIndex,
+  logIndexMax,
+  type LogView,
+  type SnapshotPoint,
+  type Term,
+} from "./types.ts";
 
 /** What an entry costs besides its record, for the limits on bytes: its header and bookkeeping, roughly. */
 const entryOverheadBytes = 64;
@@ -120,6 +127,7 @@ export class RaftLog {
 
   append(entry: Entry): void {
     assert(entry.index === this.#lastIndex + 1, "an entry is appended right behind the last one");
+    assert(entry.index <= logIndexMax, "a log index of at most 2^52");
     assert(entry.term >= this.#lastTerm, "terms never go down along the log");
     this.#tail.push(entry);
     this.#lastIndex = entry.index;

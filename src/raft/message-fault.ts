@@ -16,7 +16,7 @@ import type {
   RequestVote,
   Term,
 } from "./types.ts";
-import { isNodeId } from "./types.ts";
+import { isNodeId, logIndexMax } from "./types.ts";
 
 /**
  * `misdirected`: not for this node, or from itself. `bad-field`: a number out of range or fields that contradict each
@@ -41,11 +41,8 @@ export const termMax: Term = 2 ** 52;
  */
 export const termLeapMax = 2 ** 32;
 
-/**
- * Nor is a snapshot believed that reaches so far: no log gets there, and behind the last of all indexes (2^48, storage/log/record.ts)
- * there would be no place for an entry.
- */
-const snapshotIndexMax: LogIndex = 2 ** 47;
+/** Nor is a snapshot believed that would leave the log less than half of its indexes: at a million entries a second that takes 71 years. */
+const snapshotIndexMax: LogIndex = logIndexMax / 2;
 
 const entryKinds: readonly EntryKind[] = ["empty", "command", "clock", "membership"];
 

@@ -25,7 +25,7 @@ import { isNews } from "./install-snapshot.ts";
 import { leaseEndOf, wantsPromises } from "./lease.ts";
 import { changeMembership } from "./membership.ts";
 import type { ChangeRefusal, MembershipChange } from "./membership.ts";
-import type { MessageFault } from "./message-fault.ts";
+import { type MessageFault, termMax } from "./message-fault.ts";
 import type { RaftOptions, RaftTuning } from "./options.ts";
 import { assertTuning, leaderLostSpreadMs } from "./options.ts";
 import type { PeerStatus } from "./peers.ts";
@@ -253,7 +253,8 @@ export class Raft {
     const state = this.#state;
     state.advanceTo(nowMs);
     if (state.role === "leader") return null;
-    if (!state.memberships.selfMayCampaign(state.commitIndex)) return "not-voter";
+    if (!state.memberships.selfMayCampaign(state.commitIndex) || state.currentTerm >= termMax)
+      return "not-voter";
     if (state.room === "none") return "no-room";
     if (state.promise.binds(state.currentTerm + 1, state.nowMs)) return "promised";
     startElection(state, { leadershipTransfer: true });

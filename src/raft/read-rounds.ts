@@ -9,6 +9,8 @@
 // A round asks the quickest voters only, as many as it takes: with three nodes on two cores that serves a tenth to a third more reads.
 // When one of them keeps it waiting, all are asked until a majority has answered.
 
+import { assert } from "../base/assert.ts";
+
 export class ReadRounds {
   #round = 0;
   #open = false;
@@ -51,6 +53,7 @@ export class ReadRounds {
     if (!this.#open) {
       this.#open = true;
       this.#round++;
+      assert(this.#round < Number.MAX_SAFE_INTEGER, "fewer than 2^53 read rounds in the life of a process");
     }
     return this.#round;
   }

@@ -1,6 +1,7 @@
 // The "State" box of Figure 3.1, with what the dissertation's later chapters add. This is the one record that the files
 // of this room work on; the rules are theirs, only bookkeeping that keeps the record consistent is here.
 
+import { assert } from "../base/assert.ts";
 import type { Random } from "../base/random.ts";
 import { MembershipHistory } from "./membership.ts";
 import { termMax } from "./message-fault.ts";
@@ -249,6 +250,7 @@ export class RaftState {
   }
 
   enterTerm(term: Term): void {
+    assert(term <= termMax, "a term of at most 2^52");
     this.currentTerm = term;
     this.termsWithoutLeader++;
     this.votedFor = noNode;

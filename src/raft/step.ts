@@ -15,7 +15,9 @@ import { noNode } from "./types.ts";
 
 /** Handles `message`. One that is not sound changes nothing, and its fault is returned; null for any other. */
 export function stepMessage(state: RaftState, message: Message): MessageFault | null {
-  const fault = messageFault(message, state.id, state.currentTerm);
+  // A node that has just joined has no term to compare with.
+  const isNew = state.currentTerm === 0 && state.memberships.voterCount === 0;
+  const fault = messageFault(message, state.id, isNew ? message.term : state.currentTerm);
   if (fault !== null) return fault;
   switch (message.kind) {
     case "AppendEntries": {

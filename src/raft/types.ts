@@ -8,6 +8,12 @@ export type LogIndex = number & { readonly _kind?: "index" };
 /** Identifies one life of one node in one cluster, in `[1, 2^31)`; never reused. 0 means none. */
 export type NodeId = number & { readonly _kind?: "node" };
 
+/**
+ * No log has an entry beyond this index: 142 years at a million entries a second, and far from where arithmetic on doubles ceases to be
+ * exact.
+ */
+export const logIndexMax: LogIndex = 2 ** 52;
+
 export const noNode: NodeId = 0;
 export const nodeIdMax: NodeId = 2 ** 31 - 1;
 

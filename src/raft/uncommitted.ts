@@ -4,9 +4,11 @@
 import type { LogIndex } from "./types.ts";
 
 const initialCapacity = 1024; // a power of two, as every capacity here
+/** Totals stay exact below 2^53, which a long term would pass: at 100 MB/s after three years. */
+const totalBytesMax = 2 ** 52;
 
 export class UncommittedBytes {
-  /** `totals[index & mask]`: bytes proposed in this term up to and with `index`, for indexes not committed yet. */
+  /** `totals[index & mask]`: bytes proposed up to and with `index`, for indexes not committed yet. */
   #totals = new Float64Array(initialCapacity);
   #firstIndex: LogIndex = 1;
   #lastIndex: LogIndex = 0;
@@ -36,6 +38,15 @@ export class UncommittedBytes {
     if (index < this.#firstIndex) return;
     this.#committedBytes = this.#totals[index & (this.#totals.length - 1)] ?? 0;
     this.#firstIndex = index + 1;
+    if (this.#committedBytes >= totalBytesMax) this.#restartTotals();
+  }
+
+  /** Counts from the commit index on. */
+  #restartTotals(): void {
+    const committedBytes = this.#committedBytes;
+    this.#totals = this.#totals.map((total) => total - committedBytes);
+    this.#proposedBytes -= committedBytes;
+    this.#committedBytes = 0;
   }
 
   #grow(): void {

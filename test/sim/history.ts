@@ -7,6 +7,7 @@ import { assert } from "../../src/base/assert.ts";
 import { messageOf } from "../../src/base/message-of.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
+import { age, boundaryOf, crossings } from "./aged-cluster.ts";
 import { FaultBudget } from "./faults/fault-budget.ts";
 import { FaultContext } from "./faults/fault-context.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
@@ -105,7 +106,9 @@ class History {
   #live(): void {
     const world = this.#world;
     const swarm = this.#swarm;
-    const builds = swarm.isUpgraded ? 1 : featureLevel;
+    const boundary = boundaryOf(this.#seed);
+    if (boundary !== null) age(world, boundary);
+    const builds = swarm.isUpgraded && boundary === null ? 1 : featureLevel;
     for (const machine of world.machines) machine.featureLevel = builds;
     world.formCluster();
     for (const machine of world.machines) machine.featureLevel = featureLevel;
@@ -171,7 +174,11 @@ class History {
       elections: world.invariants.elections,
       snapshots: world.invariants.snapshots,
       workload: this.#workloadCounts(),
-      faults: { ...Object.fromEntries(this.#injector.counts), duplicate: world.network.duplicates },
+      faults: {
+        ...Object.fromEntries(this.#injector.counts),
+        duplicate: world.network.duplicates,
+        ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),
+      },
       exits: Object.fromEntries(this.#supervisor.exits),
       recovery: this.#recovery,
       failure,

@@ -13,6 +13,7 @@
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { runSeed } from "./history.ts";
 import { runShardedSeed } from "./shards/sharded-history.ts";
@@ -94,7 +95,10 @@ async function simulateMany(): Promise<number> {
   });
   console.log(report.summary(performance.now() - started));
   const { failures } = report;
-  const missing = report.seeds < seedsForAllKinds || values.shards ? [] : report.missing(faultKinds);
+  const missing =
+    report.seeds < seedsForAllKinds || values.shards
+      ? []
+      : report.missing([...faultKinds, ...agedCounters.map((name) => `crossed-${name}`)]);
   if (missing.length > 0) console.log(`never struck: ${missing.join(", ")}`);
   if (failures.length > 0) console.log(`failed: ${failures.sort((one, other) => one - other).join(", ")}`);
   return failures.length === 0 && missing.length === 0 ? 0 : 1;

@@ -1,10 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { Entry, hostLengthMax } from "../../src/raft/types.ts";
+import { logIndexMax, Entry, hostLengthMax } from "../../src/raft/types.ts";
 import { decodeMembership, encodeMembership } from "../../src/storage/log/membership-codec.ts";
 import {
   decodeRecords,
   durableIndexAt,
-  logIndexMax,
   markDurable,
   recordHeaderBytes,
   sealRecord,
@@ -153,6 +152,16 @@ describe("decodeRecords()", () => {
 });
 
 describe("durability mark", () => {
+  test("names the right index on both sides of every multiple of 2^48", () => {
+    for (const wrap of [2 ** 48, 2 ** 49, 3 * 2 ** 48])
+      for (const index of [wrap - 1, wrap, wrap + 1, wrap + 5])
+        for (const durableIndex of [index - 1, index - 3]) {
+          const record = sealRecord(commandEntry(index, 1, "abc"), 0);
+          markDurable(record, durableIndex, 77, 0);
+          expect(durableIndexAt(new DataView(record.buffer, record.byteOffset), 0, 77)).toBe(durableIndex);
+        }
+  });
+
   test("is only good in its own place of its own segment", () => {
     const record = sealRecord(commandEntry(9, 1, "abc"), 0);
     const image = new Uint8Array(256);

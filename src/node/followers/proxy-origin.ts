@@ -116,7 +116,7 @@ export class ProxyOrigin implements PassedWrites {
     const client = this.#clientOf(requester);
     if (client.outstanding.length > 0 && (client.broken || client.leader !== leader)) return false;
     if (client.leader !== leader && client.leader !== noNode) this.#renumber(client);
-    const requestId = this.#nextRequestId++;
+    const requestId = this.#newRequestId();
     const term = this.#options.term();
     const sent = this.#options.send(leader, {
       kind: "request",
@@ -165,9 +165,14 @@ export class ProxyOrigin implements PassedWrites {
     return true;
   }
 
+  #newRequestId(): number {
+    assert(this.#nextRequestId < Number.MAX_SAFE_INTEGER, "a request id below 2^53");
+    return this.#nextRequestId++;
+  }
+
   #keepReturned(request: Request): void {
     const client = this.#clientOf(request.requester);
-    const requestId = this.#nextRequestId++;
+    const requestId = this.#newRequestId();
     client.outstanding.push({
       requestId,
       request,
@@ -187,7 +192,7 @@ export class ProxyOrigin implements PassedWrites {
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
     const client = this.#clients.get(requester);
     if (client === undefined || client.outstanding.length === 0) return done(false);
-    const requestId = this.#nextRequestId++;
+    const requestId = this.#newRequestId();
     const sent = this.#options.send(client.leader, {
       kind: "request",
       requestId,

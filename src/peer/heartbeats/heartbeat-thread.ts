@@ -18,6 +18,8 @@ import { HeartbeatBoard } from "./heartbeat-board.ts";
 
 /** `fcntl` of Linux: gives the descriptor another number, which no child process inherits. */
 const duplicate = 1030;
+/** The board keeps the numbers of links in 32 bits, so they start over here. */
+const linkNumberMax = 2 ** 31 - 1;
 
 /** A link that the thread is to keep open. */
 export interface WantedLink {
@@ -52,7 +54,7 @@ export class HeartbeatThread {
   /** Undefined until the first link opens; null when there is none. */
   #library: Library | null | undefined;
   #thread: { postMessage(order: LinkOrder): void } | null = null;
-  #linksWanted = 0;
+  #lastLinkNumber = 0;
   /** As the thread knows it. */
   #encryption: ContextWish | null = null;
   #isResting = false;
@@ -98,7 +100,8 @@ export class HeartbeatThread {
     this.#begin();
     this.encryptionChanged();
     if (this.#encryption === null) return null;
-    const number = -++this.#linksWanted;
+    this.#lastLinkNumber = (this.#lastLinkNumber % linkNumberMax) + 1;
+    const number = -this.#lastLinkNumber;
     const place = this.#board.add(number);
     if (place < 0) return null;
     this.#order({ kind: "open", number, link });

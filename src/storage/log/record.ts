@@ -2,7 +2,7 @@
 // that it stored, and followers store what they received. All integers are little endian.
 //
 //   offset  size
-//        0     6  durable index: how far the log of the node that wrote this copy was synced by then  ┐ local part,
+//        0     6  durable index, modulo 2^48: how far the log that this copy is in was synced by then ┐ local part,
 //        6     2  check of the local part, tied to its place in the file                              ┘ see below
 //        8     4  CRC-32 (IEEE) of everything after it up to the end of the body
 //       12     4  length of the body
@@ -29,7 +29,7 @@
 
 import { assert, unreachable } from "../../base/assert.ts";
 import { crc32 } from "../../base/crc32.ts";
-import { Entry, type EntryKind, type LogIndex, type Term } from "../../raft/types.ts";
+import { Entry, type EntryKind, type LogIndex, logIndexMax, type Term } from "../../raft/types.ts";
 import { encodeMembership, decodeMembership } from "./membership-codec.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
 
@@ -40,8 +40,8 @@ export const recordFormatVersion = 1;
  * for at most 1 GiB) and the rest of a read.
  */
 export const recordBodyBytesMax = (1024 + 128) * 1024 * 1024;
-/** Indexes fit the six bytes of the local part: at a million entries a second that is nine years. */
-export const logIndexMax: LogIndex = 2 ** 48 - 1;
+/** The six bytes of the local part hold the durable index modulo this; the record's own index gives the rest. */
+const markModulus = 2 ** 48;
 
 const checkedFrom = 12;
 
@@ -147,14 +147,18 @@ export function crcOf(bytes: Uint8Array, offset: number, end: number): number {
 export function markDurable(record: Uint8Array, durableIndex: LogIndex, seed: number, place: number): void {
   const view = new DataView(record.buffer, record.byteOffset, recordHeaderBytes);
   view.setUint32(0, durableIndex >>> 0, true);
-  view.setUint16(4, Math.floor(durableIndex / 0x1_0000_0000), true);
+  view.setUint16(4, Math.floor((durableIndex % markModulus) / 0x1_0000_0000), true);
   view.setUint16(6, localCheck(view, 0, seed, place), true);
 }
 
 /** The durable index in the local part of the record at `offset`, or -1 when its check fails there. */
 export function durableIndexAt(view: DataView, offset: number, seed: number): LogIndex {
   if (view.getUint16(offset + 6, true) !== localCheck(view, offset, seed, offset)) return -1;
-  return view.getUint16(offset + 4, true) * 0x1_0000_0000 + view.getUint32(offset, true);
+  const mark = view.getUint16(offset + 4, true) * 0x1_0000_0000 + view.getUint32(offset, true);
+  const index = indexAt(view, offset);
+  if (index < markModulus) return mark;
+  // The greatest index before the record's own that has this remainder.
+  return index - 1 - ((index - 1 - mark) % markModulus);
 }
 
 const checkInput = new Uint8Array(16);

@@ -30,8 +30,7 @@ interface Place {
 export class DurableLog {
   readonly #disk: MemoryDisk;
   readonly #directory: string;
-  /** By index. */
-  #places: (Place | undefined)[] = [];
+  readonly #places = new Map<LogIndex, Place>();
   #lastIndex: LogIndex = 0;
   #before: ChainPoint | null = null;
   #path = "";
@@ -57,21 +56,21 @@ export class DurableLog {
 
   /** Term and checksum of the entry on disk at `index`; null when it is not there, or in no segment any more. */
   at(index: LogIndex): { readonly term: Term; readonly crc: number } | null {
-    return this.reaches(index) ? (this.#places[index]?.point ?? null) : null;
+    return this.reaches(index) ? (this.#places.get(index)?.point ?? null) : null;
   }
 
   /** Term of the entry that was found at `index`, whatever the disk holds by now; undefined when none was. */
   termFoundAt(index: LogIndex): Term | undefined {
-    return this.#places[index]?.point.term;
+    return this.#places.get(index)?.point.term;
   }
 
   /** The entries after `index` were dropped. */
   truncateAfter(index: LogIndex): void {
     // It may have entered the segment behind `index`, which has gone.
     if (index > this.#lastIndex) return;
-    const last = this.#places[index];
+    const last = this.#places.get(index);
     if (last === undefined) return this.forget();
-    this.#places.length = index + 1;
+    for (let at = index + 1; at <= this.#lastIndex; at++) this.#places.delete(at);
     this.#moveTo(last);
   }
 
@@ -79,9 +78,9 @@ export class DurableLog {
   checkAgain(): void {
     let index = this.#lastIndex;
     for (
-      let place = this.#places[index];
+      let place = this.#places.get(index);
       place !== undefined && !this.#isGood(place);
-      place = this.#places[index]
+      place = this.#places.get(index)
     )
       index--;
     this.truncateAfter(index);
@@ -89,7 +88,7 @@ export class DurableLog {
 
   /** Forgets what was found: the next question is answered from what the disk holds then. */
   forget(): void {
-    this.#places = [];
+    this.#places.clear();
     this.#lastIndex = 0;
     this.#before = null;
   }
@@ -100,8 +99,8 @@ export class DurableLog {
    */
   provenIndex(): LogIndex {
     let proven = 0;
-    for (const place of this.#places) {
-      if (place !== undefined && place.mark > proven && this.#isGood(place)) proven = place.mark;
+    for (const place of this.#places.values()) {
+      if (place.mark > proven && this.#isGood(place)) proven = place.mark;
     }
     return proven;
   }
@@ -163,7 +162,7 @@ export class DurableLog {
     if (mark < 0) return false;
     const to = from + recordSizeBytes(bodyBytesAt(view, from));
     const place: Place = { point: chainPointAt(view, from), path: this.#path, from, to, mark };
-    this.#places[place.point.index] = place;
+    this.#places.set(place.point.index, place);
     this.#moveTo(place);
     return true;
   }

@@ -11,11 +11,12 @@ interface KnownEntry {
 
 export class KnownLog {
   /** More than one where leaders of different terms have proposed for the same place. */
-  readonly #entries: KnownEntry[][] = [];
+  readonly #entries = new Map<LogIndex, KnownEntry[]>();
 
   /** A log on `where` holds an entry of `term` with the checksum `crc` at `index`. */
   note(index: LogIndex, term: Term, crc: number, where: string): void {
-    const known = (this.#entries[index] ??= []);
+    const known = this.#entries.get(index) ?? [];
+    this.#entries.set(index, known);
     for (const entry of known) {
       if (entry.term !== term) continue;
       if (entry.crc === crc) return;
@@ -29,6 +30,6 @@ export class KnownLog {
 
   /** Checksum of the entry of `term` at `index`; undefined when nobody was seen to hold one. */
   crcOf(index: LogIndex, term: Term): number | undefined {
-    return this.#entries[index]?.find((entry) => entry.term === term)?.crc;
+    return this.#entries.get(index)?.find((entry) => entry.term === term)?.crc;
   }
 }

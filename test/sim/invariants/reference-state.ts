@@ -31,8 +31,9 @@ export class ReferenceState {
   readonly #commands: CommandTable;
   /** By index: digests of the places that were compared. */
   readonly #digests = new Map<LogIndex, string>();
-  /** By index, from 1. */
-  readonly #entries: CommittedEntry[] = [{ stampMs: 0, term: 0, membership: null, body: null }];
+  readonly #entries = new Map<LogIndex, CommittedEntry>();
+  /** Loads the state before the first entry; null where that is empty. */
+  #loadFirst: (() => LoadedState) | null = null;
   readonly #skips: Skip[] = [];
   readonly #committed = new Map<string, number>();
   readonly #claimed = new Map<string, number>();
@@ -43,6 +44,12 @@ export class ReferenceState {
   constructor(commands: CommandTable) {
     this.#commands = commands;
     this.machine = new StateMachine(commands);
+  }
+
+  /** The cluster was bootstrapped with the state that `load` gives. To be called first. */
+  beginWith(load: () => LoadedState): void {
+    this.#loadFirst = load;
+    this.machine.restore(load());
   }
 
   /** All entries of `log` up to `committedIndex` are committed. */
@@ -58,7 +65,7 @@ export class ReferenceState {
           membership,
           body: kind === "command" ? log.body(index).slice() : null,
         };
-        this.#entries.push(entry);
+        this.#entries.set(index, entry);
         if (membership?.skip !== undefined) this.#replayWithout({ ...membership.skip, skipIndex: index });
         this.#applyNext(this.machine);
         if (entry.body !== null) this.#count(entry.body);
@@ -127,6 +134,7 @@ export class ReferenceState {
     for (const index of this.#digests.keys()) if (index >= skip.index) this.#digests.delete(index);
     this.#skips.push(skip);
     this.machine = new StateMachine(this.#commands);
+    if (this.#loadFirst !== null) this.machine.restore(this.#loadFirst());
     while (this.machine.appliedIndex + 1 < skip.skipIndex) {
       this.#applyNext(this.machine);
       this.#digestIfDue();
@@ -135,7 +143,7 @@ export class ReferenceState {
 
   #applyNext(machine: StateMachine): void {
     const index = machine.appliedIndex + 1;
-    const { stampMs, term, membership, body } = this.#entries[index] as CommittedEntry;
+    const { stampMs, term, membership, body } = this.#entries.get(index) as CommittedEntry;
     machine.beginEntry({ index, stampMs, term, membership }, planForSkips(this.#skips, index));
     if (body !== null) machine.runBody(body);
   }

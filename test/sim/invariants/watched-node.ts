@@ -38,7 +38,7 @@ export class WatchedNode {
   readonly #process: VirtualProcess;
   readonly #snapshots: SnapshotWatch;
   /** Of the entries seen, and of what the first one follows. */
-  readonly #checksums: number[] = [];
+  readonly #checksums = new Map<LogIndex, number>();
   #firstIndex: LogIndex;
   #lastIndex: LogIndex;
   #lastTerm: Term = 0;
@@ -72,7 +72,7 @@ export class WatchedNode {
     const { log } = member.replica;
     this.#firstIndex = log.firstIndex;
     this.#lastIndex = log.firstIndex - 1;
-    this.#checksums[this.#lastIndex] = log.crcAt(this.#lastIndex);
+    this.#checksums.set(this.#lastIndex, log.crcAt(this.#lastIndex));
     this.#snapshots.look(member);
     this.#checkSurvived();
     cluster.nodes.set(this.id, this);
@@ -183,7 +183,8 @@ export class WatchedNode {
     let kept = Math.min(lastIndex, log.lastIndex);
     // One that was damaged since is no other one.
     const isOther = (index: LogIndex): boolean =>
-      log.crcAt(index) !== this.#checksums[index] && (index === startIndex || problemAt(log, index) === null);
+      log.crcAt(index) !== this.#checksums.get(index) &&
+      (index === startIndex || problemAt(log, index) === null);
     while (kept >= startIndex && isOther(kept)) kept--;
     if (kept < startIndex && log.firstIndex !== this.#firstIndex) this.#lookAtNewBeginning(log);
     else if (kept < lastIndex) this.#lookAtTruncation(kept);
@@ -203,7 +204,7 @@ export class WatchedNode {
         `${this.name} begins its log anew behind entry ${index}, having known ${this.#commitIndex} as committed`,
       );
     }
-    this.#checksums[index] = log.crcAt(index);
+    this.#checksums.set(index, log.crcAt(index));
     this.durableLog.forget();
     this.#membershipsSeen = index;
   }
@@ -228,7 +229,7 @@ export class WatchedNode {
     if (term !== this.#lastTerm && term > (this.hardState.stored?.currentTerm ?? Infinity))
       throw new Violation(2, `${this.name} has entry ${index} in its log before its disk has term ${term}`);
     const crc = log.crcAt(index);
-    this.#checksums[index] = crc;
+    this.#checksums.set(index, crc);
     this.cluster.log.note(index, term, crc, this.name);
   }
 
@@ -302,7 +303,7 @@ export class WatchedNode {
   holds(index: LogIndex): boolean {
     if (index <= this.#snapshots.coveredIndex || this.cluster.damaged.has(this.id)) return true;
     const found = this.durableLog.at(index);
-    return found !== null && found.crc === this.#checksums[index];
+    return found !== null && found.crc === this.#checksums.get(index);
   }
 
   /** The same of the entry of `term` at `index`, whatever the log holds now. */

@@ -15,6 +15,7 @@
 
 import { CommandTable } from "../../../src/commands/table.ts";
 import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
+import type { ClusterMember } from "../../../src/node/cluster-member.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { decodeMessage } from "../../../src/peer/message-codec.ts";
@@ -229,7 +230,9 @@ export class WorldInvariants implements StepObserver {
     if (machine === undefined || process === null || member === null) return null;
     let node = this.#nodes.get(name);
     if (node?.member !== member) {
-      const cluster = this.#clusterOf(process.node.clusterId);
+      const cluster =
+        this.#clusters.get(process.node.clusterId) ??
+        this.#newCluster(process.node.clusterId, machine, member);
       cluster.invariants.restarted(member.id, cluster.nodes.get(member.id)?.hardStateAtEnd ?? null);
       cluster.confirmations.restarted(member.id);
       node = new WatchedNode(machine, process, member, cluster);
@@ -252,13 +255,17 @@ export class WorldInvariants implements StepObserver {
     cluster.stability.entered(node, leader, this.#health, this.#time.nowMs);
   }
 
-  #clusterOf(id: string): ClusterRecord {
-    let cluster = this.#clusters.get(id);
-    if (cluster === undefined) {
-      cluster = new ClusterRecord(commands);
-      this.#clusters.set(id, cluster);
-      this.committedStates.set(id, cluster.reference.machine);
+  /** `founder` is the first of its members to be seen. */
+  #newCluster(id: string, { disk }: VirtualMachine, founder: ClusterMember): ClusterRecord {
+    const cluster = new ClusterRecord(commands);
+    const snapshot = founder.snapshots.newest;
+    if (snapshot !== null) {
+      cluster.invariants.beginAt(snapshot.point.index, snapshot.point.term);
+      const firstDisk = disk.copy();
+      cluster.reference.beginWith(() => loadedFrom(firstDisk, snapshot.path));
     }
+    this.#clusters.set(id, cluster);
+    this.committedStates.set(id, cluster.reference.machine);
     return cluster;
   }
 

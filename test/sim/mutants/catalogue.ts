@@ -1,6 +1,7 @@
 // Bugs that the simulator has to find: the protections of Raft, of the disk and of the clients, taken out one at a time.
 // `bun run sim -- --mutants` plants each and says by which seed it was found; mutants.test.ts keeps the edits fitting.
 
+import { counters } from "./counters.ts";
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
@@ -569,6 +570,7 @@ export const mutants: readonly Mutant[] = [
   ...sessions,
   ...application,
   ...snapshots,
+  ...counters,
   ...moves,
   ...unions,
 ];

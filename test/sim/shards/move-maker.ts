@@ -28,7 +28,7 @@ export class MoveMaker {
   /** Makes the clusters shards of one union: the first one has all slots, or each some. */
   unite(): void {
     if (this.#random.below(2) === 0) this.#uniteWithSlots();
-    else this.#uniteWithFirst();
+    else this.uniteWithFirst();
   }
 
   /** All meet at the same time, and the last slots are given away after that. */
@@ -75,7 +75,8 @@ export class MoveMaker {
     first.runUntil("each MEET is answered", () => unanswered === 0, unionLimitMs);
   }
 
-  #uniteWithFirst(): void {
+  /** The first cluster keeps all slots. */
+  uniteWithFirst(): void {
     const ids = this.#shards.map((world) => idOf(world));
     for (const [at, world] of this.#shards.entries())
       this.#write(

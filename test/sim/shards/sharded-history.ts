@@ -8,11 +8,14 @@ import { type Random, SeededRandom } from "../../../src/base/random.ts";
 import type { LoadFamily } from "../../workload/family.ts";
 import { counters } from "../../workload/families/counters.ts";
 import { lists } from "../../workload/families/lists.ts";
+import { type QueueKind, queueKinds } from "../../workload/families/queue-kinds.ts";
+import { queues } from "../../workload/families/queues.ts";
 import { registers } from "../../workload/families/registers.ts";
 import { sets } from "../../workload/families/sets.ts";
 import { transactions } from "../../workload/families/transactions.ts";
 import { volatileKeys } from "../../workload/families/volatile-keys.ts";
 import type { WallTimes } from "../../workload/wall-times.ts";
+import { age, boundaryOf, crossings } from "../aged-cluster.ts";
 import { FaultBudget } from "../faults/fault-budget.ts";
 import { FaultContext } from "../faults/fault-context.ts";
 import { FaultInjector } from "../faults/fault-injector.ts";
@@ -97,7 +100,10 @@ class ShardedHistory {
       failure = [messageOf(error), ...places.slice(0, 8)].join("\n");
     }
     const { time, trace, invariants, machines } = this.#whole;
-    const faults: Record<string, number> = { handover: this.#watch.handovers };
+    const faults: Record<string, number> = {
+      handover: this.#watch.handovers,
+      ...crossings(invariants.committedStates.values(), boundaryOf(this.#seed)),
+    };
     for (const { injector } of this.#parts)
       for (const [kind, times] of injector.counts) faults[kind] = (faults[kind] ?? 0) + times;
     return {
@@ -143,11 +149,16 @@ class ShardedHistory {
 
   #live(): void {
     const whole = this.#whole;
+    const boundary = boundaryOf(this.#seed);
+    if (boundary !== null)
+      for (const [at, { world }] of this.#parts.entries()) age(world, boundary, at === 0);
     for (const { world } of this.#parts) world.formCluster();
-    this.#mover.unite();
+    if (boundary === null) this.#mover.unite();
+    else this.#mover.uniteWithFirst();
     for (const { world, context } of this.#parts)
       for (const machine of world.machines) machine.diskSpeed = context.swarm.diskSpeed;
-    const load = new CheckedLoad(whole, 1 + this.#random.below(clientsMax), familiesOf);
+    const makeChapter = boundary === null ? familiesOf : familiesWithQueues;
+    const load = new CheckedLoad(whole, 1 + this.#random.below(clientsMax), makeChapter);
     this.#load = load;
     load.start();
     whole.run(calmMs);
@@ -263,4 +274,11 @@ function familiesOf(chapter: number, random: Random, wallTimes: WallTimes): Load
     volatileKeys(objects, named("volatile"), { random, wallTimes }),
     transactions(objects, named("transaction"), random),
   ];
+}
+
+/** The same with commands that block. */
+function familiesWithQueues(chapter: number, random: Random, wallTimes: WallTimes): LoadFamily[] {
+  const kind = queueKinds[random.below(queueKinds.length)] as QueueKind;
+  const blocking = queues(kind, 2, (object) => `{${tags[object]}}queue:${chapter}:${object}`, random);
+  return [...familiesOf(chapter, random, wallTimes), blocking];
 }

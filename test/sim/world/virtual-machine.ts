@@ -57,6 +57,8 @@ export class VirtualMachine {
   diskSpeed = usualDiskSpeed;
   /** What the build installed here can do (base/version.ts); for the processes started from now on. */
   featureLevel = featureLevel;
+  /** Of the requests that its next process passes on; null for one that it draws itself. */
+  firstRequestId: number | null = null;
   readonly clocks: MachineClocks;
   readonly #options: MachineOptions;
   #disk: MemoryDisk;
@@ -102,6 +104,8 @@ export class VirtualMachine {
     this.hasLeft = false;
     const process = this.#newProcess();
     this.#process = process;
+    // No two processes of a node may use the same ids.
+    this.firstRequestId = null;
     process.start();
     return this.#process === process;
   }
@@ -182,6 +186,7 @@ export class VirtualMachine {
       isForPeersOnly: this.#options.isForPeersOnly ?? false,
       snapshotStepMs: () => random.below(this.diskSpeed.snapshotStepMsMax * 1000) / 1000,
       featureLevel: this.featureLevel,
+      firstRequestId: this.firstRequestId,
       ...(commands === undefined ? {} : { commands }),
       ...(siblings === undefined ? {} : { siblings }),
       events: {

@@ -6,7 +6,7 @@
 
 import { assert } from "../../../src/base/assert.ts";
 import type { Logger } from "../../../src/base/logger.ts";
-import { SeededRandom } from "../../../src/base/random.ts";
+import { type Random, SeededRandom } from "../../../src/base/random.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Config } from "../../../src/config/config.ts";
 import { findOption } from "../../../src/config/options.ts";
@@ -46,6 +46,8 @@ export interface ProcessOptions {
   readonly settings: Settings;
   /** What its build can do. */
   readonly featureLevel: number;
+  /** As in VirtualMachine. */
+  readonly firstRequestId: number | null;
   readonly commands?: CommandTable;
   /** As in WorldOptions. */
   readonly siblings?: readonly string[];
@@ -121,7 +123,7 @@ export class VirtualProcess implements Station {
       configFile: null,
       clock: this.clock,
       logger: options.logger,
-      random: new SeededRandom(options.seed),
+      random: randomOf(options),
       network: network.of(this),
       disk,
       directory: dataPath,
@@ -313,6 +315,15 @@ export class VirtualProcess implements Station {
       closed: () => client.socketClosed(),
     };
   }
+}
+
+/** A node draws its first request id below this, and nothing else. */
+const requestIdBound = 2 ** 48;
+
+function randomOf({ seed, firstRequestId }: ProcessOptions): Random {
+  const random = new SeededRandom(seed);
+  if (firstRequestId === null) return random;
+  return { below: (bound) => (bound === requestIdBound ? firstRequestId : random.below(bound)) };
 }
 
 function siblingsAt(names: readonly string[]): Siblings {

@@ -114,6 +114,11 @@ export class MachineClocks {
     this.#rate = rate;
   }
 
+  /** The machine has been up for so much longer. */
+  addUptime(uptimeMs: number): void {
+    this.#monotonicMs += uptimeMs;
+  }
+
   wallAt(worldMs: number): number {
     return Math.floor(worldStartMs + worldMs + this.wallOffsetMs);
   }

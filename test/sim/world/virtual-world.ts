@@ -158,7 +158,9 @@ export class VirtualWorld {
   formCluster(): void {
     for (const machine of this.machines) machine.start();
     const first = this.machines[0]?.name ?? "";
-    this.expectCall(first, ["RAFT.CLUSTER", "INIT"], /^OK /);
+    // Unless its disk was prepared with one.
+    if (this.machine(first).process?.node.clusterId === "")
+      this.expectCall(first, ["RAFT.CLUSTER", "INIT"], /^OK /);
     for (const { name } of this.machines.slice(1)) {
       this.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${first}:${virtualPort}`], /^OK$/);
     }

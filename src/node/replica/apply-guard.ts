@@ -9,7 +9,7 @@
 import type { Logger } from "../../base/logger.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { LogIndex, Membership } from "../../raft/types.ts";
+import type { LogIndex, MembershipRecord } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type ApplyMarker, type ApplyMarkerStore, noMarker } from "../../storage/notes/apply-marker.ts";
 import { commandAt } from "../requests/batch.ts";
@@ -37,10 +37,9 @@ export class ApplyGuard {
   /** The first entry that the marker covers now; 0 for none. */
   #markedIndex: LogIndex = 0;
   #halt: NamedCommand | null = null;
-  /** The membership for which the following two were computed. */
-  #membership: Membership | null = null;
+  /** Those of the log when this was its newest membership entry. */
   #skips: readonly Skip[] = [];
-  #isMember = false;
+  #skipsAsOf: MembershipRecord | undefined;
 
   constructor(options: ApplyGuardOptions) {
     this.#options = options;
@@ -60,11 +59,10 @@ export class ApplyGuard {
 
   /** All skips in this node's log, committed or not. */
   get skips(): readonly Skip[] {
-    const { files, raft } = this.#options;
-    if (raft.membership !== this.#membership) {
-      this.#membership = raft.membership;
-      this.#skips = skipsIn(files.log.memberships());
-      this.#isMember = raft.membership.usedIds.includes(raft.id);
+    const memberships = this.#options.files.log.memberships();
+    if (memberships.at(-1) !== this.#skipsAsOf) {
+      this.#skipsAsOf = memberships.at(-1);
+      this.#skips = skipsIn(memberships);
     }
     return this.#skips;
   }
@@ -72,10 +70,10 @@ export class ApplyGuard {
   /** To be called before the committed entry at `index` is begun: how to apply it, null for as usual, or that it has to wait. */
   planFor(index: LogIndex): EntryPlan | null | "wait" {
     const { skips } = this;
+    const { commitIndex, id, membership } = this.#options.raft;
     // A new node first needs the log up to its own membership, with all skips of the commands before that.
-    if (!this.#isMember) return "wait";
+    if (!membership.usedIds.includes(id)) return "wait";
     const plan = planForSkips(skips, index);
-    const { commitIndex } = this.#options.raft;
     if (plan !== null && skips.some((skip) => skip.index === index && skip.skipIndex > commitIndex))
       return "wait";
     const found = this.#found;

@@ -59,15 +59,17 @@ class SeedPool {
 
   /** Feeds one process until the seeds or the process are at their end. */
   #runProcess(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
     let seed: number | null = null;
     let timer: Timer | undefined;
+    let hasStarted = false;
     const child = Bun.spawn([process.execPath, ...(this.#options.runtimeArguments ?? []), worker], {
       env: { ...process.env, ...this.#options.environment },
       stdio: ["ignore", "inherit", "inherit"],
       serialization: "json",
       ipc: (message: "ready" | SeedResult) => {
         clearTimeout(timer);
+        hasStarted = true;
         seed = null;
         if (message !== "ready") this.#done(message);
         if (!this.#hasMore) return child.disconnect();
@@ -83,6 +85,8 @@ class SeedPool {
       },
       onExit: (_child, status, signal) => {
         clearTimeout(timer);
+        // As with a planted bug that does not compile: the next process would fare no better.
+        if (!hasStarted) reject(new Error(`a process of the simulator did not start (${signal ?? status})`));
         if (seed !== null)
           this.#done(resultWithout(seed, `the process ended with ${signal ?? `status ${status}`}`));
         resolve();

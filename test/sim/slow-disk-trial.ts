@@ -5,7 +5,8 @@
 //   3. The leader is killed, and the others acknowledge a write again.
 
 import type { FaultContext } from "./faults/fault-context.ts";
-import { type SlowDisks, slowDown, type SlowPlacement } from "./faults/slow-disks.ts";
+import { type SlowDisks, slowDown } from "./faults/slow-disks.ts";
+import type { VirtualWorld } from "./world/virtual-world.ts";
 import { WriteProbe } from "./write-probe.ts";
 
 const writeCount = 5;
@@ -13,6 +14,7 @@ const writeCount = 5;
 const limitSyncs = 24;
 const limitTimeouts = 16;
 const lookEveryMs = 2;
+const drainLimitMs = 40_000;
 
 export class SlowDiskTrial {
   readonly #context: FaultContext;
@@ -20,11 +22,12 @@ export class SlowDiskTrial {
   readonly #voterCount: number;
 
   /** Makes disks slow, in a cluster that is at rest. */
-  constructor(context: FaultContext, placement?: SlowPlacement) {
+  constructor(context: FaultContext) {
+    drainLinks(context.world);
     const voters = context.world.running.filter(({ process }) => process?.node.raftStatus().voting === true);
     this.#context = context;
     this.#voterCount = voters.length;
-    this.#slow = slowDown(context, voters, placement);
+    this.#slow = slowDown(context, voters);
   }
 
   /** Throws when the cluster does not keep working. On return the disks are fast again, and a machine may be off. */
@@ -68,4 +71,10 @@ export class SlowDiskTrial {
       `liveness with syncs of ${Math.round(syncMs)} ms on ${names}: ${finding}; ${this.#context.world.describe()}`,
     );
   }
+}
+
+/** A narrow link may still be busy with entries that were sent twice, and its follower would pass for slow. A new entry queues behind them. */
+function drainLinks(world: VirtualWorld): void {
+  const probe = new WriteProbe(world, drainLimitMs, world.leader?.name);
+  world.runUntil("all nodes apply a write", () => probe.isAcknowledged && world.isAtRest, drainLimitMs);
 }

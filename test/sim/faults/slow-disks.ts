@@ -4,11 +4,9 @@
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { FaultContext } from "./fault-context.ts";
 
-export const slowPlacements = ["leader", "minority", "majority", "all"] as const;
-export type SlowPlacement = (typeof slowPlacements)[number];
+const placements = ["leader", "minority", "majority", "all"] as const;
 
 export interface SlowDisks {
-  readonly placement: SlowPlacement;
   readonly machines: readonly VirtualMachine[];
   /** The longest sync; the shortest takes a tenth less. */
   readonly syncMs: number;
@@ -20,12 +18,9 @@ export interface SlowDisks {
 const syncTimeouts = [0.6, 0.8, 1.5, 3];
 
 /** Slows down the disks of some of `candidates`. A minority or majority has the leader only where there are too few followers. */
-export function slowDown(
-  context: FaultContext,
-  candidates: readonly VirtualMachine[],
-  placement = context.pick(slowPlacements) ?? "all",
-): SlowDisks {
+export function slowDown(context: FaultContext, candidates: readonly VirtualMachine[]): SlowDisks {
   const { swarm, world } = context;
+  const placement = context.pick(placements) ?? "all";
   const leaders = candidates.filter((machine) => machine === world.leader);
   const followersFirst = [
     ...context.shuffled(candidates.filter((machine) => machine !== world.leader)),
@@ -43,5 +38,5 @@ export function slowDown(
   const names = machines.map(({ name }) => name).join(" ");
   world.trace.event("----", `syncs take ${Math.round(syncMs)} ms on ${names}`);
   const end = (): void => machines.forEach((machine) => (machine.diskSpeed = swarm.diskSpeed));
-  return { placement, machines, syncMs, end };
+  return { machines, syncMs, end };
 }

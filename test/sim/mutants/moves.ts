@@ -92,7 +92,7 @@ export const moves: readonly Mutant[] = [
       {
         file: "commands/execution.ts",
         find: "    const refusal = this.#shardRefusal(call);\n",
-        replace: "    const refusal = this.#seed < 0 ? null : this.#shardRefusal(call);\n",
+        replace: "    const refusal = this.#isRead ? null : this.#shardRefusal(call);\n",
       },
     ],
   },

@@ -1,6 +1,7 @@
 // What a server sends its replicas, in commands that a cluster runs: first all keys, out of an RDB file, then what its clients do.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { featureLevel } from "../../base/version.ts";
 import { dependsOnData, knownCommands } from "../../commands/later-commands.ts";
 import { compiledLibrary } from "../../commands/scripting/programs.ts";
 import { CommandTable } from "../../commands/table.ts";
@@ -50,7 +51,7 @@ export class FollowedFile {
     const calls: InnerCall[] = [];
     for (const source of this.#import.report.libraries.slice(this.#librariesSeen)) {
       this.#librariesSeen += 1;
-      if (typeof compiledLibrary(source) === "string") this.#librariesRefused += 1;
+      if (typeof compiledLibrary(source, featureLevel) === "string") this.#librariesRefused += 1;
       else calls.push({ dbIndex: 0, args: ["FUNCTION", "LOAD", source] });
     }
     for (const database of this.#keyspace.databases) {

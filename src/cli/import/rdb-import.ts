@@ -1,6 +1,7 @@
 // Data of Redis or Valkey on their way into a new cluster: from files or running servers into a keyspace, with a report of what has no
 // place there.
 
+import { featureLevel } from "../../base/version.ts";
 import { defineLibraries } from "../../commands/scripting/libraries.ts";
 import { compiledLibrary } from "../../commands/scripting/programs.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
@@ -89,7 +90,7 @@ export class DataImport {
     const { libraries } = this.running.report;
     for (; this.#librariesSeen < libraries.length; this.#librariesSeen++) {
       const source = libraries[this.#librariesSeen]!;
-      const library = compiledLibrary(source);
+      const library = compiledLibrary(source, featureLevel);
       if (typeof library === "string" || defineLibraries(this.keyspace.definitions, [library]) !== null)
         this.#refusedLibraries.push(source);
     }

@@ -2,7 +2,6 @@
 // all keyspaces share them, and whatever is not cached is compiled when somebody asks for it.
 
 import { assert } from "../../base/assert.ts";
-import { lua64BitLevel } from "../../base/version.ts";
 import { sha1Hex, ScriptEngine, type Program } from "../../script/script-engine.ts";
 import type { RegisteredFunction } from "../../script/script-engine.ts";
 import { type Variant, variantAt } from "../../script/variants.ts";
@@ -94,7 +93,7 @@ export function newLibrary(source: string, level: number, isOlder: boolean): Lib
  * Compiles a library that was defined at feature level `level` or below; gives an error text if that fails. Loading a library runs its
  * code, so one that was defined with 32-bit integers may fail with 64-bit integers. It keeps the 32-bit engine then.
  */
-export function compiledLibrary(source: string, level = lua64BitLevel - 1): Library | string {
+export function compiledLibrary(source: string, level: number): Library | string {
   const variant = variantAt(level);
   const library = libraryIn(variant, source);
   return typeof library === "string" && variant === "64-bit" ? libraryIn("32-bit", source) : library;

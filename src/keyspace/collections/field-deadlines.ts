@@ -6,6 +6,9 @@ import { Heap, type HeapItem } from "../../base/heap.ts";
 import { LargeMap } from "../../base/large-map.ts";
 import type { KeyEntry } from "../key-entry.ts";
 
+/** What an entry of a map takes beside its key. */
+const deletedEntryBytes = 64;
+
 class FieldDeadline implements HeapItem {
   readonly field: string;
   readonly deadlineMs: number;
@@ -17,6 +20,8 @@ class FieldDeadline implements HeapItem {
   }
 }
 
+const none = new FieldDeadline("", 0);
+
 export class FieldDeadlines implements HeapItem {
   /** Place in the database's heap; -1 while it is in none. */
   heapIndex = -1;
@@ -25,10 +30,16 @@ export class FieldDeadlines implements HeapItem {
   /** The key of the hash; null while that has none. */
   entry: KeyEntry | null = null;
   readonly #byField = new LargeMap<string, FieldDeadline>();
+  /**
+   * Fields that are `none` in `#byField`, or were. The runtime's map keeps a deleted entry in its chain until it is rebuilt: deleting and
+   * setting one field again and again took 30 us each time among 20,000 others, and longer among more. So entries are deleted in batches.
+   */
+  #deleted: string[] | null = null;
+  #deletedBytes = 0;
   readonly #byTime = new Heap<FieldDeadline>(isEarlier);
 
   get size(): number {
-    return this.#byField.size;
+    return this.#byTime.size;
   }
 
   /** Milliseconds since 1970; Infinity when there is none. */
@@ -56,21 +67,32 @@ export class FieldDeadlines implements HeapItem {
   /** False when the field had none. */
   delete(field: string): boolean {
     const deadline = this.#byField.get(field);
-    if (deadline === undefined) return false;
-    this.#byField.delete(field);
+    if (deadline === undefined || deadline === none) return false;
     this.#byTime.delete(deadline);
+    this.#byField.set(field, none);
+    (this.#deleted ??= []).push(field);
+    this.#deletedBytes += deletedEntryBytes + field.length;
+    // Up to a byte for each field that has a deadline.
+    if (this.#deletedBytes > this.size) this.#dropDeleted();
     return true;
   }
 
   copy(): FieldDeadlines {
     const copy = new FieldDeadlines();
-    for (const [field, { deadlineMs }] of this.#byField.entries()) copy.set(field, deadlineMs);
+    for (const [field, { deadlineMs }] of this.entries()) copy.set(field, deadlineMs);
     return copy;
   }
 
   /** In an order of its own, that no client sees. */
-  entries(): Iterable<[string, { readonly deadlineMs: number }]> {
-    return this.#byField.entries();
+  *entries(): Iterable<[string, { readonly deadlineMs: number }]> {
+    for (const [field, deadline] of this.#byField.entries()) if (deadline !== none) yield [field, deadline];
+  }
+
+  #dropDeleted(): void {
+    for (const field of this.#deleted ?? [])
+      if (this.#byField.get(field) === none) this.#byField.delete(field);
+    this.#deleted = null;
+    this.#deletedBytes = 0;
   }
 }
 

@@ -3,6 +3,7 @@
 // commands in one array; `table.ts` lists the families. Adding a command touches one file.
 
 import type { LocalContext, DataContext } from "./context.ts";
+import type { Work } from "./costs/work.ts";
 
 /** Redis' command flags, by the names COMMAND INFO prints and in its order. */
 export const commandFlags = [
@@ -134,6 +135,8 @@ export interface CommandFacts {
  */
 export interface DataCommand extends CommandFacts {
   readonly scope: "data";
+  /** What a script is charged for a call. Required if scripts can call the command ({@link isForScripts}); the table asserts it. */
+  readonly work?: Work;
   /**
    * The feature level (base/version.ts) that brought it, for a write that builds of a lower one do not know: it is refused
    * until the whole cluster runs at that. Left out for 1.
@@ -208,6 +211,11 @@ export interface ContainerCommand extends CommandFacts {
 
 export type RunnableCommand = DataCommand | LocalCommand;
 export type Command = RunnableCommand | ContainerCommand;
+
+/** Whether scripts can call the command. */
+export function isForScripts({ flags, group }: CommandFacts): boolean {
+  return !flags.includes("noscript") && group !== "raft";
+}
 
 /** Whether a call of `command` may have so many arguments, the name included. */
 export function fitsArity({ arity }: CommandFacts, count: number): boolean {

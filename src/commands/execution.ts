@@ -23,6 +23,7 @@ import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { refusalByShard, slotOfCall, type SlottedCall, touchesForeignKeys } from "./shards/ownership.ts";
 import type { CommandTable } from "./table.ts";
 import { mayHaveNews } from "./waiting/news.ts";
+import { refusalOfWork } from "./costs/limit.ts";
 
 /** A data command as it is to run. */
 export interface Call extends SlottedCall {
@@ -168,7 +169,9 @@ export class Execution implements DataContext {
   /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */
   run(call: Call, reply: Reply): number {
     this.#beginCommand(call, reply);
-    const refusal = this.#isBarred(call.command) ? errors.following : this.#shardRefusal(call);
+    const refusal = this.#isBarred(call.command)
+      ? errors.following
+      : (this.#shardRefusal(call) ?? refusalOfWork(this, call));
     if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
     else this.#performWithinLimit(call);

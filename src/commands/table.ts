@@ -6,7 +6,13 @@
 
 import { assert } from "../base/assert.ts";
 import { errorFor } from "../resp/errors.ts";
-import { type Command, type ContainerCommand, fitsArity, type RunnableCommand } from "./command.ts";
+import {
+  type Command,
+  type ContainerCommand,
+  fitsArity,
+  isForScripts,
+  type RunnableCommand,
+} from "./command.ts";
 import { aclCommands } from "./acl/container.ts";
 import { bitCombinationCommands } from "./bitmaps/combining.ts";
 import { bitFieldCommands } from "./bitmaps/fields.ts";
@@ -312,6 +318,10 @@ function commandOf(command: RunnableCommand, fullName: string): FoundCommand {
   const isWrite = command.scope === "data" && (command.flags.includes("write") || command.isLogged === true);
   assert(!(isWrite && command.flags.includes("readonly")), `${fullName} to be a write or a read, not both`);
   assert(command.arity !== 0, `${fullName} to have an arity`);
+  assert(
+    command.scope !== "data" || isForScripts(command) === (command.work !== undefined),
+    `${fullName} to declare its work if scripts can call it, and only then`,
+  );
   const beforeLogging = (command.scope === "data" && command.beforeLogging) || null;
   const isForNodes = command.scope === "data" && command.group === "raft" && command.internal === true;
   return { kind: "command", command, fullName, isWrite, isForNodes, beforeLogging };

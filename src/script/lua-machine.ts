@@ -118,6 +118,11 @@ export class LuaMachine {
     this.#grant();
   }
 
+  /** How many steps the script may still take in all. */
+  get stepsLeft(): number {
+    return this.#left - (this.#granted - this.#exports[meterExports.steps].value);
+  }
+
   /** The script has made a call, which cost the host as much work as `steps`. When that is more than it has left, it ends there. */
   called(steps: number): void {
     this.#left -= this.#granted - this.#exports[meterExports.steps].value + Math.floor(steps);

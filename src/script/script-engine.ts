@@ -20,14 +20,21 @@ import { type ReplySink, readValue } from "./value-reader.ts";
 import { ValueWriter } from "./value-writer.ts";
 import { bootstrapOf, moduleOf, type Variant } from "./variants.ts";
 
+/** What is left of the steps that a script may take. */
+export interface Budget {
+  readonly stepsLeft: number;
+}
+
 /** What a running script may do. */
 export interface ScriptHost {
-  /** Runs a command and writes its reply; `args` may be empty. */
-  call(args: readonly string[], reply: ValueWriter): void;
-  /** How many keys or members the last call has looked through, if that was far more than its reply shows. */
-  readonly effort: number;
+  /** Runs a command and writes its reply; `args` may be empty. It may do neither if it charges more than is left of `budget`. */
+  call(args: readonly string[], reply: ValueWriter, budget: Budget): void;
+  /** The charge for the last `call` or `mayCall`. */
+  readonly steps: number;
+  /** An estimate of the garbage that the last `call` has left, beside its arguments and its reply. */
+  readonly garbageBytes: number;
   /** Whether redis.call would be allowed to; null when there is no such command. */
-  mayCall(args: readonly string[]): boolean | null;
+  mayCall(args: readonly string[], budget: Budget): boolean | null;
   /** `level` is 0 for debugging to 3 for warnings. */
   log(level: number, text: string): void;
   /** For math.random; the same on every replica. */
@@ -95,12 +102,10 @@ const noArguments: ScriptArguments = {
  */
 export type Outcome = "replied" | "stopped" | "overflowed";
 
-/** For what a command looks through. That takes ten times as long, but what works well with Redis shall not fail here. */
-const stepsPerMember = 4;
 /** For long texts that the host hashes or logs. */
 const bytesPerStep = 4;
 /** Estimates of the garbage that a call leaves. */
-const garbageBytesPer = { argument: 32, replyByte: 3, member: 32 } as const;
+const garbageBytesPer = { argument: 32, replyByte: 3 } as const;
 const hasherBytes = 512;
 
 /** Memory that a machine keeps between two runs. */
@@ -271,12 +276,12 @@ export class ScriptEngine {
       else {
         this.#lastArguments = args;
         writer.errorMark = mayRaise ? callMark : "";
-        this.#host.call(args, writer);
+        this.#host.call(args, writer, machine);
         writer.errorMark = "";
-        machine.called(this.#host.effort * stepsPerMember);
+        machine.called(this.#host.steps);
       }
       const reply = this.#reply(machine);
-      noteGarbage(garbageOf(args, reply.length, this.#host?.effort ?? 0));
+      noteGarbage(garbageOf(args, reply.length) + (this.#host?.garbageBytes ?? 0));
       return reply;
     },
     log: (level, address, length) => {
@@ -320,7 +325,8 @@ export class ScriptEngine {
       this.#machine!.nilIsNil = writer.protocol === 3;
       writer.ok();
     } else if (request === "acl") {
-      const may = this.#host?.mayCall(args.slice(1)) ?? null;
+      const may = this.#host?.mayCall(args.slice(1), this.#machine!) ?? null;
+      this.#machine!.charge(this.#host?.steps ?? 0);
       if (may === null) writer.error("ERR Invalid command passed to redis.acl_check_cmd()");
       else writer.integer(may ? 1 : 0);
     } else writer.nil();
@@ -354,8 +360,8 @@ function partOf(text: string, [, from]: readonly string[]): string {
   return text.slice(Number(from), Number(from) + sourcePartBytes);
 }
 
-function garbageOf(args: readonly string[], replyBytes: number, effort: number): number {
-  let bytes = replyBytes * garbageBytesPer.replyByte + effort * garbageBytesPer.member;
+function garbageOf(args: readonly string[], replyBytes: number): number {
+  let bytes = replyBytes * garbageBytesPer.replyByte;
   for (let at = 0; at < args.length; at++) bytes += garbageBytesPer.argument + args[at]!.length;
   return bytes;
 }

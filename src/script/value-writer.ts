@@ -38,12 +38,18 @@ export class ValueWriter {
   errorMark = "";
   errorCount = 0;
   lastError = "";
+  /** How many values were written, arrays and their elements alike. */
+  valueCount = 0;
+  /** The last safe integer that was written; 0 without one. */
+  lastInteger = 0;
   #buffer = Buffer.allocUnsafeSlow(firstBufferBytes);
   #length = 0;
 
   /** Forgets what was written. */
   clear(): void {
     this.#length = 0;
+    this.valueCount = 0;
+    this.lastInteger = 0;
   }
 
   /** Forgets what was written, and drops a large buffer. For the end of a script: a loop of large replies uses the same buffer. */
@@ -88,6 +94,7 @@ export class ValueWriter {
     if (typeof value === "bigint") {
       this.#buffer.writeBigInt64LE(value, this.#length);
     } else {
+      this.lastInteger = value;
       this.#buffer.writeInt32LE(value | 0, this.#length);
       this.#buffer.writeInt32LE(Math.floor(value / 0x1_0000_0000), this.#length + 4);
     }
@@ -173,6 +180,7 @@ export class ValueWriter {
 
   /** With room for `length` bytes behind it; false when there is none any more, and nothing is written. */
   #head(kind: number, length: number): boolean {
+    this.valueCount++;
     const needed = this.#length + headBytes + length;
     if (needed > this.#buffer.length) {
       if (needed > bytesMax) {

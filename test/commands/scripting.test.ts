@@ -140,8 +140,9 @@ test("functions keep nothing between calls", () => {
   ]);
 });
 
-test("a script is stopped for what its commands look through, though they answer with little", () => {
+test("below level 9, a script is stopped for what its commands look through, where it always was", () => {
   const harness = new CommandHarness();
+  harness.keyspace.level = 8;
   for (let key = 0; key < 5000; key++) harness.keyspace.db(0).set(`key:${key}`, "v");
   harness.runArgs(["SADD", "large", ...Array.from({ length: 5000 }, (_, at) => `${at}`)]);
   harness.runArgs(["SADD", "small", "none"]);
@@ -154,10 +155,10 @@ test("a script is stopped for what its commands look through, though they answer
     harness.runArgs(["EVAL", script, "0"]);
     return Number(harness.run("GETDEL calls").slice(1, -1));
   };
-  expect(callsOf("'KEYS', 'none*'")).toBeLessThan(2600);
-  expect(callsOf("'SDIFFSTORE', 'new', 'large', 'large'")).toBeLessThan(1300);
-  expect(callsOf("'LREM', 'list', 0, 'none'")).toBeLessThan(2600);
-  expect(callsOf("'BITCOUNT', 'text'")).toBeLessThan(2100);
+  expect(callsOf("'KEYS', 'none*'")).toBe(2473);
+  expect(callsOf("'SDIFFSTORE', 'new', 'large', 'large'")).toBe(1242);
+  expect(callsOf("'LREM', 'list', 0, 'none'")).toBe(2468);
+  expect(callsOf("'BITCOUNT', 'text'")).toBe(1985);
   expect(callsOf("'SINTER', 'large', 'small'")).toBe(4000);
   expect(callsOf("'SCARD', 'large'")).toBe(4000);
 }, 60_000);

@@ -13,7 +13,8 @@ export class ScriptHarness {
   seed = 1;
   limits: ScriptLimits = tightLimits;
   readonly #host: ScriptHost = {
-    effort: 0,
+    steps: 0,
+    garbageBytes: 0,
     call: ([name = "", key = "", value = ""], reply) => {
       const known = this.strings.get(key);
       if (name === "GET") {

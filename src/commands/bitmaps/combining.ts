@@ -9,6 +9,7 @@ import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
 import { keepBytes, readString } from "../strings/string-value.ts";
+import { combinesBits } from "../costs/strings.ts";
 
 const bitop = {
   name: "bitop",
@@ -20,6 +21,7 @@ const bitop = {
   complexity: "O(N) with N the bytes of all strings",
   arity: -4,
   flags: ["write", "denyoom"],
+  work: combinesBits,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [

@@ -10,6 +10,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findString, keepBytes, readString } from "../strings/string-value.ts";
+import { editsString } from "../costs/strings.ts";
 import { type FieldOperation, readFieldOperations } from "./field-operations.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -27,6 +28,7 @@ const bitfield = {
   complexity: "O(1) for each operation",
   arity: -2,
   flags: ["write", "denyoom"],
+  work: editsString,
   level: collectionsLevel,
   keySpecs: [
     {
@@ -98,6 +100,7 @@ const bitfieldRo = {
   complexity: "O(1) for each operation",
   arity: -2,
   flags: ["readonly", "fast"],
+  work: editsString,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { ...get, optional: true, multiple: true, multipleToken: true }],
   run(context, args) {
@@ -137,32 +140,41 @@ function writeFields(
   let length = 0;
   for (const { kind, offset: from, type } of operations)
     if (kind !== "get") length = Math.max(length, Math.ceil((from + type.width) / 8));
-  const bytes = editableBytes(value, length);
-  let isChanged = length > oldLength;
+  // A text is copied only when it changes: the copy would be dropped, and made again by the next call.
+  let changed = length > oldLength ? editableBytes(value, length) : null;
+  const original = typeof value === "number" ? String(value) : value;
   context.reply.array(operations.length);
-  for (const operation of operations) if (runOperation(context, bytes, operation)) isChanged = true;
-  if (isChanged) keepBytes(context, keyName, entry, bytes);
+  for (const operation of operations) {
+    const field = runOperation(context, changed ?? original, operation);
+    if (field === null) continue;
+    changed ??= editableBytes(value, length);
+    writeField(changed, operation.offset, operation.type.width, field);
+  }
+  if (changed !== null) keepBytes(context, keyName, entry, changed);
   // Nothing changes but what OBJECT ENCODING tells.
   else if (entry !== undefined) entry.rawEncoded = true;
 }
 
-/** Answers the operation; true if it has changed the field. */
-function runOperation({ reply }: DataContext, bytes: StringBuffer, operation: FieldOperation): boolean {
+/** Answers the operation; returns the value to write to the field, or null if that stays as it is. */
+function runOperation(
+  { reply }: DataContext,
+  bytes: string | StringBuffer,
+  operation: FieldOperation,
+): number | bigint | null {
   const { kind, type, offset: from, overflow } = operation;
   const old = readField(bytes, from, type);
   if (kind === "get") {
     reply.integer(old);
-    return false;
+    return null;
   }
   const wanted = kind === "set" ? settable(operation) : exactSum(old, operation.operand);
   const field = fitField(wanted, type, overflow);
   if (field === null) {
     reply.nil();
-    return false;
+    return null;
   }
-  writeField(bytes, from, type.width, field);
   reply.integer(kind === "set" ? old : field);
-  return field < old || field > old;
+  return field < old || field > old ? field : null;
 }
 
 /**

@@ -11,6 +11,7 @@ import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { fromStart } from "../strings/ranges.ts";
 import { readString } from "../strings/string-value.ts";
+import { countsBits, findsBit } from "../costs/strings.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const start: ArgumentSpec = { name: "start", type: "integer" };
@@ -36,6 +37,7 @@ const bitcount = {
   complexity: "O(N) with N the bytes of the range",
   arity: -2,
   flags: ["readonly"],
+  work: countsBits,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "range", type: "block", optional: true, arguments: [start, end, unit] }],
   run: countInRange,
@@ -51,6 +53,7 @@ const bitpos = {
   complexity: "O(N) with N the bytes of the range",
   arity: -3,
   flags: ["readonly"],
+  work: findsBit,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,

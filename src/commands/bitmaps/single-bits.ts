@@ -9,6 +9,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findString, keepBytes, readString } from "../strings/string-value.ts";
+import { editsString, readsPart } from "../costs/strings.ts";
 import { parseBitOffset } from "./bit-offset.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -24,6 +25,7 @@ const setbit = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom"],
+  work: editsString,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, offset, { name: "value", type: "integer" }],
@@ -39,6 +41,7 @@ const getbit = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly", "fast"],
+  work: readsPart,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, offset],
   run(context, args) {

@@ -9,6 +9,7 @@ import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { applyScores, plainRules } from "../sorted-sets/score-changes.ts";
 import { readCollection } from "../typed-entry.ts";
+import { findsPositions, setsPositions } from "../costs/elements.ts";
 import { answerPosition } from "./answer-position.ts";
 import { key, latitude, longitude, unit } from "./argument-specs.ts";
 import { distance } from "./distance.ts";
@@ -29,6 +30,7 @@ const geoadd = {
   complexity: "O(log N) a member with N members in the set",
   arity: -5,
   flags: ["write", "denyoom"],
+  work: setsPositions,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
@@ -58,6 +60,7 @@ const geodist = {
   complexity: "O(1)",
   arity: -4,
   flags: ["readonly"],
+  work: findsPositions,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,
@@ -88,6 +91,7 @@ const geohash = {
   complexity: "O(N) with N members to look up",
   arity: -2,
   flags: ["readonly"],
+  work: findsPositions,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { ...member, optional: true, multiple: true }],
   run(context, args) {
@@ -112,6 +116,7 @@ const geopos = {
   complexity: "O(N) with N members to look up",
   arity: -2,
   flags: ["readonly"],
+  work: findsPositions,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { ...member, optional: true, multiple: true }],
   run(context, args) {

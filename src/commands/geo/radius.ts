@@ -4,6 +4,7 @@
 import { collectionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
+import { searchesArea } from "../costs/areas.ts";
 import {
   count,
   countBeforeAny,
@@ -47,6 +48,7 @@ const georadius = {
   complexity,
   arity: -6,
   flags: ["write", "denyoom", "movablekeys"],
+  work: searchesArea({ centre: "position", stores: "optionally" }),
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 6), keyAfter("STOREDIST", 6)],
   arguments: [key, longitude, latitude, radius, unit, ...details, countBeforeAny, order, store],
@@ -70,6 +72,7 @@ const georadiusbymember = {
   complexity,
   arity: -5,
   flags: ["write", "denyoom", "movablekeys"],
+  work: searchesArea({ centre: "member", stores: "optionally" }),
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 5), keyAfter("STOREDIST", 5)],
   arguments: [key, member, radius, unit, ...details, count, order, store],
@@ -89,6 +92,7 @@ const georadiusRo = {
   complexity,
   arity: -6,
   flags: ["readonly"],
+  work: searchesArea({ centre: "position", stores: "never" }),
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, longitude, latitude, radius, unit, ...details, countBeforeAny, order],
   run(context, args) {
@@ -106,6 +110,7 @@ const georadiusbymemberRo = {
   complexity,
   arity: -5,
   flags: ["readonly"],
+  work: searchesArea({ centre: "member", stores: "never" }),
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, member, radius, unit, ...details, count, order],
   run(context, args) {

@@ -3,6 +3,7 @@
 import { collectionsLevel } from "../../base/version.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
+import { searchesArea } from "../costs/areas.ts";
 import { area, count, details, key, order } from "./argument-specs.ts";
 import { search } from "./search.ts";
 
@@ -16,6 +17,7 @@ const geosearch = {
   complexity: "O(log M + N) with M members in the set, N of them in the cells of the grid around the area",
   arity: -7,
   flags: ["readonly"],
+  work: searchesArea({ centre: "options", stores: "never" }),
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, ...area, order, count, ...details],
   run(context, args) {
@@ -33,6 +35,7 @@ const geosearchstore = {
   complexity: "As GEOSEARCH, and O(log K) for each of K members to store",
   arity: -8,
   flags: ["write", "denyoom"],
+  work: searchesArea({ centre: "options", stores: "always" }),
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],
   arguments: [

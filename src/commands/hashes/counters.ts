@@ -14,6 +14,8 @@ import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
+import { setsFields } from "../costs/elements.ts";
+import { addsFloatToField } from "../costs/strings.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const field: ArgumentSpec = { name: "field", type: "string" };
@@ -27,6 +29,7 @@ const hincrby = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom", "fast"],
+  work: setsFields,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, field, { name: "increment", type: "integer" }],
@@ -59,6 +62,7 @@ const hincrbyfloat = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom", "fast"],
+  work: addsFloatToField,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, field, { name: "increment", type: "double" }],

@@ -11,6 +11,7 @@ import type { DeadlineScale } from "../deadline.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
+import { changesElements, findsElements } from "../costs/elements.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -63,6 +64,7 @@ export const fieldExpiryCommands: readonly Command[] = [
     complexity: "O(N log M) with N fields named and M fields with deadlines",
     arity: -5,
     flags: ["write", "fast"],
+    work: changesElements,
     level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
     arguments: [key, fields],
@@ -89,6 +91,7 @@ function setter(
     complexity: "O(N log M) with N fields named and M fields with deadlines",
     arity: -6,
     flags: ["write", "denyoom", "fast"],
+    work: changesElements,
     level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
     arguments: [key, amount, condition, fields],
@@ -113,6 +116,7 @@ function getter(
     complexity: "O(N) with N fields named",
     arity: -5,
     flags: ["readonly", "fast"],
+    work: findsElements,
     keySpecs: [oneKey(1, "RO", "access")],
     arguments: [key, fields],
     ...(from === "now" ? { tips: ["nondeterministic_output"] } : {}),

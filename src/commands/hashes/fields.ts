@@ -8,6 +8,8 @@ import type { DataContext } from "../context.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
+import { changesElements, findsElements, setsFields } from "../costs/elements.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const field: ArgumentSpec = { name: "field", type: "string" };
@@ -24,6 +26,7 @@ const hset = {
   complexity: "O(N) with N fields to set",
   arity: -4,
   flags: ["write", "denyoom", "fast"],
+  work: setsFields,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, data],
@@ -44,6 +47,7 @@ const hmset = {
   complexity: "O(N) with N fields to set",
   arity: -4,
   flags: ["write", "denyoom", "fast"],
+  work: setsFields,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, data],
@@ -62,6 +66,7 @@ const hsetnx = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom", "fast"],
+  work: setsFields,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, field, value],
@@ -88,6 +93,7 @@ const hget = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly", "fast"],
+  work: findsElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, field],
   run(context, args) {
@@ -105,6 +111,7 @@ const hmget = {
   complexity: "O(N) with N fields to look up",
   arity: -3,
   flags: ["readonly", "fast"],
+  work: findsElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { ...field, multiple: true }],
   run(context, args) {
@@ -125,6 +132,7 @@ const hdel = {
   complexity: "O(N) with N fields to delete",
   arity: -3,
   flags: ["write", "fast"],
+  work: changesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { ...field, multiple: true }],
@@ -140,6 +148,7 @@ const hexists = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly", "fast"],
+  work: findsElements,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key, field],
   run(context, args) {
@@ -158,6 +167,7 @@ const hlen = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   run(context, args) {
@@ -175,6 +185,7 @@ const hstrlen = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly", "fast"],
+  work: findsElements,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key, field],
   run(context, args) {

@@ -11,6 +11,9 @@ import {
 } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { picksElements } from "../costs/elements.ts";
+import { scansElements } from "../costs/scans.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -23,6 +26,7 @@ const hgetall = {
   complexity: "O(N) with N fields of the hash",
   arity: 2,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output_order"],
@@ -49,6 +53,7 @@ const hkeys = {
   complexity: "O(N) with N fields of the hash",
   arity: 2,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output_order"],
@@ -71,6 +76,7 @@ const hvals = {
   complexity: "O(N) with N fields of the hash",
   arity: 2,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output_order"],
@@ -93,6 +99,7 @@ const hscan = {
   complexity: "O(COUNT) a step, O(N) for the whole walk with N fields",
   arity: -3,
   flags: ["readonly"],
+  work: scansElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, ...walkArguments],
   tips: ["nondeterministic_output"],
@@ -109,6 +116,7 @@ const hrandfield = {
   complexity: "O(N) with N fields to return",
   arity: -2,
   flags: ["readonly"],
+  work: picksElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,

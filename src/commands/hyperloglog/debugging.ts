@@ -11,6 +11,7 @@ import type { Command, DataCommand, LocalCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findString, keepBytes, type StringEntry } from "../strings/string-value.ts";
+import { rewritesHyperLogLog } from "../costs/strings.ts";
 
 const pfdebug = {
   name: "pfdebug",
@@ -22,6 +23,7 @@ const pfdebug = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "admin"],
+  work: rewritesHyperLogLog,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "access")],
   arguments: [

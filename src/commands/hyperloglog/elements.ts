@@ -26,6 +26,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
 import { findString, keepBytes, readString, type StringEntry } from "../strings/string-value.ts";
+import { addsToHyperLogLog, estimatesHyperLogLogs, rewritesHyperLogLog } from "../costs/strings.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -39,6 +40,7 @@ const pfadd = {
   complexity: "O(1) for each element",
   arity: -2,
   flags: ["write", "denyoom", "fast"],
+  work: addsToHyperLogLog,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, { name: "element", type: "string", optional: true, multiple: true }],
@@ -54,6 +56,7 @@ const pfcount = {
   complexity: "O(N) with N keys",
   arity: -2,
   flags: ["readonly"],
+  work: estimatesHyperLogLogs,
   keySpecs: [
     {
       ...keyRange(1, -1, "RW", "access"),
@@ -74,6 +77,7 @@ const pfmerge = {
   complexity: "O(N) with N keys",
   arity: -2,
   flags: ["write", "denyoom"],
+  work: rewritesHyperLogLog,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [

@@ -2,9 +2,12 @@
 // with ASYNC and without.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../command.ts";
+import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
+import { plain } from "../costs/work.ts";
 
 const flushType: ArgumentSpec = {
   name: "flush-type",
@@ -31,6 +34,7 @@ const flushall = {
   complexity: "O(1)",
   arity: -1,
   flags: ["write"],
+  work: emptiesDatabases,
   categories: ["keyspace", "dangerous"],
   keySpecs: [],
   arguments: [flushType],
@@ -38,6 +42,7 @@ const flushall = {
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.keyspace.clear();
+    if (context.isForScript) for (const db of context.keyspace.databases) freeFlushed(db);
     context.reply.ok();
   },
 } as const satisfies DataCommand;
@@ -52,6 +57,7 @@ const flushdb = {
   complexity: "O(1)",
   arity: -1,
   flags: ["write"],
+  work: emptiesDatabase,
   categories: ["keyspace", "dangerous"],
   keySpecs: [],
   arguments: [flushType],
@@ -59,6 +65,7 @@ const flushdb = {
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.db.clear();
+    if (context.isForScript) freeFlushed(context.db);
     context.reply.ok();
   },
 } as const satisfies DataCommand;
@@ -73,6 +80,7 @@ const swapdb = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "fast"],
+  work: plain,
   categories: ["keyspace", "dangerous"],
   keySpecs: [],
   arguments: [
@@ -95,6 +103,11 @@ const swapdb = {
 } as const satisfies DataCommand;
 
 export const databaseCommands: readonly Command[] = [flushall, flushdb, swapdb];
+
+/** Flushed keys are freed between log entries, so a script that flushes in a loop would keep them all. */
+function freeFlushed(db: Database): void {
+  while (db.tidy(0));
+}
 
 function isFlush(args: readonly string[]): boolean {
   if (args.length === 1) return true;

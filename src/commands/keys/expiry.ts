@@ -8,6 +8,8 @@ import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../comman
 import type { DataContext } from "../context.ts";
 import { deadlineOf, type DeadlineScale } from "../deadline.ts";
 import { oneKey } from "../key-specs.ts";
+import { changesKeys } from "../costs/values.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -36,6 +38,7 @@ const expire = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "seconds", type: "integer" }, condition],
   run(context, args) {
@@ -53,6 +56,7 @@ const pexpire = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "milliseconds", type: "integer" }, condition],
   run(context, args) {
@@ -70,6 +74,7 @@ const expireat = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "unix-time-seconds", type: "unix-time" }, condition],
   run(context, args) {
@@ -87,6 +92,7 @@ const pexpireat = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "unix-time-milliseconds", type: "unix-time" }, condition],
   run(context, args) {
@@ -103,6 +109,7 @@ const persist = {
   complexity: "O(log N) with N volatile keys",
   arity: 2,
   flags: ["write", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key],
   run(context, args) {

@@ -9,6 +9,8 @@ import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
+import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
+import { plain } from "../costs/work.ts";
 
 const keys = {
   name: "keys",
@@ -19,6 +21,7 @@ const keys = {
   complexity: "O(N) with N keys in the database",
   arity: 2,
   flags: ["readonly"],
+  work: matchesKeys,
   categories: ["keyspace", "dangerous"],
   keySpecs: [],
   arguments: [{ name: "pattern", type: "pattern" }],
@@ -44,6 +47,7 @@ const scan = {
   complexity: "O(log N + COUNT) a step with N keys in the database",
   arity: -2,
   flags: ["readonly"],
+  work: scansKeys,
   keySpecs: [],
   arguments: [
     { name: "cursor", type: "integer" },
@@ -80,6 +84,7 @@ const randomkey = {
   complexity: "O(1)",
   arity: 1,
   flags: ["readonly"],
+  work: drawsKey,
   keySpecs: [],
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
@@ -99,6 +104,7 @@ const dbsize = {
   complexity: "O(1)",
   arity: 1,
   flags: ["readonly", "fast"],
+  work: plain,
   categories: ["keyspace"],
   keySpecs: [],
   arguments: [],

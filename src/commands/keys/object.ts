@@ -8,6 +8,7 @@ import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../co
 import type { DataContext } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -20,6 +21,7 @@ const encoding = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(2, "RO")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -38,6 +40,7 @@ const freq = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(2, "RO")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -59,6 +62,7 @@ const idletime = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(2, "RO")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -79,6 +83,7 @@ const refcount = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(2, "RO")],
   arguments: [key],
   tips: ["nondeterministic_output"],

@@ -3,6 +3,8 @@
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
+import { changesKeys } from "../costs/values.ts";
+import { plain } from "../costs/work.ts";
 
 const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
 
@@ -15,6 +17,7 @@ const del = {
   complexity: "O(N) with N keys to delete",
   arity: -2,
   flags: ["write"],
+  work: changesKeys,
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -30,6 +33,7 @@ const unlink = {
   complexity: "O(N) with N keys to delete",
   arity: -2,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -46,6 +50,7 @@ const exists = {
   complexity: "O(N) with N keys to look up",
   arity: -2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -65,6 +70,7 @@ const touch = {
   complexity: "O(N) with N keys to look up",
   arity: -2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -86,6 +92,7 @@ const type = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   run(context, args) {

@@ -8,6 +8,7 @@ import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { readDatabaseIndex } from "../database-index.ts";
 import { oneKey } from "../key-specs.ts";
+import { changesKeys, copiesValue } from "../costs/values.ts";
 
 const rename = {
   name: "rename",
@@ -18,6 +19,7 @@ const rename = {
   complexity: "O(log N) with N keys in the database",
   arity: 3,
   flags: ["write"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "OW", "update")],
   arguments: [
     { name: "key", type: "key", keySpecIndex: 0 },
@@ -43,6 +45,7 @@ const renamenx = {
   complexity: "O(log N) with N keys in the database",
   arity: 3,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "OW", "insert")],
   arguments: [
     { name: "key", type: "key", keySpecIndex: 0 },
@@ -68,6 +71,7 @@ const copy = {
   complexity: "O(N) with N elements of a collection, O(1) for a string",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: copiesValue,
   keySpecs: [oneKey(1, "RO", "access"), oneKey(2, "OW", "update")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
@@ -99,6 +103,7 @@ const move = {
   complexity: "O(log N) with N keys in the database",
   arity: 3,
   flags: ["write", "fast"],
+  work: changesKeys,
   fills: (args) => Number(args[2]),
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [

@@ -11,6 +11,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { deadlineOf } from "../deadline.ts";
 import { oneKey } from "../key-specs.ts";
+import { dumpsValue, restoresValue } from "../costs/values.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -25,6 +26,7 @@ const dump = {
   complexity: "O(N) with N bytes of the value",
   arity: 2,
   flags: ["readonly"],
+  work: dumpsValue,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -51,6 +53,7 @@ const restore = {
   complexity: "O(N) with N bytes of the value, O(N*log(N)) for a sorted set of N members",
   arity: -4,
   flags: ["write", "denyoom"],
+  work: restoresValue,
   level: collectionsLevel,
   categories: ["dangerous"],
   keySpecs: [oneKey(1, "OW", "update")],

@@ -50,13 +50,13 @@ export function sortedElements(
 }
 
 /** The part `[from, to)` of `size` elements that LIMIT leaves. */
-function limits(size: number, { offset, count }: SortOptions): { from: number; to: number } {
+export function limits(size: number, { offset, count }: SortOptions): { from: number; to: number } {
   const from = Math.min(Math.max(offset, 0), size);
   return { from, to: count < 0 ? size : Math.min(from + count, size) };
 }
 
 /** `count` elements from place `from` on, in the value's own order or from its end. A set has but one direction. */
-function elementsFrom(value: Sortable, from: number, count: number, isDescending: boolean): string[] {
+export function elementsFrom(value: Sortable, from: number, count: number, isDescending: boolean): string[] {
   const elements: string[] = [];
   if (count === 0) return elements;
   if (value instanceof SetValue) {

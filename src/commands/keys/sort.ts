@@ -10,6 +10,7 @@ import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts"
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { storeCollection } from "../typed-entry.ts";
+import { sortsElements } from "../costs/sorting.ts";
 import { readSortOptions, type SortOptions, storePosition, valueFor } from "./sort-options.ts";
 import { type Sortable, sortedElements } from "./sort-order.ts";
 
@@ -71,6 +72,7 @@ const sort = {
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",
   arity: -2,
   flags: ["write", "denyoom", "movablekeys"],
+  work: sortsElements,
   level: collectionsLevel,
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [oneKey(1, "RO", "access"), patternKeys, storeKey],
@@ -92,6 +94,7 @@ const sortRo = {
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",
   arity: -2,
   flags: ["readonly", "movablekeys"],
+  work: sortsElements,
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [oneKey(1, "RO", "access"), patternKeys],
   arguments: sortArguments,

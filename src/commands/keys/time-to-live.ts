@@ -4,6 +4,7 @@ import { int64Max } from "../../base/numbers/parse-integer.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -17,6 +18,7 @@ const ttl = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -35,6 +37,7 @@ const pttl = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -52,6 +55,7 @@ const expiretime = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   run(context, args) {
@@ -68,6 +72,7 @@ const pexpiretime = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   run(context, args) {

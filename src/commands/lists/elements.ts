@@ -9,6 +9,8 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
+import { walksList } from "../costs/lists.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const index: ArgumentSpec = { name: "index", type: "integer" };
@@ -24,6 +26,7 @@ const llen = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   run(context, args) {
@@ -41,6 +44,7 @@ const lindex = {
   complexity: "O(N) with N the distance from the nearer end",
   arity: 3,
   flags: ["readonly"],
+  work: walksList,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, index],
   run(context, args) {
@@ -66,6 +70,7 @@ const lset = {
   complexity: "O(N) with N the distance from the nearer end",
   arity: 4,
   flags: ["write", "denyoom"],
+  work: walksList,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, index, { name: "element", type: "string" }],
@@ -96,6 +101,7 @@ const lrange = {
   complexity: "O(S+N) with S the distance of the first from the nearer end, and N elements returned",
   arity: 4,
   flags: ["readonly"],
+  work: walksList,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, start, stop],
   run(context, args) {
@@ -124,6 +130,7 @@ const ltrim = {
   complexity: "O(N) with N elements removed",
   arity: 4,
   flags: ["write"],
+  work: walksList,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, start, stop],

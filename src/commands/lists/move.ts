@@ -10,6 +10,7 @@ import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
+import { popsElements } from "../costs/lists.ts";
 import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, pushEvents, pushTo } from "./ends.ts";
 
 const source: ArgumentSpec = { name: "source", type: "key", keySpecIndex: 0 };
@@ -24,6 +25,7 @@ const lmove = {
   complexity: "O(1)",
   arity: 5,
   flags: ["write", "denyoom"],
+  work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [source, destination, endArgument("wherefrom"), endArgument("whereto")],
@@ -68,6 +70,7 @@ const rpoplpush = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom"],
+  work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [source, destination],

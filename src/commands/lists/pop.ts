@@ -9,6 +9,7 @@ import type { DataContext } from "../context.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
 import { type PopArguments, readPopArguments } from "../pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
+import { popsElements } from "../costs/lists.ts";
 import { endArgument, type ListEnd, parseEnd, popEvents, popFrom } from "./ends.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -24,6 +25,7 @@ const lpop = {
   complexity: "O(N) with N elements returned",
   arity: -2,
   flags: ["write", "fast"],
+  work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, count],
@@ -43,6 +45,7 @@ const rpop = {
   complexity: "O(N) with N elements returned",
   arity: -2,
   flags: ["write", "fast"],
+  work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, count],
@@ -60,6 +63,7 @@ const lmpop = {
   complexity: "O(N+M) with N keys to look up and M elements returned",
   arity: -4,
   flags: ["write", "movablekeys"],
+  work: popsElements,
   level: collectionsLevel,
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [

@@ -6,6 +6,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
+import { pushesElements } from "../costs/lists.ts";
 import { type ListEnd, pushTo } from "./ends.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -21,6 +22,7 @@ const lpush = {
   complexity: "O(N) with N elements to add",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  work: pushesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
@@ -39,6 +41,7 @@ const rpush = {
   complexity: "O(N) with N elements to add",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  work: pushesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
@@ -58,6 +61,7 @@ const lpushx = {
   complexity: "O(N) with N elements to add",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  work: pushesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
@@ -77,6 +81,7 @@ const rpushx = {
   complexity: "O(N) with N elements to add",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  work: pushesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],

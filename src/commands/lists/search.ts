@@ -9,6 +9,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
+import { removesFromList, walksList } from "../costs/lists.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const element: ArgumentSpec = { name: "element", type: "string" };
@@ -23,6 +24,7 @@ const lpos = {
   complexity: "O(N) with N elements to look at",
   arity: -3,
   flags: ["readonly"],
+  work: walksList,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,
@@ -62,6 +64,7 @@ const lrem = {
   complexity: "O(N) with N elements of the list",
   arity: 4,
   flags: ["write"],
+  work: removesFromList,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "count", type: "integer" }, element],
@@ -89,6 +92,7 @@ const linsert = {
   complexity: "O(N) with N elements before the place",
   arity: 5,
   flags: ["write", "denyoom"],
+  work: walksList,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [

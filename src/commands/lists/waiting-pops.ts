@@ -9,6 +9,7 @@ import { countedKeys, keyRange } from "../key-specs.ts";
 import { readPopArguments } from "../pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
+import { popsElements } from "../costs/lists.ts";
 import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, pushEvents, pushTo } from "./ends.ts";
 import { popFirstList } from "./pop.ts";
 
@@ -26,6 +27,7 @@ const blpop = {
   complexity: "O(N) with N keys",
   arity: -3,
   flags: ["write", "blocking"],
+  work: popsElements,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
@@ -49,6 +51,7 @@ const brpop = {
   complexity: "O(N) with N keys",
   arity: -3,
   flags: ["write", "blocking"],
+  work: popsElements,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
@@ -70,6 +73,7 @@ const blmpop = {
   complexity: "O(N+M) with N keys to look up and M elements returned",
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
+  work: popsElements,
   level: sessionsLevel,
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [

@@ -4,6 +4,7 @@
 
 import { sessionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import { publishesMessage } from "../costs/values.ts";
 
 const message: ArgumentSpec = { name: "message", type: "string" };
 
@@ -20,6 +21,7 @@ const publish = {
     "O(N+M) where N is the number of clients subscribed to the channel and M is the number of patterns that clients are subscribed to.",
   arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
+  work: publishesMessage,
   keySpecs: [],
   arguments: [{ name: "channel", type: "string" }, message],
   run(context, args) {
@@ -39,6 +41,7 @@ const spublish = {
   complexity: "O(N) where N is the number of clients subscribed to the shard channel.",
   arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
+  work: publishesMessage,
   keySpecs: [
     {
       flags: ["not_key"],

@@ -2,7 +2,8 @@
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
 import { logLevels } from "../../base/logger.ts";
-import type { ScriptHost } from "../../script/script-engine.ts";
+import { replicatedLimitsLevel } from "../../base/version.ts";
+import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -11,12 +12,21 @@ import type { Reply } from "../../resp/reply.ts";
 import { denialFor } from "../acl/permission.ts";
 import type { User } from "../acl/user.ts";
 import { restrictedCaller } from "../acl/users.ts";
+import { type DataCommand, isForScripts } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { FoundCommand } from "../table.ts";
-import { effortOf, takesEffort } from "./effort.ts";
+import { WorkMeter } from "../costs/meter.ts";
+import { permissionSteps } from "../costs/permissions.ts";
+import { argumentSteps, plain, replySteps } from "../costs/work.ts";
+import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
 
 /** Each node knows only of its own reads, and how much room its values take: what is written must not follow from that. */
 const answersOfOneNode: ReadonlySet<string> = new Set(["memory|usage", "object|freq", "object|idletime"]);
+
+/** A command that costs less is run without a look at the budget: the script stops right after it. */
+const checkedStepsMin = 10_000;
+/** For the estimate of the garbage that a command leaves, by the work that it does on the data. */
+const garbageBytesPerStep = 32 / stepsPerMember;
 
 /** What a script may do beyond its own computing. */
 export interface ScriptRights {
@@ -28,7 +38,11 @@ export interface ScriptRights {
 
 /** Serves one script after the other; see `begin`. */
 export class CommandHost implements ScriptHost {
-  effort = 0;
+  steps = 0;
+  garbageBytes = 0;
+  readonly #meter = new WorkMeter();
+  /** Calls are charged by `DataCommand.work`, and not by effort.ts. */
+  #chargesWork = false;
   #context: DataContext | null = null;
   #rights: ScriptRights = { isReadOnly: true, allowsOom: false };
   /** The user that calls, if there is something that it may not do. */
@@ -44,6 +58,7 @@ export class CommandHost implements ScriptHost {
   begin(context: DataContext, rights: ScriptRights): void {
     this.#context = context;
     this.#rights = rights;
+    this.#chargesWork = context.keyspace.level >= replicatedLimitsLevel;
     this.#restricted = restrictedCaller(context);
     this.#dbIndex = context.dbIndex;
     this.#hasWritten = false;
@@ -53,18 +68,25 @@ export class CommandHost implements ScriptHost {
   /** To be called after each run, so that nothing is kept of it. */
   end(): void {
     this.#context = null;
+    this.#meter.end();
   }
 
-  call(args: readonly string[], reply: ValueWriter): void {
-    this.effort = 0;
+  call(args: readonly string[], reply: ValueWriter, budget: Budget): void {
+    this.steps = 0;
+    this.garbageBytes = 0;
     const context = this.#context;
     if (context === null) return reply.error(errors.scriptCallOutside);
     if (args.length === 0) return reply.error(errors.scriptCallEmpty);
     const found = context.commands.lookup(args);
+    if (this.#restricted !== null && found.kind === "command") {
+      this.steps = this.#permissionSteps(this.#restricted, found, args);
+      if (this.#exceeds(budget)) return;
+    }
     const refusal = found.kind === "error" ? this.#lookupProblem(args) : this.#refusal(found, args);
     if (refusal !== null) {
       context.innerCalls.refused(args, refusal);
-      return reply.error(refusal);
+      reply.error(refusal);
+      return this.#chargePlainly(args, reply);
     }
     if (found.kind === "error") return;
     const { command } = found;
@@ -74,20 +96,59 @@ export class CommandHost implements ScriptHost {
       // After SELECT, which Redis shows in the database that it has chosen.
       context.innerCalls.began(command, args, this.#dbIndex, true);
       context.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
-      return;
+      return this.#chargePlainly(args, reply);
     }
     if (found.isWrite) this.#hasWritten = true;
-    if (this.#takesEffort) this.effort = effortOf(found, args, context.keyspace.db(this.#dbIndex));
+    if (this.#chargesWork) return this.#executeMetered(command, args, reply, budget);
+    if (this.#takesEffort) {
+      this.steps = effortOf(found, args, context.keyspace.db(this.#dbIndex)) * stepsPerMember;
+      this.garbageBytes = this.steps * garbageBytesPerStep;
+    }
+    this.#execute(command, args, reply);
+  }
+
+  #executeMetered(command: DataCommand, args: readonly string[], reply: ValueWriter, budget: Budget): void {
+    const work = command.work!;
+    const meter = this.#meter;
+    meter.begin(this.#context!, this.#dbIndex, args, budget);
+    const before = work.before === null ? 0 : work.before(meter);
+    this.steps += argumentSteps(work, args) + before;
+    if (this.#exceeds(budget)) return;
+    this.#execute(command, args, reply);
+    const after = meter.visitSteps() + (work.after === null ? 0 : work.after(meter, reply));
+    this.steps += replySteps(work, reply) + after;
+    this.garbageBytes = (work.perCall - plain.perCall + before + after) * garbageBytesPerStep;
+  }
+
+  #execute(command: DataCommand, args: readonly string[], reply: ValueWriter): void {
+    const context = this.#context!;
     if (command.group !== "pubsub") return context.execute(command, args, this.#dbIndex, reply);
     // How many get the message differs from node to node, and what the script does must not follow from it.
     context.execute(command, args, this.#dbIndex, noReply);
     reply.integer(0);
   }
 
-  mayCall(args: readonly string[]): boolean | null {
+  /** Whether the charge so far ends the script. */
+  #exceeds(budget: Budget): boolean {
+    return this.steps >= checkedStepsMin && this.steps > budget.stepsLeft;
+  }
+
+  /** For a call that has not reached the data. */
+  #chargePlainly(args: readonly string[], reply: ValueWriter): void {
+    if (this.#chargesWork) this.steps += argumentSteps(plain, args) + replySteps(plain, reply);
+  }
+
+  #permissionSteps(user: User, found: FoundCommand, args: readonly string[]): number {
+    return this.#chargesWork ? permissionSteps(user, found, args) : 0;
+  }
+
+  mayCall(args: readonly string[], budget: Budget): boolean | null {
+    this.steps = this.#chargesWork ? argumentSteps(plain, args) : 0;
     const found = this.#context?.commands.lookup(args);
     if (found?.kind !== "command") return null;
-    return this.#restricted === null || denialFor(this.#restricted, found, args) === null;
+    if (this.#restricted === null) return true;
+    this.steps += this.#permissionSteps(this.#restricted, found, args);
+    return !this.#exceeds(budget) && denialFor(this.#restricted, found, args) === null;
   }
 
   log(level: number, text: string): void {
@@ -116,7 +177,7 @@ export class CommandHost implements ScriptHost {
 
   #isNeverAllowed(found: FoundCommand): boolean {
     const { command, fullName } = found;
-    if (command.flags.includes("noscript") || command.group === "raft") return true;
+    if (!isForScripts(command)) return true;
     if (!this.#rights.isReadOnly && answersOfOneNode.has(fullName)) return true;
     this.#allowed = found;
     this.#takesEffort = takesEffort(found);

@@ -1,3 +1,6 @@
+// The charge for a script's commands below feature level 9. It decides where stored log entries stop, so it must not change; from level 9
+// on each command declares its own (commands/costs).
+//
 // What commands of a script cost it beside their arguments and their reply. Nearly all are quick, or answer with what they have looked
 // at. Those here look through far more: a loop of them would hold up all nodes for hours, and again at each restart, as the script is
 // in the log. How much they look at follows from the data, so that every replica comes to the same number.
@@ -15,6 +18,9 @@ import type { FoundCommand } from "../table.ts";
  * its strings; `table`: each byte of one string with each of the other; `registers`: those of HyperLogLogs.
  */
 type Extent = "database" | "members" | "fewest" | "bytes" | "table" | "registers";
+
+/** Steps of the engine that a member costs. */
+export const stepsPerMember = 4;
 
 const bytesPerMember = 16;
 const cellsPerMember = 4;

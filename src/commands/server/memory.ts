@@ -8,6 +8,7 @@ import type { Command, ContainerCommand, DataCommand, LocalCommand } from "../co
 import type { MemoryFigures } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
+import { plain } from "../costs/work.ts";
 
 /** From here on DOCTOR looks closer, and complains. */
 const diagnosableBytes = 5 * 1024 * 1024;
@@ -24,6 +25,7 @@ const usage = {
   complexity: "O(1)",
   arity: -3,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(2, "RO")],
   arguments: [
     { name: "key", type: "key", keySpecIndex: 0 },

@@ -8,6 +8,15 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
 import { readCollection, storeCollection } from "../typed-entry.ts";
+import {
+  countedIntersection,
+  setDifference,
+  setIntersection,
+  setUnion,
+  storedSetDifference,
+  storedSetIntersection,
+  storedSetUnion,
+} from "../costs/combinations.ts";
 import { commonMembers, differenceOf, intersectionOf, type MaybeSet, unionOf } from "./algebra.ts";
 import { answerMembers } from "./listing.ts";
 
@@ -24,6 +33,7 @@ const sinter = {
   complexity: "O(N*M) with N members of the smallest set and M sets",
   arity: -2,
   flags: ["readonly"],
+  work: setIntersection,
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [keys],
   tips: ["nondeterministic_output_order"],
@@ -45,6 +55,7 @@ const sintercard = {
   complexity: "O(N*M) with N members of the smallest set and M sets",
   arity: -3,
   flags: ["readonly", "movablekeys"],
+  work: countedIntersection,
   keySpecs: [
     {
       flags: ["RO", "access"],
@@ -85,6 +96,7 @@ const sunion = {
   complexity: "O(N) with N members of all sets",
   arity: -2,
   flags: ["readonly"],
+  work: setUnion,
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [keys],
   tips: ["nondeterministic_output_order"],
@@ -103,6 +115,7 @@ const sdiff = {
   complexity: "O(N) with N members of all sets",
   arity: -2,
   flags: ["readonly"],
+  work: setDifference,
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [keys],
   tips: ["nondeterministic_output_order"],
@@ -121,6 +134,7 @@ const sinterstore = {
   complexity: "O(N*M) with N members of the smallest set and M sets",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: storedSetIntersection,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
@@ -139,6 +153,7 @@ const sunionstore = {
   complexity: "O(N) with N members of all sets",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: storedSetUnion,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
@@ -158,6 +173,7 @@ const sdiffstore = {
   complexity: "O(N) with N members of all sets",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: storedSetDifference,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],

@@ -6,6 +6,8 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { scanElements, walkArguments, type WalkedElements } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { scansElements } from "../costs/scans.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -18,6 +20,7 @@ const smembers = {
   complexity: "O(N) with N members of the set",
   arity: 2,
   flags: ["readonly"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output_order"],
@@ -36,6 +39,7 @@ const sscan = {
   complexity: "O(COUNT) a step, O(N) for the whole walk with N members",
   arity: -3,
   flags: ["readonly"],
+  work: scansElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, ...walkArguments],
   tips: ["nondeterministic_output"],

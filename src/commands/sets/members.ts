@@ -6,6 +6,8 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
+import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
+import { plain } from "../costs/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const member: ArgumentSpec = { name: "member", type: "string" };
@@ -21,6 +23,7 @@ const sadd = {
   complexity: "O(N) with N members to add",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  work: addsMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, members],
@@ -47,6 +50,7 @@ const srem = {
   complexity: "O(N) with N members to remove",
   arity: -3,
   flags: ["write", "fast"],
+  work: changesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, members],
@@ -63,6 +67,7 @@ const smove = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "fast"],
+  work: movesMember,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [
@@ -97,6 +102,7 @@ const sismember = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly", "fast"],
+  work: findsElements,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key, member],
   run(context, args) {
@@ -115,6 +121,7 @@ const smismember = {
   complexity: "O(N) with N members to look up",
   arity: -3,
   flags: ["readonly", "fast"],
+  work: findsElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, members],
   run(context, args) {
@@ -135,6 +142,7 @@ const scard = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   run(context, args) {

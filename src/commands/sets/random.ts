@@ -10,6 +10,7 @@ import { type PickedElements, pickElements } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { distinctPicks } from "../positions.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
+import { picksElements } from "../costs/elements.ts";
 import { answerMembers } from "./listing.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -24,6 +25,7 @@ const spop = {
   complexity: "O(N) with N members to remove",
   arity: -2,
   flags: ["write", "fast"],
+  work: picksElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", since: "3.2.0", optional: true }],
@@ -54,6 +56,7 @@ const srandmember = {
   complexity: "O(N) with N members to return",
   arity: -2,
   flags: ["readonly"],
+  work: picksElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "count", type: "integer", since: "2.6.0", optional: true }],
   tips: ["nondeterministic_output"],

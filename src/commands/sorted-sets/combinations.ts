@@ -6,6 +6,15 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
 import { storeCollection } from "../typed-entry.ts";
+import {
+  countedIntersection,
+  scoredDifference,
+  scoredIntersection,
+  scoredUnion,
+  storedScoredDifference,
+  storedScoredIntersection,
+  storedScoredUnion,
+} from "../costs/combinations.ts";
 import { type CombinationForm, type CombinationQuery, readCombination } from "./combination-query.ts";
 import { differenceOf, intersectionOf, intersectionSize, unionOf } from "./combining.ts";
 import { answerMembers, formOf } from "./results.ts";
@@ -64,6 +73,7 @@ const zunion = {
   complexity: "O(N+M*log(M)) with N members of all sets and M of the result",
   arity: -3,
   flags: ["readonly", "movablekeys"],
+  work: scoredUnion,
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [keyCount, keys, weights, aggregation, withScores],
   run(context, args) {
@@ -80,6 +90,7 @@ const zinter = {
   complexity: "O(N*K+M*log(M)) with N members of the smallest set, K sets and M members of the result",
   arity: -3,
   flags: ["readonly", "movablekeys"],
+  work: scoredIntersection,
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [keyCount, keys, weights, aggregation, withScores],
   run(context, args) {
@@ -96,6 +107,7 @@ const zdiff = {
   complexity: "O(L+M*log(M)) with L members of all sets and M of the result",
   arity: -3,
   flags: ["readonly", "movablekeys"],
+  work: scoredDifference,
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [keyCount, keys, withScores],
   run(context, args) {
@@ -112,6 +124,7 @@ const zunionstore = {
   complexity: "O(N+M*log(M)) with N members of all sets and M of the result",
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
+  work: storedScoredUnion,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources, weights, aggregation],
@@ -129,6 +142,7 @@ const zinterstore = {
   complexity: "O(N*K+M*log(M)) with N members of the smallest set, K sets and M members of the result",
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
+  work: storedScoredIntersection,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources, weights, aggregation],
@@ -146,6 +160,7 @@ const zdiffstore = {
   complexity: "O(L+M*log(M)) with L members of all sets and M of the result",
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
+  work: storedScoredDifference,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources],
@@ -163,6 +178,7 @@ const zintercard = {
   complexity: "O(N*K) with N members of the smallest set and K sets",
   arity: -3,
   flags: ["readonly", "movablekeys"],
+  work: countedIntersection,
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [keyCount, keys, { name: "limit", type: "integer", token: "LIMIT", optional: true }],
   run(context, args) {

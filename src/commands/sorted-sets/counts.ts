@@ -6,6 +6,8 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { findsRange } from "../costs/elements.ts";
+import { plain } from "../costs/work.ts";
 import { parseRange, ranksOf } from "./member-range.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -21,6 +23,7 @@ const zcard = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   run(context, args) {
@@ -38,6 +41,7 @@ const zcount = {
   complexity: "O(log(N)) with N members of the set",
   arity: 4,
   flags: ["readonly", "fast"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "min", type: "double" }, { name: "max", type: "double" }],
   run(context, args) {
@@ -54,6 +58,7 @@ const zlexcount = {
   complexity: "O(log(N)) with N members of the set",
   arity: 4,
   flags: ["readonly", "fast"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "min", type: "string" }, { name: "max", type: "string" }],
   run(context, args) {
@@ -71,6 +76,7 @@ const zrank = {
   complexity: "O(log(N)) with N members of the set",
   arity: -3,
   flags: ["readonly", "fast"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, member, withScore],
   run(context, args) {
@@ -88,6 +94,7 @@ const zrevrank = {
   complexity: "O(log(N)) with N members of the set",
   arity: -3,
   flags: ["readonly", "fast"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, member, withScore],
   run(context, args) {

@@ -12,6 +12,8 @@ import {
 } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { picksElements } from "../costs/elements.ts";
+import { scansScores } from "../costs/scans.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -24,6 +26,7 @@ const zscan = {
   complexity: "O(COUNT) a step, O(N) for the whole walk with N members",
   arity: -3,
   flags: ["readonly"],
+  work: scansScores,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, ...walkArguments],
   tips: ["nondeterministic_output"],
@@ -40,6 +43,7 @@ const zrandmember = {
   complexity: "O(N) with N members to return",
   arity: -2,
   flags: ["readonly"],
+  work: picksElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,

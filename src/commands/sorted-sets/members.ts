@@ -7,6 +7,7 @@ import type { DataContext } from "../context.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { findsScores, removesMembers, setsScores } from "../costs/elements.ts";
 import { changeScores } from "./score-changes.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -26,6 +27,7 @@ const zadd = {
   complexity: "O(log(N)) a member with N members of the set",
   arity: -4,
   flags: ["write", "denyoom", "fast"],
+  work: setsScores,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
@@ -69,6 +71,7 @@ const zincrby = {
   complexity: "O(log(N)) with N members of the set",
   arity: 4,
   flags: ["write", "denyoom", "fast"],
+  work: setsScores,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "integer" }, member],
@@ -88,6 +91,7 @@ const zrem = {
   complexity: "O(M*log(N)) with N members of the set and M to remove",
   arity: -3,
   flags: ["write", "fast"],
+  work: removesMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { ...member, multiple: true }],
@@ -103,6 +107,7 @@ const zscore = {
   complexity: "O(1)",
   arity: 3,
   flags: ["readonly", "fast"],
+  work: findsScores,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, member],
   run(context, args) {
@@ -120,6 +125,7 @@ const zmscore = {
   complexity: "O(N) with N members to look up",
   arity: -3,
   flags: ["readonly", "fast"],
+  work: findsScores,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { ...member, multiple: true }],
   run(context, args) {

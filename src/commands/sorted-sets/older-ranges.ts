@@ -2,6 +2,7 @@
 
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
+import { findsRange } from "../costs/elements.ts";
 import { answerRange, type RangeForm } from "./range-query.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -38,6 +39,7 @@ const zrevrange = {
   complexity: "O(log(N)+M) with N members of the set and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "start", type: "integer" }, { name: "stop", type: "integer" }, withScores],
   run(context, args) {
@@ -56,6 +58,7 @@ const zrangebyscore = {
   complexity: "O(log(N)+M) with N members of the set and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,
@@ -80,6 +83,7 @@ const zrevrangebyscore = {
   complexity: "O(log(N)+M) with N members of the set and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "max", type: "double" }, { name: "min", type: "double" }, withScores, limit],
   run(context, args) {
@@ -97,6 +101,7 @@ const zrangebylex = {
   complexity: "O(log(N)+M) with N members of the set and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "min", type: "string" }, { name: "max", type: "string" }, limit],
   run(context, args) {
@@ -115,6 +120,7 @@ const zrevrangebylex = {
   complexity: "O(log(N)+M) with N members of the set and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { name: "max", type: "string" }, { name: "min", type: "string" }, limit],
   run(context, args) {

@@ -9,6 +9,7 @@ import type { DataContext } from "../context.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
 import { type PopArguments, readPopArguments } from "../pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
+import { popsMembers } from "../costs/elements.ts";
 import { answerMembers, formOf, type MemberForm } from "./results.ts";
 
 /** From which end of the scores. */
@@ -34,6 +35,7 @@ const zpopmin = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: -2,
   flags: ["write", "fast"],
+  work: popsMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", optional: true }],
@@ -51,6 +53,7 @@ const zpopmax = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: -2,
   flags: ["write", "fast"],
+  work: popsMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", optional: true }],
@@ -69,6 +72,7 @@ const zmpop = {
   complexity: "O(K+log(N)+M) with K keys, N members of the set and M to remove",
   arity: -4,
   flags: ["write", "movablekeys"],
+  work: popsMembers,
   level: collectionsLevel,
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [

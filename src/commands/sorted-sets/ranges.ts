@@ -4,6 +4,7 @@
 import { collectionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
+import { findsRange, storesRange } from "../costs/elements.ts";
 import { answerRange, type RangeForm, storeRange } from "./range-query.ts";
 
 const order: ArgumentSpec = {
@@ -41,6 +42,7 @@ const zrange = {
   complexity: "O(log(N)+M) with N members of the set and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: findsRange,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     { name: "key", type: "key", keySpecIndex: 0 },
@@ -65,6 +67,7 @@ const zrangestore = {
   complexity: "O(log(N)+M) with N members of the set and M to store",
   arity: -5,
   flags: ["write", "denyoom"],
+  work: storesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],
   arguments: [

@@ -6,6 +6,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
+import { removesRange } from "../costs/elements.ts";
 import { parseRange, type RangeOrder, ranksOf } from "./member-range.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -19,6 +20,7 @@ const zremrangebyrank = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: 4,
   flags: ["write"],
+  work: removesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
@@ -36,6 +38,7 @@ const zremrangebyscore = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: 4,
   flags: ["write"],
+  work: removesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "min", type: "double" }, { name: "max", type: "double" }],
@@ -53,6 +56,7 @@ const zremrangebylex = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: 4,
   flags: ["write"],
+  work: removesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "min", type: "string" }, { name: "max", type: "string" }],

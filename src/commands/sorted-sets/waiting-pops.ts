@@ -9,6 +9,7 @@ import { countedKeys, keyRange } from "../key-specs.ts";
 import { readPopArguments } from "../pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
+import { popsMembers } from "../costs/elements.ts";
 import { parseScoreEnd, popFromFirst, type ScoreEnd, scoreEndArgument } from "./pops.ts";
 
 const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
@@ -25,6 +26,7 @@ const bzpopmin = {
   complexity: "O(log(N)) with N members of the set",
   arity: -3,
   flags: ["write", "blocking", "fast"],
+  work: popsMembers,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
@@ -46,6 +48,7 @@ const bzpopmax = {
   complexity: "O(log(N)) with N members of the set",
   arity: -3,
   flags: ["write", "blocking", "fast"],
+  work: popsMembers,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
@@ -66,6 +69,7 @@ const bzmpop = {
   complexity: "O(K+log(N)+M) with K keys, N members of the set and M to remove",
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
+  work: popsMembers,
   level: sessionsLevel,
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [

@@ -11,6 +11,8 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
+import { addsEntry, walksStream } from "../costs/streams.ts";
+import { plain } from "../costs/work.ts";
 import { answerId } from "./entry-reply.ts";
 import { type OpenId, parseId, parseIds } from "./ids.ts";
 import { readTrimOptions, trimArguments } from "./trim-arguments.ts";
@@ -30,6 +32,7 @@ const xadd = {
   complexity: "O(1), and O(N) with N entries to trim",
   arity: -5,
   flags: ["write", "denyoom", "fast"],
+  work: addsEntry,
   level: collectionsLevel,
   keySpecs: [{ ...oneKey(1, "RW", "update"), notes: "UPDATE and not INSERT, since it may trim" }],
   arguments: [
@@ -67,6 +70,7 @@ const xdel = {
   complexity: "O(log N) for each ID with N entries of the stream",
   arity: -3,
   flags: ["write", "fast"],
+  work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "id", type: "string", multiple: true }],
@@ -94,6 +98,7 @@ const xtrim = {
   complexity: "O(N) with N entries to remove; they go by the hundred where possible",
   arity: -4,
   flags: ["write"],
+  work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "trim", type: "block", arguments: trimArguments }],
@@ -120,6 +125,7 @@ const xsetid = {
   complexity: "O(1)",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
@@ -140,6 +146,7 @@ const xlen = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   run(context, args) {

@@ -12,6 +12,8 @@ import type { DataContext } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection, type TypedEntry } from "../typed-entry.ts";
+import { removesPending } from "../costs/streams.ts";
+import { changesKeys } from "../costs/values.ts";
 import { consumerOf } from "./consumers.ts";
 import { parseId, parseIdOrEdge } from "./ids.ts";
 
@@ -44,6 +46,7 @@ const create = {
   complexity: "O(1)",
   arity: -5,
   flags: ["write", "denyoom"],
+  work: changesKeys,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "insert")],
   arguments: [
@@ -67,6 +70,7 @@ const setid = {
   complexity: "O(1)",
   arity: -5,
   flags: ["write"],
+  work: changesKeys,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "update")],
   arguments: [key, group, idSelector, entriesRead],
@@ -96,6 +100,7 @@ const destroy = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write"],
+  work: changesKeys,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "delete")],
   arguments: [key, group],
@@ -122,6 +127,7 @@ const createconsumer = {
   complexity: "O(1)",
   arity: 5,
   flags: ["write", "denyoom"],
+  work: changesKeys,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "insert")],
   arguments: [key, group, consumer],
@@ -148,6 +154,7 @@ const delconsumer = {
   complexity: "O(N log M) with N entries pending with the consumer and M in the group",
   arity: 5,
   flags: ["write"],
+  work: removesPending,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "delete")],
   arguments: [key, group, consumer],

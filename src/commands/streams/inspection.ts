@@ -13,6 +13,7 @@ import { helpSubcommand } from "../help.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
+import { describesStream } from "../costs/streams.ts";
 import { answerEntries, answerEntry, answerId, take } from "./entry-reply.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -32,6 +33,7 @@ const stream = {
   complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",
   arity: -3,
   flags: ["readonly"],
+  work: describesStream,
   keySpecs: [oneKey(2, "RO", "access")],
   arguments: [
     key,
@@ -69,6 +71,7 @@ const groups = {
   complexity: "O(N) with N groups",
   arity: 3,
   flags: ["readonly"],
+  work: describesStream,
   keySpecs: [oneKey(2, "RO", "access")],
   arguments: [key],
   run(context, args) {
@@ -96,6 +99,7 @@ const consumers = {
   complexity: "O(N) with N consumers",
   arity: 4,
   flags: ["readonly"],
+  work: describesStream,
   keySpecs: [oneKey(2, "RO", "access")],
   arguments: [key, { name: "group", type: "string" }],
   tips: ["nondeterministic_output"],

@@ -13,6 +13,7 @@ import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
+import { listsPending, removesPending } from "../costs/streams.ts";
 import { answerId, take } from "./entry-reply.ts";
 import { type IdRange, parseIds, parseRange } from "./ids.ts";
 
@@ -29,6 +30,7 @@ const xack = {
   complexity: "O(log N) for each ID with N entries pending in the group",
   arity: -4,
   flags: ["write", "fast"],
+  work: removesPending,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, group, { name: "id", type: "string", multiple: true }],
@@ -64,6 +66,7 @@ const xpending = {
     "O(log N + M) with N entries pending and M to return or, with `IDLE`, to look at; O(C) with C consumers for the sum",
   arity: -3,
   flags: ["readonly"],
+  work: listsPending,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [
     key,

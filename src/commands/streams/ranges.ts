@@ -7,6 +7,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
+import { walksStream } from "../costs/streams.ts";
 import { answerEntries, take } from "./entry-reply.ts";
 import { parseRange } from "./ids.ts";
 
@@ -25,6 +26,7 @@ const xrange = {
   complexity: "O(log N + M) with N entries of the stream and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: walksStream,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, start, end, count],
   run(context, args) {
@@ -42,6 +44,7 @@ const xrevrange = {
   complexity: "O(log N + M) with N entries of the stream and M to return",
   arity: -4,
   flags: ["readonly"],
+  work: walksStream,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, end, start, count],
   run(context, args) {

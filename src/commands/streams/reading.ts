@@ -23,6 +23,7 @@ import type { DataContext } from "../context.ts";
 import { nobody } from "../execution.ts";
 import { readCollection } from "../typed-entry.ts";
 import { deadlineAfter } from "../waiting/timeout.ts";
+import { readsStreams } from "../costs/streams.ts";
 import { consumerOf } from "./consumers.ts";
 import { answerEntry, answerId, take } from "./entry-reply.ts";
 import { parseId } from "./ids.ts";
@@ -55,6 +56,7 @@ const xread = {
   complexity: "O(log N + M) for each stream with N entries of it and M to return",
   arity: -4,
   flags: ["readonly", "blocking", "movablekeys"],
+  work: readsStreams,
   keySpecs: [keysBehindStreams(1)],
   arguments: [count, milliseconds, streams],
   waits: hasBlock,
@@ -72,6 +74,7 @@ const xreadgroup = {
   complexity: "O(log N + M) for each stream with N entries of it and M to return",
   arity: -7,
   flags: ["write", "blocking", "movablekeys"],
+  work: readsStreams,
   level: collectionsLevel,
   keySpecs: [keysBehindStreams(4)],
   arguments: [

@@ -15,6 +15,8 @@ import { type StoredString, storedString, stringOf, type StringValue } from "../
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
+import { addsFloat } from "../costs/strings.ts";
+import { plain } from "../costs/work.ts";
 import { findString, type StringEntry } from "./string-value.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -29,6 +31,7 @@ const incr = {
   complexity: "O(1)",
   arity: 2,
   flags: ["write", "denyoom", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key],
   run(context, args) {
@@ -46,6 +49,7 @@ const decr = {
   complexity: "O(1)",
   arity: 2,
   flags: ["write", "denyoom", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key],
   run(context, args) {
@@ -62,6 +66,7 @@ const incrby = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "integer" }],
   run(context, args) {
@@ -81,6 +86,7 @@ const decrby = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "decrement", type: "integer" }],
   run(context, args) {
@@ -100,6 +106,7 @@ const incrbyfloat = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  work: addsFloat,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "double" }],
   run: addFloat,

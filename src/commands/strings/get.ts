@@ -4,6 +4,8 @@ import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
+import { changesKeys } from "../costs/values.ts";
+import { plain } from "../costs/work.ts";
 import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { readString } from "./string-value.ts";
 
@@ -18,6 +20,7 @@ const get = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   run(context, args) {
@@ -36,6 +39,7 @@ const strlen = {
   complexity: "O(1)",
   arity: 2,
   flags: ["readonly", "fast"],
+  work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   run(context, args) {
@@ -54,6 +58,7 @@ const getdel = {
   complexity: "O(1)",
   arity: 2,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key],
   run(context, args) {
@@ -74,6 +79,7 @@ const getex = {
   complexity: "O(1)",
   arity: -2,
   flags: ["write", "fast"],
+  work: changesKeys,
   keySpecs: [{ ...oneKey(1, "RW", "access", "update"), notes: "The update is that of the expiry." }],
   arguments: [
     key,

@@ -7,6 +7,7 @@ import { stringBytesMax } from "../../keyspace/value.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange } from "../key-specs.ts";
+import { fillsTable } from "../costs/strings.ts";
 import { type CommonRange, CommonSubsequence, tableBytes } from "./longest-common-subsequence.ts";
 import { isStringEntry } from "./string-value.ts";
 
@@ -19,6 +20,7 @@ const lcs = {
   complexity: "O(N*M) with N and M the lengths of the strings",
   arity: -3,
   flags: ["readonly"],
+  work: fillsTable,
   keySpecs: [keyRange(1, 1, "RO", "access")],
   arguments: [
     { name: "key1", type: "key", keySpecIndex: 0 },

@@ -5,6 +5,7 @@ import { storedString } from "../../keyspace/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, keyRangeWithStep } from "../key-specs.ts";
+import { readsStrings, storesPairs } from "../costs/strings.ts";
 import { isStringEntry } from "./string-value.ts";
 
 const pairs: ArgumentSpec = {
@@ -26,6 +27,7 @@ const mget = {
   complexity: "O(N) with N the number of keys",
   arity: -2,
   flags: ["readonly", "fast"],
+  work: readsStrings,
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
   tips: ["request_policy:multi_shard"],
@@ -42,6 +44,7 @@ const mset = {
   complexity: "O(N) with N the number of keys",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: storesPairs,
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "update")],
   arguments: [pairs],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
@@ -62,6 +65,7 @@ const msetnx = {
   complexity: "O(N) with N the number of keys",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: storesPairs,
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "insert")],
   arguments: [pairs],
   run(context, args) {

@@ -8,6 +8,7 @@ import { stringBytesMax } from "../../keyspace/value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
+import { editsString, readsPart } from "../costs/strings.ts";
 import { findString, keepBytes, readString } from "./string-value.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -29,6 +30,7 @@ const getrange = {
   complexity: "O(N) with N the length of the returned string",
   arity: 4,
   flags: ["readonly"],
+  work: readsPart,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: rangeArguments,
   run: getRange,
@@ -44,6 +46,7 @@ const substr = {
   complexity: "O(N) with N the length of the returned string",
   arity: 4,
   flags: ["readonly"],
+  work: readsPart,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: rangeArguments,
   run: getRange,
@@ -59,6 +62,7 @@ const setrange = {
   complexity: "O(N) with N the length of the resulting string",
   arity: 4,
   flags: ["write", "denyoom"],
+  work: editsString,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "offset", type: "integer" }, value],
   run: setRange,
@@ -73,6 +77,7 @@ const append = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  work: editsString,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, value],
   run: appendTo,

@@ -5,6 +5,7 @@ import { storedString } from "../../keyspace/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
+import { storesValue } from "../costs/strings.ts";
 import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { readString } from "./string-value.ts";
 
@@ -26,6 +27,7 @@ const set = {
   complexity: "O(1)",
   arity: -3,
   flags: ["write", "denyoom"],
+  work: storesValue,
   keySpecs: [
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),
@@ -77,6 +79,7 @@ const setex = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom"],
+  work: storesValue,
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [key, { name: "seconds", type: "integer" }, value],
   run(context, args) {
@@ -95,6 +98,7 @@ const psetex = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom"],
+  work: storesValue,
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [key, { name: "milliseconds", type: "integer" }, value],
   run(context, args) {
@@ -113,6 +117,7 @@ const setnx = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  work: storesValue,
   keySpecs: [oneKey(1, "OW", "insert")],
   arguments: [key, value],
   run(context, args) {
@@ -134,6 +139,7 @@ const getset = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  work: storesValue,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, value],
   run(context, args) {

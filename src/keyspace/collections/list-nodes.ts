@@ -1,6 +1,13 @@
 // The nodes of a list (list-value.ts), and a walk over them that makes no string of what it only passes.
 
-import { isSought, type SoughtText, type TextOutput, textAt, writeTextAt } from "./listpack-entry.ts";
+import {
+  isSought,
+  isSoughtString,
+  type SoughtText,
+  type TextOutput,
+  textAt,
+  writeTextAt,
+} from "./listpack-entry.ts";
 import {
   bytesOfEntry,
   bytesOfPack,
@@ -70,11 +77,13 @@ export function joinedNodes(nodes: readonly Node[]): Node[] {
 
 /** Takes out up to `limit` elements that are the text sought, from the front on or from the back; the node may be empty then. */
 export function nodeWithout(node: Node, sought: SoughtText, limit: number, fromBack: boolean): Node {
-  if (typeof node === "string") return node === sought.text ? emptyListpack() : node;
+  sought.visits += 1;
+  if (typeof node === "string") return isSoughtString(node, sought) ? emptyListpack() : node;
   let pack = node;
   let left = limit;
+  let compared = 0;
   let at = fromBack ? previousEntry(pack, endOf(pack)) : firstEntry;
-  while (left > 0 && at >= 0 && !isEnd(pack, at)) {
+  for (; left > 0 && at >= 0 && !isEnd(pack, at); compared++) {
     const isFound = isSought(pack, at, sought);
     if (isFound) {
       pack = removeEntries(pack, at, 1);
@@ -83,6 +92,7 @@ export function nodeWithout(node: Node, sought: SoughtText, limit: number, fromB
     if (fromBack) at = previousEntry(pack, at);
     else if (!isFound) at = nextEntry(pack, at);
   }
+  sought.visits += compared;
   return pack;
 }
 
@@ -105,7 +115,7 @@ export function distancesTo(nodes: readonly Node[], search: ListSearch): number[
   for (let step = 0; step < nodes.length && distance < lookedMax; step++) {
     const node = nodes[fromBack ? nodes.length - 1 - step : step]!;
     if (typeof node === "string") {
-      if (node === sought.text) found.push(distance);
+      if (isSoughtString(node, sought)) found.push(distance);
       if (found.length === foundMax) return found;
       distance += 1;
       continue;

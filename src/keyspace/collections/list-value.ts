@@ -44,6 +44,7 @@ export class ListValue implements Collection {
   #elementBytes = 0;
   /** Redis would have begun a quicklist, and not gone back: what OBJECT ENCODING tells. */
   #isLong = false;
+  #visits = 0;
 
   /** A list of the elements in `pack`, which is its own from now on. */
   static of(pack: Listpack): ListValue {
@@ -70,6 +71,11 @@ export class ListValue implements Collection {
 
   get isSpent(): boolean {
     return this.#size === 0;
+  }
+
+  /** See visits.ts. */
+  get visits(): number {
+    return this.#visits;
   }
 
   get dataBytes(): number {
@@ -131,6 +137,9 @@ export class ListValue implements Collection {
   /** The indexes of the elements that `search` finds, in its order. */
   indexesOf(search: ListSearch): number[] {
     const found = distancesTo(this.#nodes, search);
+    const compared =
+      found.length === search.foundMax ? found.at(-1)! + 1 : Math.min(this.#size, search.lookedMax);
+    this.#visits += compared + search.sought.visits;
     return search.fromBack ? found.map((distance) => this.#size - 1 - distance) : found;
   }
 
@@ -189,6 +198,7 @@ export class ListValue implements Collection {
       from = Math.min(from, at);
       to = Math.max(to, at + 1);
     }
+    this.#visits += sought.visits;
     if (removed === 0) return 0;
     this.#size -= removed;
     this.#join(Math.max(0, from - 1), Math.min(nodes.length, to + 1));
@@ -247,7 +257,11 @@ export class ListValue implements Collection {
       from = this.#size - lengthOf(nodes[nodeIndex]!);
       while (from > index) from -= lengthOf(nodes[--nodeIndex]!);
     }
-    return { nodeIndex, within: index - from };
+    const within = index - from;
+    // Callers go on to the element, from the nearer end of its node.
+    this.#visits +=
+      Math.min(nodeIndex, nodes.length - nodeIndex) + Math.min(within, lengthOf(nodes[nodeIndex]!) - within);
+    return { nodeIndex, within };
   }
 
   /** Puts `text` behind the elements of a node; false when there is no such node, or no room in it. */
@@ -328,6 +342,8 @@ export class ListValue implements Collection {
   #join(from: number, to: number): void {
     const nodes = this.#nodes;
     const joined = joinedNodes(nodes.slice(from, to));
-    if (joined.length < to - from) this.#nodes = nodes.slice(0, from).concat(joined, nodes.slice(to));
+    if (joined.length === to - from) return;
+    this.#nodes = nodes.slice(0, from).concat(joined, nodes.slice(to));
+    this.#visits += nodes.length;
   }
 }

@@ -27,16 +27,28 @@ export interface SoughtText {
   readonly text: string;
   /** What it spells; null when that is no integer. */
   readonly integer: number | bigint | null;
+  /** What the search has taken so far; see visits.ts. Comparisons add only for long equal beginnings: a count of each took twice as long. */
+  visits: number;
 }
 
 /** Made once a search, since parsing takes longer than comparing. */
 export function soughtText(text: string): SoughtText {
-  return { text, integer: parseInteger(text) };
+  return { text, integer: parseInteger(text), visits: 0 };
 }
 
 /** Whether the entry at `offset` is the text sought. */
-export function isSought(pack: Buffer, offset: number, { text, integer }: SoughtText): boolean {
-  return integer === null ? isText(pack, offset, text) : isThisInteger(pack, offset, integer);
+export function isSought(pack: Buffer, offset: number, sought: SoughtText): boolean {
+  const { text, integer } = sought;
+  if (integer !== null) return isThisInteger(pack, offset, integer);
+  const equal = equalChars(pack, offset, text);
+  if (equal >= 8) sought.visits += equal >>> 3;
+  return equal === text.length;
+}
+
+/** As {@link isSought}, for an element that is kept as a string: the runtime compares those many bytes at a time. */
+export function isSoughtString(element: string, sought: SoughtText): boolean {
+  if (element.length === sought.text.length) sought.visits += element.length >>> 9;
+  return element === sought.text;
 }
 
 /** Writes the byte string at `offset`, without making a string of its bytes. */
@@ -113,12 +125,17 @@ export function isThisInteger(pack: Buffer, offset: number, integer: number | bi
 
 /** Whether the entry at `offset` is the text `text`, which spells no integer. */
 export function isText(pack: Buffer, offset: number, text: string): boolean {
+  return equalChars(pack, offset, text) === text.length;
+}
+
+/** How many chars the entry at `offset` and `text` have in common from the first on; -1 unless the entry is a text of the same length. */
+function equalChars(pack: Buffer, offset: number, text: string): number {
   const { length } = text;
   const head = pack[offset]!;
-  if (isInteger(head) || charCount(pack, offset) !== length) return false;
+  if (isInteger(head) || charCount(pack, offset) !== length) return -1;
   const from = offset + headBytes(head);
-  for (let at = 0; at < length; at++) if (pack[from + at] !== text.charCodeAt(at)) return false;
-  return true;
+  for (let at = 0; at < length; at++) if (pack[from + at] !== text.charCodeAt(at)) return at;
+  return length;
 }
 
 /** Head and data of an entry for `text`; `integer` is what it spells, or null. */

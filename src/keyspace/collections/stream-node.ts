@@ -15,9 +15,11 @@ import {
   appendEntries,
   bytesOfPack,
   checkedListpack,
+  countedEntriesMax,
   copyOfPack,
   emptyListpack,
   endOf,
+  entryCount,
   firstEntry,
   isEnd,
   type Listpack,
@@ -26,6 +28,7 @@ import {
   replaceEntry,
 } from "./listpack.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
+import type { Visits } from "./visits.ts";
 
 /** Redis' stream-node-max-bytes and -entries: the same on all nodes of the cluster, whatever their configuration. */
 const nodeBytesMax = 4096;
@@ -33,6 +36,9 @@ const nodeEntriesMax = 100;
 
 const isDeletedFlag = 1;
 const hasSameFieldsFlag = 2;
+/** What it takes to begin a walk over a node, and to read the flags and the ID of an entry; see visits.ts. */
+const visitsPerWalk = 30;
+const visitsPerEntry = 8;
 
 /** An entry where it stands. Good until its node changes. */
 export interface EntryPlace extends StreamId {
@@ -88,6 +94,12 @@ export class StreamNode implements StreamId {
     return countAt(this.#pack, nextEntry(this.#pack, firstEntry));
   }
 
+  /** How many elements its listpack has; an upper bound where the header does not count them. */
+  get elementCount(): number {
+    const count = entryCount(this.#pack);
+    return count > countedEntriesMax ? bytesOfPack(this.#pack) >>> 1 : count;
+  }
+
   /** The highest of its own ID and those of its entries, deleted ones included. O(1) while entries are appended. */
   get highestId(): StreamId {
     if (this.#highestId !== null) return this.#highestId;
@@ -130,24 +142,27 @@ export class StreamNode implements StreamId {
   }
 
   /** The entries, deleted ones as well, from the first on. */
-  *entries(): Generator<EntryPlace, void, void> {
+  *entries(visits: Visits = { count: 0 }): Generator<EntryPlace, void, void> {
     const pack = this.#pack;
     const fieldCount = countAt(pack, fieldCountAt(pack));
     let offset = skip(pack, fieldCountAt(pack), fieldCount + 2);
+    visits.count += visitsPerWalk + fieldCount;
     while (!isEnd(pack, offset)) {
       const entry = this.#entryAt(offset);
       yield entry;
-      offset = endOfEntry(pack, offset, fieldCount);
+      offset = endOfEntry(pack, offset, fieldCount, visits);
     }
   }
 
   /** The same from the last on. */
-  *entriesBackwards(): Generator<EntryPlace, void, void> {
+  *entriesBackwards(visits: Visits): Generator<EntryPlace, void, void> {
     const pack = this.#pack;
+    visits.count += visitsPerWalk;
     for (let lengthAt = previousEntry(pack, endOf(pack)); ;) {
       let offset = lengthAt;
       const length = countAt(pack, lengthAt);
       if (length === 0) return;
+      visits.count += visitsPerEntry + length;
       for (let left = length; left > 0; left--) offset = previousEntry(pack, offset);
       yield this.#entryAt(offset);
       lengthAt = previousEntry(pack, offset);
@@ -238,10 +253,12 @@ function fieldCountAt(pack: Listpack): number {
 }
 
 /** What is behind the entry at `offset`, in a node that has `fieldCount` fields of its own. */
-function endOfEntry(pack: Listpack, offset: number, fieldCount: number): number {
+function endOfEntry(pack: Listpack, offset: number, fieldCount: number, visits?: Visits): number {
   const from = skip(pack, offset, 3);
   const hasSameFields = (pack[offset]! & hasSameFieldsFlag) !== 0;
-  return skip(pack, from, hasSameFields ? fieldCount + 1 : countAt(pack, from) * 2 + 2);
+  const count = hasSameFields ? fieldCount + 1 : countAt(pack, from) * 2 + 2;
+  if (visits !== undefined) visits.count += visitsPerEntry + count;
+  return skip(pack, from, count);
 }
 
 function skip(pack: Listpack, offset: number, count: number): number {

@@ -11,9 +11,15 @@ import { emptyRadixTreeSize, radixNodesFor } from "./radix-tree-size.ts";
 import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./stream-group.ts";
 import { compareIds, maxStreamId, minStreamId, type StreamId } from "./stream-id.ts";
 import { type EntryPlace, StreamNode } from "./stream-node.ts";
+import type { Visits } from "./visits.ts";
 
 /** As in Redis. A node, which may be one entry, is a single text in snapshots. */
 export const entryBytesMax = 0x4000_0000;
+
+/** What it takes to add or remove a node, and for each element of a node that is closed or rewritten; see visits.ts. */
+const visitsPerCountedNode = 400;
+const visitsPerClosedElement = 3;
+const visitsPerCopiedElement = 20;
 
 export interface StreamEntry extends StreamId {
   /** Each followed by its value. */
@@ -48,6 +54,7 @@ export class StreamValue implements Collection {
   #radixTreeSize = emptyRadixTreeSize;
   #size = 0;
   #firstId = minStreamId;
+  readonly #visits: Visits = { count: 0 };
 
   get size(): number {
     return this.#size;
@@ -59,6 +66,11 @@ export class StreamValue implements Collection {
 
   get dataBytes(): number {
     return streamBytes + this.#nodesBytes + this.#groupsSize.bytes;
+  }
+
+  /** See visits.ts. */
+  get visits(): number {
+    return this.#visits.count;
   }
 
   get groups(): ReadonlyItems<Named, StreamGroup> {
@@ -92,6 +104,8 @@ export class StreamValue implements Collection {
     let node = this.#nodes.last;
     if (node === undefined || !node.hasRoom(textBytesOf(fields))) {
       node?.close();
+      // For `highestId`, which has to walk the node if it becomes the last one again.
+      this.#visits.count += visitsPerClosedElement * (node?.elementCount ?? 0);
       node = StreamNode.for(id, fields);
       this.#insertNode(node);
     }
@@ -111,6 +125,7 @@ export class StreamValue implements Collection {
   dropDeletedFrom(id: StreamId): void {
     for (let node = this.#nodes.last; node !== undefined; node = this.#nodes.last) {
       if (compareIds(node.highestId, id) < 0) return;
+      this.#visits.count += visitsPerCopiedElement * node.elementCount;
       const rest = this.#removeNode(node).withoutDeleted();
       if (rest !== null) return this.#insertNode(rest);
     }
@@ -141,7 +156,7 @@ export class StreamValue implements Collection {
     // Who reads on finds nothing new most of the time, and would look through the whole last node for it.
     if (compareIds(from, this.lastId) > 0) return;
     for (const node of this.#nodes.from(this.#nodeFor(from))) {
-      for (const entry of node.entries()) {
+      for (const entry of node.entries(this.#visits)) {
         if (entry.isDeleted || compareIds(entry, from) < 0) continue;
         if (compareIds(entry, to) > 0) return;
         yield { ms: entry.ms, seq: entry.seq, fields: node.fieldsOf(entry) };
@@ -152,7 +167,7 @@ export class StreamValue implements Collection {
   /** The same from the last on. */
   *entriesBackwards(from = minStreamId, to = maxStreamId): Generator<StreamEntry, void, void> {
     for (let node = this.#nodeFor(to); node !== undefined; node = this.#nodes.before(node)) {
-      for (const entry of node.entriesBackwards()) {
+      for (const entry of node.entriesBackwards(this.#visits)) {
         if (entry.isDeleted || compareIds(entry, to) > 0) continue;
         if (compareIds(entry, from) < 0) return;
         yield { ms: entry.ms, seq: entry.seq, fields: node.fieldsOf(entry) };
@@ -162,20 +177,20 @@ export class StreamValue implements Collection {
 
   find(id: StreamId): StreamEntry | undefined {
     const node = this.#nodeFor(id);
-    const place = node && placeOf(node, id);
+    const place = node && placeOf(node, id, this.#visits);
     if (node === undefined || place === undefined) return undefined;
     return { ms: place.ms, seq: place.seq, fields: node.fieldsOf(place) };
   }
 
   has(id: StreamId): boolean {
     const node = this.#nodeFor(id);
-    return node !== undefined && placeOf(node, id) !== undefined;
+    return node !== undefined && placeOf(node, id, this.#visits) !== undefined;
   }
 
   /** False when there is no such entry. */
   delete(id: StreamId): boolean {
     const node = this.#nodeFor(id);
-    const place = node && placeOf(node, id);
+    const place = node && placeOf(node, id, this.#visits);
     if (node === undefined || place === undefined) return false;
     if (node.size === 1) this.#removeNode(node);
     else this.#deleteFrom(node, [place]);
@@ -194,7 +209,7 @@ export class StreamValue implements Collection {
       if (limit !== 0 && sizeBefore - this.#size + node.size > limit) break;
       const goesWhole = isByLength
         ? this.#size - node.size >= threshold
-        : compareIds(lastPlaceOf(node), threshold) < 0;
+        : compareIds(lastPlaceOf(node, this.#visits), threshold) < 0;
       if (!goesWhole) {
         if (!isApproximate) this.#trimWithin(node, threshold);
         break;
@@ -254,6 +269,7 @@ export class StreamValue implements Collection {
 
   /** `node` is not among the nodes: it is about to be added, or was just removed. */
   #countNode(node: StreamNode, sign: 1 | -1): void {
+    this.#visits.count += visitsPerCountedNode;
     this.#radixTreeSize += sign * radixNodesFor(this.#nodes, node);
     this.#nodesBytes += sign * node.dataBytes;
   }
@@ -267,7 +283,7 @@ export class StreamValue implements Collection {
   /** Deletes from the beginning of a node what is not to stay; some of it does. */
   #trimWithin(node: StreamNode, threshold: StreamTrim["threshold"]): void {
     const doomed: EntryPlace[] = [];
-    for (const entry of node.entries()) {
+    for (const entry of node.entries(this.#visits)) {
       const stays =
         typeof threshold === "object"
           ? compareIds(entry, threshold) >= 0
@@ -282,7 +298,7 @@ export class StreamValue implements Collection {
   #findFirst(): void {
     this.#firstId = minStreamId;
     for (const node of this.#nodes.from()) {
-      for (const { ms, seq, isDeleted } of node.entries()) {
+      for (const { ms, seq, isDeleted } of node.entries(this.#visits)) {
         if (isDeleted) continue;
         this.#firstId = { ms, seq };
         return;
@@ -298,8 +314,8 @@ export function textBytesOf(texts: readonly string[]): number {
   return total;
 }
 
-function placeOf(node: StreamNode, id: StreamId): EntryPlace | undefined {
-  for (const entry of node.entries()) {
+function placeOf(node: StreamNode, id: StreamId, visits: Visits): EntryPlace | undefined {
+  for (const entry of node.entries(visits)) {
     const order = compareIds(entry, id);
     if (order > 0) return undefined;
     if (order === 0) return entry.isDeleted ? undefined : entry;
@@ -308,8 +324,8 @@ function placeOf(node: StreamNode, id: StreamId): EntryPlace | undefined {
 }
 
 /** The last entry of a node, be it deleted or not. */
-function lastPlaceOf(node: StreamNode): StreamId {
-  for (const entry of node.entriesBackwards()) return entry;
+function lastPlaceOf(node: StreamNode, visits: Visits): StreamId {
+  for (const entry of node.entriesBackwards(visits)) return entry;
   return node;
 }
 

@@ -4,6 +4,7 @@
 import { describe, expect, test } from "bun:test";
 import type { DataCommand } from "../../../src/commands/command.ts";
 import { allCommands, CommandTable } from "../../../src/commands/table.ts";
+import { plain } from "../../../src/commands/costs/work.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { virtualPort } from "../world/virtual-process.ts";
@@ -20,6 +21,7 @@ const stamp: DataCommand = {
   complexity: "O(1)",
   arity: 1,
   flags: ["write"],
+  work: plain,
   keySpecs: [],
   arguments: [],
   run: ({ reply }) => reply.simple("stamped"),

@@ -1,0 +1,59 @@
+// The work of searching for positions: the members in the cells around the area are all looked at, however few are inside.
+
+import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { positionOf } from "../geo/geohash.ts";
+import { distanceInside, rangesOf } from "../geo/search-area.ts";
+import { type SearchForm, SearchReader, type SearchRequest } from "../geo/search-arguments.ts";
+import { orderSteps, stepsPerScoredInsertion } from "./elements.ts";
+import type { WorkMeter } from "./meter.ts";
+import { copiedByte, plainWith, type Work } from "./work.ts";
+
+const stepsPerCandidate = 80;
+
+/** For the command that searches in this `form`. */
+export function searchesArea(form: SearchForm): Work {
+  return plainWith({
+    perCall: 600,
+    perReplyValue: 40,
+    before: (call) => searchSteps(call, form),
+    // Only a command that stores answers with one integer.
+    after: (call, { valueCount, lastInteger }) => (valueCount === 1 ? lastInteger * call.noted : 0),
+  });
+}
+
+function searchSteps(call: WorkMeter, form: SearchForm): number {
+  const set = call.collectionAt(form.stores === "always" ? 2 : 1);
+  if (!(set instanceof SortedSetValue)) return 0;
+  const request = new SearchReader(call.args, form, set).read();
+  if (typeof request === "string") return 0;
+  call.noted = 2 * stepsPerScoredInsertion + (set.dataBytes / set.size) * 4 * copiedByte;
+  const ranks = rangesOf(request.area).map(({ from, to }) => ({
+    from: set.countBefore(from, ""),
+    to: set.countBefore(to, ""),
+  }));
+  const candidates = request.options.any
+    ? 2 * candidatesUntilEnough(set, request, ranks)
+    : ranks.reduce((count, { from, to }) => count + Math.max(0, to - from), 0);
+  // Both ends of each cell are found here and in the command.
+  return ranks.length * 4 * orderSteps(set) + candidates * stepsPerCandidate;
+}
+
+/** With ANY the command ends when it has found enough, and only the same search tells when that is. */
+function candidatesUntilEnough(
+  set: SortedSetValue,
+  { area, options }: SearchRequest,
+  ranks: readonly { readonly from: number; readonly to: number }[],
+): number {
+  let candidates = 0;
+  let found = 0;
+  for (const { from, to } of ranks) {
+    if (from >= to) continue;
+    const place = set.placeAt(from);
+    for (let left = to - from; left > 0; left--, place.forward()) {
+      candidates++;
+      if (distanceInside(area, positionOf(place.score)) !== null && ++found >= options.count)
+        return candidates;
+    }
+  }
+  return candidates;
+}

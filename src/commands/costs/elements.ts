@@ -1,0 +1,157 @@
+// The work of commands on single elements and ranges of hashes, sets and sorted sets. A large collection finds an element by its hash or in
+// a tree; a small one is a listpack, which is searched from its beginning.
+
+import type { Collection } from "../../keyspace/collections/collection.ts";
+import type { WorkMeter } from "./meter.ts";
+import { bytesOfArguments, depthOf, plainWith, type ReplySize, scannedByte, type Work } from "./work.ts";
+
+/** No listpack of these types has more elements, or longer ones. */
+const packedElementsMax = 512;
+const packedTextMax = 64;
+/** For a member of a listpack whose score is read, and for a level of the tree. */
+const stepsPerPackedScore = 6;
+const stepsPerTreeLevel = 3;
+/** For adding an element to a table, and a member to a sorted set. */
+export const stepsPerInsertion = 25;
+export const stepsPerScoredInsertion = 60;
+/** For a byte of a member, which is compared at each level of the tree with those of the same score. */
+const orderedByte = 4 * scannedByte;
+/** For a score in a reply. */
+const stepsPerFormattedValue = 15;
+
+/** Every `stride` arguments behind the key name an element. */
+function searches(stride: number, terms: Partial<Work> = {}): Work {
+  return plainWith({ before: (call) => searchSteps(call, call.collectionAt(1), stride), ...terms });
+}
+
+/** As {@link searches}, and the elements may be added, which may turn a listpack into a table. */
+function insertions(stride: number, terms: Partial<Work> = {}): Work {
+  return plainWith({
+    perCall: 100,
+    before(call) {
+      const value = call.collectionAt(1);
+      if (value !== undefined && isPacked(value)) call.noted = value.size;
+      const count = Math.ceil((call.args.length - 2) / stride);
+      // Each also searches those that were added before it.
+      const amongNew =
+        count > packedElementsMax || (value !== undefined && !isPacked(value)) ? 0 : (count * count) / 2;
+      return searchSteps(call, value, stride) + amongNew + count * orderSteps(value);
+    },
+    after: (call) => unpackingSteps(call, 1),
+    ...terms,
+  });
+}
+
+/** Each argument behind the key names an element to find. */
+export const findsElements = searches(1, { perArgument: 15 });
+
+/** The same, with a score or a position in the reply for each. */
+export const findsScores = searches(1, { perReplyValue: stepsPerFormattedValue });
+export const findsPositions = searches(1, { perReplyValue: 150 });
+
+/** Each argument behind the key names an element to delete, or to give or take an expiry time. */
+export const changesElements = plainWith({
+  perCall: 60,
+  perArgument: 40,
+  before(call) {
+    const value = call.collectionAt(1);
+    return (
+      searchSteps(call, value, 1) + (value?.type === "zset" ? (call.args.length - 2) * treeSteps(value) : 0)
+    );
+  },
+});
+
+/** ZREM. */
+export const removesMembers = plainWith({ ...changesElements, perArgumentByte: orderedByte });
+
+/** SADD; HSET and its kin; ZADD and ZINCRBY; GEOADD. */
+export const addsMembers = insertions(1);
+export const setsFields = insertions(2);
+export const setsScores = insertions(2, { perArgument: 30, perArgumentByte: orderedByte });
+export const setsPositions = insertions(3, { perArgumentByte: orderedByte });
+
+/** SMOVE. */
+export const movesMember = plainWith({
+  perCall: 200,
+  perArgumentByte: 2 * scannedByte,
+  before(call) {
+    const target = call.collectionAt(2);
+    if (target !== undefined && isPacked(target)) call.noted = target.size;
+    const { length } = call.args[3]!;
+    return packedSearchSteps(call.collectionAt(1), length) + packedSearchSteps(target, length);
+  },
+  after: (call) => unpackingSteps(call, 2),
+});
+
+/** Elements at random. A listpack is walked up to each of a few, or once for many. */
+export const picksElements = plainWith({
+  perReplyValue: 35,
+  before(call) {
+    const value = call.collectionAt(1);
+    if (value !== undefined && isPacked(value)) call.noted = value.size;
+    return 0;
+  },
+  after: ({ noted: size }, { valueCount }) => (valueCount * 8 < size ? valueCount / 2 : 2) * size,
+});
+
+/** Ranks and ranges of the sorted set in `args[1]`. */
+export const findsRange = plainWith({
+  perCall: 100,
+  perArgumentByte: orderedByte,
+  perReplyValue: 8,
+  before: (call) => 2 * orderSteps(call.collectionAt(1)),
+});
+
+/** As {@link findsRange}, for ranks that arguments give. */
+export const popsMembers = plainWith({ perCall: 100, perReplyValue: 25, perReplyByte: scannedByte });
+
+/** ZREMRANGEBYSCORE and its kin. */
+export const removesRange = plainWith({ ...findsRange, perCounted: 20 });
+
+/** ZRANGESTORE. */
+export const storesRange = plainWith({
+  perCall: 200,
+  before: (call) => 2 * orderSteps(call.collectionAt(2)),
+  after: storedSteps,
+});
+
+/** After a command that answers how many elements it has stored in `args[1]`: the charge for building that collection. */
+export function storedSteps(call: WorkMeter, { lastInteger: count }: ReplySize): number {
+  const stored = count > 0 ? call.collectionAt(1) : undefined;
+  if (stored === undefined) return 0;
+  const isSorted = stored.type === "zset";
+  const perElement = isSorted ? stepsPerScoredInsertion : stepsPerInsertion;
+  return count * perElement + stored.dataBytes * (isSorted ? 2 * scannedByte : scannedByte);
+}
+
+/** For searching a listpack for an element of `length` bytes, which is found half way on average; 0 for any other form. */
+export function packedSearchSteps(value: Collection | undefined, length: number): number {
+  if (value === undefined || !isPacked(value)) return 0;
+  return value.size * (1 + Math.min(length, packedTextMax) / 16);
+}
+
+function isPacked({ encoding }: Collection): boolean {
+  return encoding === "listpack" || encoding === "listpackex" || encoding === "intset";
+}
+
+function searchSteps({ args }: WorkMeter, value: Collection | undefined, stride: number): number {
+  if (value === undefined || !isPacked(value) || value.encoding === "intset" || args.length < 3) return 0;
+  const given = args.length - 2;
+  return Math.ceil(given / stride) * packedSearchSteps(value, bytesOfArguments(args, 2) / given);
+}
+
+/** For finding the place of a score; 0 unless `value` is a sorted set. */
+export function orderSteps(value: Collection | undefined): number {
+  if (value?.type !== "zset") return 0;
+  return isPacked(value) ? value.size * stepsPerPackedScore : treeSteps(value);
+}
+
+function treeSteps({ size }: Collection): number {
+  return depthOf(size) * stepsPerTreeLevel;
+}
+
+/** `call.noted` is the size of the collection in `args[at]` before the call, if it was packed then. */
+function unpackingSteps(call: WorkMeter, at: number): number {
+  const value = call.noted === 0 ? undefined : call.collectionAt(at);
+  return value === undefined || isPacked(value) ? 0 : call.noted * stepsPerScoredInsertion;
+}

@@ -1,0 +1,90 @@
+// The work of commands that go through the keys of a database or the elements of a collection, and may answer with few of them.
+
+import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { SetValue } from "../../keyspace/collections/set-value.ts";
+import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import type { KeyEntry } from "../../keyspace/key-entry.ts";
+import { stepFrom } from "../positions.ts";
+import { parseCursor, readScanOptions } from "../scan-arguments.ts";
+import { globCost, type GlobCost, globSteps } from "./glob.ts";
+import type { WorkMeter } from "./meter.ts";
+import { lookup, plainWith, scannedByte } from "./work.ts";
+
+/** For coming to a key or an element, with and without making a string of its name. */
+const stepsPerName = 18;
+const stepsPerPosition = 5;
+/** After a key was deleted, a draw counts the chunks of keys anew. Whether it has to differs between replicas, so this is a part of it. */
+const stepsPerRankedKey = 1 / 8192;
+/** `Database.randomEntry` draws so many keys before it walks. */
+const randomTriesMax = 100;
+
+const noPattern: GlobCost = { perName: 0, perByte: 0 };
+
+/** KEYS. */
+export const matchesKeys = plainWith({
+  before(call) {
+    const { db } = call;
+    return keySteps(db.size, globCost(call.args[1]!), () => db.entries());
+  },
+  multiplies: true,
+});
+
+/** SCAN. */
+export const scansKeys = plainWith({ perCall: 200, before: scanSteps, multiplies: true });
+
+/** HSCAN and SSCAN; ZSCAN, which writes out the scores. */
+export const scansElements = plainWith({ perCall: 100, before: elementScanSteps, multiplies: true });
+export const scansScores = plainWith({ ...scansElements, perReplyValue: 70 });
+
+/** RANDOMKEY, which draws until it has a key that has not expired. This draws the same way, to see how long that takes. */
+export const drawsKey = plainWith({
+  perCall: 40,
+  before({ db, context }) {
+    if (db.nextDeadlineMs > context.keyspace.dueMs) return db.size * stepsPerRankedKey;
+    for (let tries = 1; tries <= randomTriesMax; tries++)
+      if (db.sample(context.random, false) !== undefined) return 2 * tries * lookup;
+    return 2 * randomTriesMax * lookup + db.size * stepsPerPosition;
+  },
+});
+
+function scanSteps({ args, db }: WorkMeter): number {
+  const cursor = parseCursor(args[1]!);
+  const options = readScanOptions(args, 2, "keys");
+  if (cursor === null || typeof options === "string") return 0;
+  const { count, pattern, type } = options;
+  const { perName, perByte } = pattern === null ? noPattern : globCost(pattern);
+  // TYPE looks each key up by its name.
+  const cost =
+    type === null ? { perName, perByte } : { perName: perName + lookup, perByte: perByte + scannedByte };
+  // The cursor is a key's number in the order of creation, so no more keys are left than it says.
+  const visited = Math.min(count, db.size, cursor || Infinity);
+  return keySteps(visited, cost, () => db.scan(cursor, count).entries);
+}
+
+/** For `count` keys. Their names are looked at only if the cost depends on their lengths. */
+function keySteps(count: number, cost: GlobCost, entries: () => Iterable<KeyEntry>): number {
+  const steps = count * (stepsPerName + cost.perName);
+  if (cost.perByte === 0) return steps;
+  let bytes = 0;
+  for (const { key } of entries()) bytes += key.length;
+  return steps + count * stepsPerName + bytes * cost.perByte;
+}
+
+function elementScanSteps(call: WorkMeter): number {
+  const value = call.collectionAt(1);
+  const cursor = parseCursor(call.args[2]!);
+  const options = readScanOptions(call.args, 3, "elements");
+  const isScanned =
+    value instanceof HashValue || value instanceof SetValue || value instanceof SortedSetValue;
+  // Without a pattern, all that is visited is in the reply.
+  if (!isScanned || cursor === null || typeof options === "string" || options.pattern === null) return 0;
+  const cost = globCost(options.pattern);
+  const { positions } = stepFrom(value, cursor, options.count);
+  if (cost.perByte === 0) return positions.length * (stepsPerName + cost.perName);
+  let steps = 0;
+  for (const at of positions) {
+    const name = value instanceof HashValue ? value.fieldAt(at) : value.memberAt(at);
+    steps += 2 * stepsPerName + globSteps(cost, name.length);
+  }
+  return steps;
+}

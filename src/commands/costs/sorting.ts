@@ -1,0 +1,90 @@
+// The work of SORT and SORT_RO.
+
+import type { Database } from "../../keyspace/database.ts";
+import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { SetValue } from "../../keyspace/collections/set-value.ts";
+import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { readSortOptions, type SortOptions, type SortPattern } from "../keys/sort-options.ts";
+import { elementsFrom, limits, type Sortable } from "../keys/sort-order.ts";
+import { packedSearchSteps } from "./elements.ts";
+import type { WorkMeter } from "./meter.ts";
+import { copiedByte, depthOf, plainWith, scannedByte } from "./work.ts";
+
+const stepsPerElement = 30;
+const stepsPerComparison = 4;
+/** For building the name of a key and looking it up: once here, once in the command. */
+const stepsPerPatternKey = 80;
+const stepsPerResult = 10;
+
+/** Sorting, and what BY and GET read in other keys. */
+export const sortsElements = plainWith({ perCall: 150, before: sortSteps, multiplies: true });
+
+function sortSteps(call: WorkMeter): number {
+  const value = call.collectionAt(1);
+  const options = readSortOptions(call.args, true);
+  const isSortable =
+    value instanceof ListValue || value instanceof SetValue || value instanceof SortedSetValue;
+  if (!isSortable || typeof options === "string") return 0;
+  const { size } = value;
+  const { from, to } = limits(size, options);
+  const shown = to - from;
+  // Scripts get a set in order even with BY nosort.
+  const sorted = options.keepsOrder && !(value instanceof SetValue) ? 0 : size;
+  const elementBytes = value.dataBytes / size;
+  const comparisons = sorted === 0 ? 0 : 2 * size + shown * depthOf(shown);
+  const results = shown * Math.max(1, options.get.length);
+  let steps =
+    sorted * (stepsPerElement + elementBytes * copiedByte) +
+    comparisons * (stepsPerComparison + (elementBytes * copiedByte) / 4) +
+    results * (stepsPerResult + elementBytes * copiedByte);
+  if (steps <= call.stepsLeft) steps += patternSteps(call, value, options, sorted);
+  if (value instanceof ListValue) call.countVisits(value);
+  return steps;
+}
+
+/** Which elements LIMIT leaves is known only after sorting: those at the same places before it stand in for them. */
+function patternSteps(call: WorkMeter, value: Sortable, options: SortOptions, sorted: number): number {
+  const { by, get, keepsOrder, isDescending } = options;
+  const { from, to } = limits(value.size, options);
+  const weighed = by === null || keepsOrder ? 0 : sorted;
+  const steps = lookupSteps(
+    call,
+    elementsFrom(value, 0, weighed, false),
+    by === null ? [] : [by],
+    2 * scannedByte,
+  );
+  const patterns = get.filter(({ kind }) => kind === "key");
+  const stepsMin = (to - from) * patterns.length * stepsPerPatternKey;
+  if (stepsMin === 0 || stepsMin > call.stepsLeft) return steps + stepsMin;
+  return steps + lookupSteps(call, elementsFrom(value, from, to - from, isDescending), patterns, copiedByte);
+}
+
+function lookupSteps(
+  { db, stepsLeft, stride }: WorkMeter,
+  elements: readonly string[],
+  patterns: readonly SortPattern[],
+  perByte: number,
+): number {
+  let steps = 0;
+  for (let at = 0; at < elements.length && steps <= stepsLeft; at += stride) {
+    const count = Math.min(stride, elements.length - at);
+    for (const pattern of patterns) steps += count * valueSteps(db, pattern, elements[at]!, perByte);
+  }
+  return steps;
+}
+
+/** For reading what `pattern` stands for with `element`, each byte of which costs `perByte`. */
+function valueSteps(db: Database, pattern: SortPattern, element: string, perByte: number): number {
+  if (pattern.kind !== "key") return 0;
+  const key = pattern.before + element + pattern.after;
+  const steps = stepsPerPatternKey + 2 * key.length * scannedByte;
+  const entry = db.peek(key);
+  const { field } = pattern;
+  if (entry === undefined) return steps;
+  if (entry.type === "string") return steps + (field === null ? entry.stringLength * perByte : 0);
+  const hash = field === null ? null : entry.object;
+  if (field === null || !(hash instanceof HashValue)) return steps;
+  const search = packedSearchSteps(hash, field.length) + field.length * scannedByte;
+  return steps + 2 * search + (hash.get(field)?.length ?? 0) * perByte;
+}

@@ -1,0 +1,86 @@
+// The work of commands on whole values and databases, whatever the type. Deleting and renaming take constant time.
+
+import type { Collection } from "../../keyspace/collections/collection.ts";
+import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { databaseCount } from "../../keyspace/keyspace.ts";
+import { orderSteps, packedSearchSteps } from "./elements.ts";
+import type { WorkMeter } from "./meter.ts";
+import { copiedByte, plainWith, scannedByte } from "./work.ts";
+
+const stepsPerEmptyDatabase = 1500;
+/** For an object that stands for a field's expiry time, a consumer or a pending entry. */
+const stepsPerObject = 50;
+const stepsPerStreamNode = 500;
+const stepsPerDumpedElement = 70;
+const stepsPerRestoredElement = 100;
+const stepsPerRestoredEntry = 50;
+/** A compressed byte stands for so many at most. */
+const expansionMax = 88;
+
+/** A key is created or removed, or its expiry time changed. */
+export const changesKeys = plainWith({ perCall: 60, perArgument: 15 });
+
+/** FLUSHDB and FLUSHALL, which set up empty databases. */
+export const emptiesDatabase = plainWith({ perCall: stepsPerEmptyDatabase });
+export const emptiesDatabases = plainWith({ perCall: databaseCount * stepsPerEmptyDatabase });
+
+/** PUBLISH. Its subscribers differ from node to node, so this is about what one subscriber costs. */
+export const publishesMessage = plainWith({ perCall: 100, perArgumentByte: 2 * copiedByte });
+
+/** COPY, which copies blocks of bytes. */
+export const copiesValue = plainWith({
+  perCall: 300,
+  after(call, { lastInteger }) {
+    if (lastInteger !== 1) return 0;
+    const value = call.collectionAt(1);
+    if (value === undefined) return call.lengthAt(1) * copiedByte;
+    return value.dataBytes * copiedByte + objectSteps(value);
+  },
+});
+
+/** DUMP, which writes elements one by one, and a checksum of all bytes. */
+export const dumpsValue = plainWith({
+  perCall: 1000,
+  perReplyByte: scannedByte,
+  before(call) {
+    const value = call.collectionAt(1);
+    if (value === undefined) return 0;
+    return (value.type === "stream" ? 0 : value.size * stepsPerDumpedElement) + objectSteps(value);
+  },
+});
+
+/** RESTORE. */
+export const restoresValue = plainWith({
+  perCall: 500,
+  before(call) {
+    call.noted = call.db.peek(call.args[1]!)?.version ?? 0;
+    return 0;
+  },
+  after: restoredSteps,
+});
+
+function restoredSteps(call: WorkMeter): number {
+  const { args, db, noted: versionBefore } = call;
+  const version = db.peek(args[1]!)?.version ?? 0;
+  if (version === 0 || version === versionBefore) {
+    // The payload was refused or had expired, perhaps after all of it was read; unless the key was in the way.
+    const isBusy = versionBefore !== 0 && !args.some((arg, at) => at > 3 && arg.toLowerCase() === "replace");
+    return isBusy ? 0 : args[3]!.length * expansionMax * scannedByte;
+  }
+  const value = call.collectionAt(1);
+  if (value === undefined) return call.lengthAt(1) * scannedByte;
+  // Each element is added as by a command, and first looked for.
+  const search = value.type === "list" ? 0 : packedSearchSteps(value, 0) + orderSteps(value) / 4;
+  const perElement = value.type === "stream" ? stepsPerRestoredEntry : stepsPerRestoredElement + search;
+  return value.size * perElement + value.dataBytes * scannedByte + 2 * objectSteps(value);
+}
+
+/** For the parts of a value that are objects of their own. O(groups) for a stream. */
+function objectSteps(value: Collection): number {
+  if (value instanceof HashValue) return (value.deadlines?.size ?? 0) * stepsPerObject;
+  if (!(value instanceof StreamValue)) return 0;
+  let objects = 0;
+  for (const { consumers, pending } of value.groups.from()) objects += 1 + consumers.size + pending.size;
+  return objects * stepsPerObject + value.nodeCount * stepsPerStreamNode;
+}

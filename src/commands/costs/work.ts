@@ -1,0 +1,90 @@
+// What a call of a command costs, in steps of the script engine (script/limits.ts). Each command that scripts can call names one `Work`;
+// the files beside this one have those of each data type.
+//
+//   charge = the call + its arguments + `before` + its reply + `after` + how far it has walked in lists and streams
+//
+// A charge follows from replicated state, the arguments and the reply, never from what a node has packed, cached or loaded. It decides
+// where a logged script stops, so every number in this folder is part of feature level 9: changing one needs a new level.
+//
+// The numbers are fitted to CPU time by test/commands/costs/every-command.test.ts. The engine counts its own share of a call itself.
+
+import type { WorkMeter } from "./meter.ts";
+
+/** What is known of a reply that was written. */
+export interface ReplySize {
+  /** In bytes. */
+  readonly length: number;
+  /** Arrays and their elements alike. */
+  readonly valueCount: number;
+  /** 0 without an integer. */
+  readonly lastInteger: number;
+}
+
+/** The terms of a charge, all in steps. */
+export interface Work {
+  readonly perCall: number;
+  readonly perArgument: number;
+  readonly perArgumentByte: number;
+  readonly perReplyValue: number;
+  readonly perReplyByte: number;
+  /** For a reply that counts what the command has worked on. */
+  readonly perCounted: number;
+  /** What the data tell before the call. A script that cannot afford it is stopped in place of the call. It takes no longer than the call. */
+  readonly before: ((call: WorkMeter) => number) | null;
+  /** What only the reply or the changed data tell. */
+  readonly after: ((call: WorkMeter, reply: ReplySize) => number) | null;
+  /** The work is a product of sizes, so that a short request can take hours: see limit.ts. */
+  readonly multiplies: boolean;
+}
+
+/** Steps for a byte that is copied to memory in use, copied to new memory, and hashed, compared or parsed by a loop of ours. */
+export const movedByte = 1 / 64;
+export const copiedByte = 1 / 10;
+export const scannedByte = 1 / 4;
+
+/** Steps for finding a key or an element by its hash. */
+export const lookup = 15;
+
+/** For a command whose time follows its arguments and its reply. */
+export const plain: Work = {
+  perCall: 40,
+  perArgument: 10,
+  perArgumentByte: scannedByte,
+  perReplyValue: 4,
+  perReplyByte: movedByte,
+  perCounted: 0,
+  before: null,
+  after: null,
+  multiplies: false,
+};
+
+/** {@link plain} with other terms. */
+export function plainWith(terms: Partial<Work>): Work {
+  return { ...plain, ...terms };
+}
+
+/** The charge for the call itself and its arguments. */
+export function argumentSteps(work: Work, args: readonly string[]): number {
+  return (
+    work.perCall + (args.length - 1) * work.perArgument + bytesOfArguments(args, 0) * work.perArgumentByte
+  );
+}
+
+/** The charge for the reply. */
+export function replySteps(work: Work, { length, valueCount, lastInteger }: ReplySize): number {
+  return (
+    valueCount * work.perReplyValue + length * work.perReplyByte + Math.max(0, lastInteger) * work.perCounted
+  );
+}
+
+/** The length of all arguments from `args[from]` on. */
+export function bytesOfArguments(args: readonly string[], from: number): number {
+  let bytes = 0;
+  for (let at = from; at < args.length; at++) bytes += args[at]!.length;
+  return bytes;
+}
+
+/** The depth of a binary search among `count`. Integer arithmetic: `Math.log2` may differ between machines. */
+export function depthOf(count: number): number {
+  return 32 - Math.clz32(count);
+}

@@ -77,5 +77,11 @@ export const lua64BitLevel = 9;
 /** The first level at which an operator can skip a command, and the log names the user of every command. */
 export const skippedCommandsLevel = 9;
 
+/** The first level at which XADD and RESTORE keep a stream's deleted entries in order, and RESTORE bounds the TTLs of fields. */
+export const orderedValuesLevel = 9;
+
+/** The first level at which the target of a slot migration takes a value in several parts. */
+export const piecePartsLevel = 9;
+
 /** The Redis version whose commands, replies and error texts are ours; clients choose features by it. */
 export const redisVersion = "7.2.7";

@@ -21,9 +21,6 @@ export type Encoding = "int" | "embstr" | "raw" | CollectionEncoding;
 /** What of a key decides how its value is called. */
 type ValueForm = Pick<StoredKey, "value" | "rawEncoded">;
 
-/** The first feature level at which XADD and RESTORE keep a stream's deleted entries in order, and RESTORE bounds the TTLs of fields. */
-export const orderedValuesLevel = 9;
-
 /** Redis embeds strings up to this length in their object. */
 const embeddedLengthMax = 44;
 

@@ -1,6 +1,7 @@
 // The data directory of one process:
 //
 //   LOCK              held as long as the process lives; the process id inside
+//   apply-marker      which command the process is applying; never synced (apply-marker.ts)
 //   node/             the files of this node, once it belongs to a cluster
 //     identity          who it is (identity.ts)
 //     hard-state        term and vote (hard-state.ts)

@@ -122,6 +122,7 @@ describe("checkDirectory()", () => {
     directory.promiseFounder("n1:6379");
     directory.close();
     expect(check(path)).toMatchObject({ kind: "data-directory", node: null, founderPromise: "n1:6379" });
+    writeFileSync(join(path, "apply-marker"), "");
     expect(findingsOf(path, "note")).toEqual(["dump.rdb @null is no file of vlot's"]);
     expect(codeOf(() => check(join(path, "dump.rdb")))).toBe("ENOTDIR");
   });

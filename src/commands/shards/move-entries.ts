@@ -10,6 +10,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { keySlot } from "../../base/key-slot.ts";
+import { piecePartsLevel } from "../../base/version.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -22,7 +23,7 @@ import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
-import { isPart, piecePartsLevel } from "./piece-parts.ts";
+import { isPart } from "./piece-parts.ts";
 
 /** Words of the source's log. */
 export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "end" | "free" | "copied";

@@ -5,9 +5,6 @@
 //
 // A target below feature level 9 takes the fourth text for a corrupt chunk, and refuses the migration.
 
-/** The first feature level at which a target joins parts. */
-export const piecePartsLevel = 9;
-
 /** A piece of more bytes is split: a command has at most 1,024 MB, framing included. Shorter ones go whole, which every version reads. */
 const wholeBytesMax = 1000 * 1024 * 1024;
 /** A part is full with so many bytes. */

@@ -2,10 +2,9 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import { collectionsLevel } from "../../base/version.ts";
+import { collectionsLevel, orderedValuesLevel } from "../../base/version.ts";
 import { compareIds, idAfter, minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../keyspace/collections/stream-value.ts";
-import { orderedValuesLevel } from "../../keyspace/value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,8 +1,8 @@
 // Hashes. From Redis 7.4 and Valkey 9 on a field may have a deadline; such hashes have formats of their own in each.
 
+import { orderedValuesLevel } from "../../base/version.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { orderedValuesLevel } from "../../keyspace/value.ts";
 import { listpackTexts } from "../packed/listpack.ts";
 import { ziplistTexts } from "../packed/ziplist.ts";
 import { zipmapTexts } from "../packed/zipmap.ts";

@@ -17,12 +17,12 @@
 //
 // Where no size is given, an id is two lengths, and a number one. value-writer.ts writes form 19.
 
+import { orderedValuesLevel } from "../../base/version.ts";
 import { type Uint64, uint64FromHalves, uint64Max } from "../../base/numbers/uint64.ts";
 import { StreamBuilder } from "../../keyspace/collections/stream-builder.ts";
 import type { StreamId } from "../../keyspace/collections/stream-id.ts";
 import type { StreamNode } from "../../keyspace/collections/stream-node.ts";
 import type { StreamValue } from "../../keyspace/collections/stream-value.ts";
-import { orderedValuesLevel } from "../../keyspace/value.ts";
 import type { RdbInput, Steps } from "../rdb-input.ts";
 import { readBytes, readLength, readString, readUint64, skipString } from "../strings.ts";
 import { legacyNodes, orderedNodes } from "./stream-order.ts";

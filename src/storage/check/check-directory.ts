@@ -25,6 +25,7 @@ import {
 } from "../data-directory.ts";
 import type { Disk, DiskLock } from "../disk/disk.ts";
 import { hardStateOutdated, StorageError } from "../errors.ts";
+import { applyMarkerName } from "../notes/apply-marker.ts";
 import { founderPromisePath, readFounderPromise } from "../notes/founder-promise.ts";
 import { readHardState, type StoredHardState } from "../notes/hard-state.ts";
 import { foundingMembership, type Identity, identityPath, readIdentity } from "../notes/identity.ts";
@@ -186,7 +187,7 @@ class DirectoryCheck {
     let promise = "";
     for (const name of names) {
       const path = `${this.#path}/${name}`;
-      if (name === lockName || name === nodeName) continue;
+      if (name === lockName || name === nodeName || name === applyMarkerName) continue;
       if (name === unfinishedName) {
         findings.add("repair", { path }, "a node's files, not completed and never used: is removed");
       } else if (name === promiseName) {

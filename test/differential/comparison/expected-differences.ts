@@ -208,7 +208,8 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   },
   {
     commands: ["memory|usage"],
-    reason: "The bytes that a value takes are vlot's own.",
+    reason:
+      "It returns the key's share of the size that `maxmemory` limits, which vlot counts in its own way; `SAMPLES` has no effect.",
     isLasting: true,
     accepts: (ours, theirs) => !isError(ours) && integerOf(theirs) !== null,
   },

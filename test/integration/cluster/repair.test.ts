@@ -64,7 +64,12 @@ scenario(
     const newId = await damaged.field("node_id");
     expect(newId).not.toBe(oldId);
     expect(damaged.log).toContain(`asks the cluster to replace it by node ${newId}`);
-    expect(readdirSync(damaged.directory).sort()).toEqual(["LOCK", `damaged-${oldId}`, "node"]);
+    expect(readdirSync(damaged.directory).sort()).toEqual([
+      "LOCK",
+      "apply-marker",
+      `damaged-${oldId}`,
+      "node",
+    ]);
     expect(await leader.field("num_voting_nodes")).toBe("3");
 
     await other.kill();
@@ -97,7 +102,12 @@ scenario(
     await damaged.start();
     await cluster.settled();
     expect(await damaged.field("node_id")).not.toBe(oldId);
-    expect(readdirSync(damaged.directory).sort()).toEqual(["LOCK", `damaged-${oldId}`, "node"]);
+    expect(readdirSync(damaged.directory).sort()).toEqual([
+      "LOCK",
+      "apply-marker",
+      `damaged-${oldId}`,
+      "node",
+    ]);
 
     await other.kill();
     await write(leader, "with one lost:");

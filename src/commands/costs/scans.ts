@@ -13,6 +13,8 @@ import { lookup, plainWith, scannedByte } from "./work.ts";
 /** For coming to a key or an element, with and without making a string of its name. */
 const stepsPerName = 18;
 const stepsPerPosition = 5;
+/** For each of the two values of a member whose score is written with 17 digits. */
+const stepsPerLongScore = 140;
 /** After a key was deleted, a draw counts the chunks of keys anew. Whether it has to differs between replicas, so this is a part of it. */
 const stepsPerRankedKey = 1 / 8192;
 /** `Database.randomEntry` draws so many keys before it walks. */
@@ -34,7 +36,12 @@ export const scansKeys = plainWith({ perCall: 200, before: scanSteps, multiplies
 
 /** HSCAN and SSCAN; ZSCAN, which writes out the scores. */
 export const scansElements = plainWith({ perCall: 100, before: elementScanSteps, multiplies: true });
-export const scansScores = plainWith({ ...scansElements, perReplyValue: 70 });
+export const scansScores = plainWith({
+  ...scansElements,
+  perReplyValue: 20,
+  after: (call, { valueCount }) =>
+    call.collectionAt(1)?.encoding === "skiplist" ? valueCount * stepsPerLongScore : 0,
+});
 
 /** RANDOMKEY, which draws until it has a key that has not expired. This draws the same way, to see how long that takes. */
 export const drawsKey = plainWith({

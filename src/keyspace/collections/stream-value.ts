@@ -18,7 +18,7 @@ export const entryBytesMax = 0x4000_0000;
 
 /** What it takes to add or remove a node, and for each element of a node that is closed or rewritten; see visits.ts. */
 const visitsPerCountedNode = 400;
-const visitsPerClosedElement = 3;
+const visitsPerClosedElement = 7;
 const visitsPerCopiedElement = 20;
 
 export interface StreamEntry extends StreamId {

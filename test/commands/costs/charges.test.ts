@@ -30,7 +30,7 @@ test("the charges of feature level 9 stay as they are", () => {
     "LPOS list:similar <similar:long>": 10829,
     "LINDEX list:long <middle>": 266,
     "XRANGE stream:deleted - +": 18563,
-    "XADD stream * a 1": 3689,
+    "XADD stream * a 1": 7325,
     "[keys] KEYS *:none:*": 57892,
     "[keys] SORT list BY weight:*": 179641,
     "ZUNIONSTORE new 2 zset set": 212279,

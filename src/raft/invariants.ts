@@ -188,6 +188,15 @@ function checkChange(before: Observation, raft: Inspected): void {
     "a leader changes nothing before it has committed in its term",
   );
   checkOverlap(before.membership, raft.membership);
+  for (const { id, voting, matchIndex } of raft.peers()) {
+    const wasLearner = before.membership.members.some((member) => member.id === id && !member.voting);
+    if (voting && wasLearner)
+      hold(
+        "Configuration",
+        matchIndex + 1 >= before.commitIndex,
+        `learner ${id} votes only once it has caught up`,
+      );
+  }
 }
 
 /** Of two configurations that follow each other: any majority of the one meets any of the other, and ids never return. */

@@ -6,8 +6,9 @@
 // other, none of which is dead without their knowing, and what faults had held back is there. How long that may take
 // follows from the settings: a dead link is noticed by its silence, and who could not connect tries again within a second.
 // *First write*: a leader has acknowledged a write, at most three election timeouts after that. (A follower waits one to
-// two of them before it asks for an election, and an election that ends in a tie is held again.) Where connections or
-// messages hold little, the time comes on top in which all data get through: the majority may need somebody who lacks them.
+// two of them before it asks for an election, and an election that ends in a tie is held again.) Timers that the faults
+// have made longer count on top. Where connections or messages hold little, the time comes on top in which all data get
+// through: the majority may need somebody who lacks them.
 // *Rest*: nothing is under way any more, every machine is a member or has left, and all members have applied the same.
 
 import { channels } from "../../src/peer/hello.ts";
@@ -41,6 +42,8 @@ export interface Recovery {
 
 const lookEveryMs = 5;
 const electionTimeouts = 3;
+/** A candidate waits up to eight election timeouts after failed elections, and four more after a slow vote. */
+const backoffTimeoutsMax = 12;
 /** The longest pause between two attempts to connect (outgoing-link.ts), twice as one attempt may just have begun. */
 const reconnectMsMax = 2 * 1000;
 const restLimitMs = 40_000;
@@ -48,11 +51,14 @@ const restLimitMs = 40_000;
 export class Liveness {
   readonly #parts: LivenessParts;
   readonly #startMs: number;
+  /** When the syncs end that disks began while they were slow. */
+  readonly #disksBusyUntilMs: number;
 
   /** To be made when the faults have ended. */
   constructor(parts: LivenessParts) {
     this.#parts = parts;
     this.#startMs = parts.world.time.nowMs;
+    this.#disksBusyUntilMs = Math.max(...parts.world.machines.map(({ diskBusyUntilMs }) => diskBusyUntilMs));
   }
 
   /** Lets time pass until all is at rest; throws when that, or anything on the way, takes too long. */
@@ -71,7 +77,8 @@ export class Liveness {
     const connectLimitMs = this.#connectLimitMs;
     this.#until("all are connected", connectLimitMs, () => (look(), this.#areConnected()));
     const connectedAtMs = world.time.nowMs;
-    const writeLimitMs = (): number => electionTimeouts * swarm.electionTimeoutMs + this.#catchUpMs;
+    const electionMs = electionTimeouts * swarm.electionTimeoutMs + this.#backoffMs;
+    const writeLimitMs = (): number => electionMs + this.#catchUpMs;
     this.#until("a write is acknowledged", writeLimitMs, () => (look(), writtenAtMs >= 0));
     probe.stop();
     this.#until("every client has its answers", restLimitMs, () => workload.openCount === 0);
@@ -87,11 +94,26 @@ export class Liveness {
     const { world, swarm } = this.#parts;
     const { responseTimeoutMs, connectionTimeoutMs, network } = swarm;
     // What a slow disk has begun it ends slowly.
-    const busyMs = Math.max(...world.machines.map(({ process }) => process?.busyForMs ?? 0));
+    const busyMs = Math.max(
+      this.#disksBusyUntilMs - this.#startMs,
+      ...world.machines.map(({ process }) => process?.busyForMs ?? 0),
+    );
     // A link is dropped after two response timeouts of silence, looked at twice in one.
     return (
       busyMs + 2.5 * responseTimeoutMs + 2 * connectionTimeoutMs + network.lateMsMax + reconnectMsMax + 1000
     );
+  }
+
+  /** Twice what the election timers of now run beyond the usual, after slow votes and failed elections: for this election and the next. */
+  get #backoffMs(): number {
+    const { world, swarm } = this.#parts;
+    const usualMs = 1.5 * swarm.electionTimeoutMs;
+    const excessMs = world.running.map(({ process }) => {
+      const raft = process?.node.member?.raft;
+      if (process === null || raft === undefined || raft.isSavingVote || raft.leaderId !== noNode) return 0;
+      return raft.wakeAtMs - process.clock.monotonicMs() - usualMs;
+    });
+    return 2 * Math.min(Math.max(0, ...excessMs), backoffTimeoutsMax * swarm.electionTimeoutMs);
   }
 
   /** How long a node may take to get what it lacks: piece by piece, as connections and messages are large. */
@@ -143,7 +165,11 @@ export class Liveness {
     const { world, swarm } = this.#parts;
     const members = this.#members();
     const names = new Set(members.map(({ name }) => name));
-    const heldBackUntilMs = Math.max(this.#startMs + swarm.network.lateMsMax, world.network.lostUntilMs);
+    const heldBackUntilMs = Math.max(
+      this.#startMs + swarm.network.lateMsMax,
+      world.network.lostUntilMs,
+      this.#disksBusyUntilMs,
+    );
     if (members.length === 0 || world.time.nowMs < heldBackUntilMs) return false;
     if (world.network.hasDeadUnnoticed(names)) return false;
     return members.every(({ process }) => {

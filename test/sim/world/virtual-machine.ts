@@ -55,6 +55,8 @@ export class VirtualMachine {
   /** The node was removed from its cluster and its process has ended with status 0. */
   hasLeft = false;
   diskSpeed = usualDiskSpeed;
+  /** When all that its disk has begun in the background will have ended. */
+  diskBusyUntilMs = 0;
   /** What the build installed here can do (base/version.ts); for the processes started from now on. */
   featureLevel = featureLevel;
   /** Of the requests that its next process passes on; null for one that it draws itself. */
@@ -213,7 +215,9 @@ export class VirtualMachine {
       return syncMsMin + random.below(Math.ceil((msMax - syncMsMin) * 1000)) / 1000;
     };
     const disk = new MemoryDisk((complete) => {
-      time.after(drawMs(this.diskSpeed.backgroundMsMax), () => this.#process?.run(complete));
+      const takesMs = drawMs(this.diskSpeed.backgroundMsMax);
+      this.diskBusyUntilMs = Math.max(this.diskBusyUntilMs, time.nowMs + takesMs);
+      time.after(takesMs, () => this.#process?.run(complete));
     });
     disk.tearsSectors = this.#options.tearsSectors ?? false;
     disk.watch = (operation, path, bytes) => {

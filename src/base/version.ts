@@ -25,7 +25,7 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *    8   followers that tell their leader how long their disks took, clusters that own different slots and become one, commands of
  *        clients that are passed on from shard to shard, users and functions that all shards have in common
  *    9   maxmemory checked when a command is applied, commands of scripts charged by their work, 64-bit integers in Lua's libraries,
- *        waiter ids that do not depend on the log index, commands that an operator skips
+ *        a limit on the work of logged commands, waiter ids that do not depend on the log index, commands that an operator skips
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.

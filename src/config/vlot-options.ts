@@ -191,7 +191,7 @@ export const vlotOptions = [
     default: "5000000000",
     when: "runtime",
     scope: "cluster",
-    help: "Work that one script or function may do before it is stopped with an error, in steps: one Lua instruction, or the same amount of work in a command, about 5 to 10 ns. A tenth of it, at most 2,000 million, may pass without a call of a command. A script that was stopped is refused for a minute. All nodes answer nobody while a script runs: the default allows half a minute to a minute.",
+    help: "Work that one script or function may do before it is stopped with an error, in steps: one Lua instruction, or the same amount of work in a command, about 5 to 10 ns. A tenth of it, at most 2,000 million, may pass without a call of a command. A script that was stopped is refused for a minute. All nodes answer nobody while a script runs: the default allows half a minute to a minute. Outside scripts, a write that is known to need more than four times this limit, or four times the default if that is larger, is refused.",
   },
   {
     name: "slowlog-log-waiting-longer-than",

@@ -17,6 +17,7 @@
 import { assert } from "../base/assert.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import type { Reply } from "./reply.ts";
+import { workErrors } from "./work-errors.ts";
 
 /** The open buffer's largest size, and the length from which a bulk gets a chunk of its own. */
 const chunkBytes = 64 * 1024;
@@ -32,6 +33,9 @@ const headerBytesMax = 24;
 
 /** A longer text waits as it is; also the length of the pieces in which it leaves. */
 const pieceBytes = 1024 * 1024;
+
+/** The most that `takeAll` can return: the size of the largest buffer. */
+const takenBytesMax = 2 ** 32 - 1;
 
 const emptyBuffer = Buffer.alloc(0);
 /** The piece that is leaving, of whichever reply. */
@@ -69,6 +73,13 @@ export class ReplyBuffer implements Reply {
   /** How much of the queue's first chunk has been sent. */
   #headSent = 0;
   #queuedBytes = 0;
+  readonly #bytesMax: number;
+  #isTooLarge = false;
+
+  /** A reply of more than `bytesMax` is dropped, and `takeAll` returns an error in its place. Whoever uses `flushTo` passes Infinity. */
+  constructor(bytesMax = takenBytesMax) {
+    this.#bytesMax = bytesMax;
+  }
 
   /** How many bytes wait to be sent; for client-output-buffer-limit. */
   get sizeBytes(): number {
@@ -249,6 +260,11 @@ export class ReplyBuffer implements Reply {
 
   /** Takes all pending bytes away, in one buffer that belongs to the caller. */
   takeAll(): Uint8Array {
+    if (this.#isTooLarge || this.sizeBytes > this.#bytesMax) {
+      this.#dropPending();
+      this.#isTooLarge = false;
+      this.error(workErrors.replyTooLarge);
+    }
     const all = Buffer.allocUnsafeSlow(this.sizeBytes);
     let at = 0;
     this.flushTo((chunk) => {
@@ -372,8 +388,20 @@ export class ReplyBuffer implements Reply {
   }
 
   #enqueue(chunk: Uint8Array | string): void {
+    if (this.#isTooLarge) return;
     this.#queue.push(chunk);
     this.#queuedBytes += chunk.length;
+    if (this.#queuedBytes <= this.#bytesMax) return;
+    this.#dropPending();
+    this.#isTooLarge = true;
+  }
+
+  #dropPending(): void {
+    this.#queue = [];
+    this.#queueHead = 0;
+    this.#headSent = 0;
+    this.#queuedBytes = 0;
+    this.#from = this.#to;
   }
 
   /** Lets go of sent chunks, so that taking one stays O(1) on average. */

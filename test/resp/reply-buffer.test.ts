@@ -253,3 +253,15 @@ describe("noReply", () => {
     expect(noReply.protocol).toBe(2);
   });
 });
+
+test.each([10, 500, 100_000])("a reply beyond the limit is replaced by an error: %i elements", (count) => {
+  const buffer = new ReplyBuffer(1000);
+  buffer.array(count);
+  for (let at = 0; at < count; at++) buffer.bulk("x".repeat(200));
+  expect(buffer.sizeBytes).toBeLessThanOrEqual(64 * 1024);
+  expect(Buffer.from(buffer.takeAll()).toString()).toMatch(
+    /^-ERR The command was run, but its reply [^\n]+\n$/,
+  );
+  buffer.ok();
+  expect(Buffer.from(buffer.takeAll()).toString()).toBe("+OK\r\n");
+});

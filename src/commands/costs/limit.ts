@@ -1,14 +1,18 @@
 // Bounds the work of logged commands outside scripts. Most commands take time by the size of their request or of one value. A few multiply
 // sizes (`Work.multiplies`): SORT with many GET, or a union that names one large set a million times, would hold up every replica for
-// hours, and again at each restart. They are refused when what is known of their work before the call exceeds the limit.
+// hours, and again at each restart. They are refused when what is known of their work before the call exceeds the limit. A transaction
+// multiplies too, so its commands are charged like those of a script.
 
 import { replicatedLimitsLevel } from "../../base/version.ts";
 import { defaultLimits } from "../../keyspace/limits.ts";
-import type { Budget } from "../../script/script-engine.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { workErrors } from "../../resp/work-errors.ts";
+import type { Budget } from "../../script/script-engine.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataContext } from "../context.ts";
+import { CountingReply } from "./counting-reply.ts";
 import { WorkMeter } from "./meter.ts";
+import { argumentSteps, replySteps } from "./work.ts";
 
 /** The limit as a multiple of `script-max-steps`, or of its default if that is larger: a charge may be too high by about so much. */
 const scriptsPerLimit = 4;
@@ -16,33 +20,50 @@ const scriptsPerLimit = 4;
 /** A rough estimate will do for so high a limit; an exact one makes SORT with BY take 1.7 times as long. */
 const meter = new WorkMeter(32);
 
-/** For one command, or for all commands of one transaction together. */
-export class WorkLimit implements Budget {
+/** The error reply for a command, not part of a transaction, that is known to exceed the limit; otherwise null. */
+export function refusalOfWork(context: DataContext, { command: { work }, args }: Invocation): string | null {
+  if (work?.multiplies !== true || work.before === null || !isLimited(context)) return null;
+  const budget = { stepsLeft: stepsMaxOf(context) };
+  meter.begin(context, context.dbIndex, args, budget);
+  const steps = work.before(meter);
+  meter.end();
+  return steps > budget.stepsLeft ? workErrors.tooMuchWork : null;
+}
+
+/** Runs the commands of one transaction within one limit. */
+export class TransactionBudget implements Budget {
   stepsLeft: number;
   readonly #context: DataContext;
+  readonly #counting = new CountingReply();
 
   constructor(context: DataContext) {
     this.#context = context;
-    this.stepsLeft =
-      scriptsPerLimit * Math.max(context.keyspace.limits.scriptSteps, defaultLimits.scriptSteps);
+    this.stepsLeft = stepsMaxOf(context);
   }
 
-  /** The error reply for a call that exceeds what is left; otherwise null, and its work is taken off. */
-  refusalOf({ command: { work }, args }: Invocation, dbIndex: number): string | null {
+  /** Runs the call and charges it, or refuses it if it is known to need more than is left. A script has a limit of its own. */
+  execute({ command, args }: Invocation, dbIndex: number, reply: Reply): void {
     const context = this.#context;
-    if (work?.multiplies !== true || work.before === null) return null;
-    if (!context.isLogged || context.keyspace.level < replicatedLimitsLevel) return null;
+    const { work } = command;
+    if (work === undefined || !isLimited(context)) return context.execute(command, args, dbIndex, reply);
     meter.begin(context, dbIndex, args, this);
-    const steps = work.before(meter);
+    const known = argumentSteps(work, args) + (work.before?.(meter) ?? 0);
+    if (known > this.stepsLeft) reply.error(workErrors.tooMuchWork);
+    else {
+      const counting = this.#counting;
+      counting.begin(reply);
+      context.execute(command, args, dbIndex, counting);
+      const after = meter.visitSteps() + (work.after?.(meter, counting) ?? 0);
+      this.stepsLeft -= known + replySteps(work, counting) + after;
+    }
     meter.end();
-    if (steps > this.stepsLeft) return workErrors.tooMuchWork;
-    this.stepsLeft -= steps;
-    return null;
   }
 }
 
-/** As `WorkLimit.refusalOf`, for a command that is not part of a transaction. */
-export function refusalOfWork(context: DataContext, call: Invocation): string | null {
-  if (call.command.work?.multiplies !== true) return null;
-  return new WorkLimit(context).refusalOf(call, context.dbIndex);
+function isLimited({ isLogged, keyspace }: DataContext): boolean {
+  return isLogged && keyspace.level >= replicatedLimitsLevel;
+}
+
+function stepsMaxOf({ keyspace }: DataContext): number {
+  return scriptsPerLimit * Math.max(keyspace.limits.scriptSteps, defaultLimits.scriptSteps);
 }

@@ -4,10 +4,11 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { StreamGroup } from "../../keyspace/collections/stream-group.ts";
 import { compareIds } from "../../keyspace/collections/stream-id.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { readClaimOptions } from "../streams/claim-arguments.ts";
 import { parseRange } from "../streams/ids.ts";
 import { placeOfStreams, readReadOptions } from "../streams/read-arguments.ts";
 import type { WorkMeter } from "./meter.ts";
-import { copiedByte, plainWith, type Work } from "./work.ts";
+import { bytesOfArguments, copiedByte, plainWith, scannedByte, type Work } from "./work.ts";
 
 const stepsPerEntryValue = 20;
 /** For a consumer or a pending entry that is passed. */
@@ -28,6 +29,13 @@ function walks(keyAt: number, terms: Partial<Work> = {}): Work {
 
 /** Entries of the stream in `args[1]` are found by ID. */
 export const walksStream = walks(1, { perArgument: 30 });
+
+/** XCLAIM, which replies with an entry as often as its ID is named. */
+export const claimsEntries: Work = {
+  ...walksStream,
+  before: (call) => walksStream.before!(call) + repeatedEntrySteps(call),
+  multiplies: true,
+};
 
 /** XADD. */
 export const addsEntry = walks(1, { perCall: 300, perArgumentByte: 2 * copiedByte });
@@ -80,6 +88,25 @@ function countStreamsVisits(call: WorkMeter): number {
   if (typeof options === "string") return 0;
   const count = Number(options.count) || Infinity;
   return repeated.reduce((steps, { size, dataBytes }) => steps + Math.min(1, count / size) * dataBytes, 0);
+}
+
+/** For the IDs that XCLAIM names more than once. */
+function repeatedEntrySteps(call: WorkMeter): number {
+  const stream = call.collectionAt(1);
+  const options = readClaimOptions(call.args, call.context.nowMs);
+  if (!(stream instanceof StreamValue) || typeof options === "string" || options.isJustId) return 0;
+  const ids = options.ids.toSorted(compareIds);
+  let steps = 0;
+  let entrySteps: number | null = null;
+  for (let at = 1; at < ids.length; at++) {
+    if (compareIds(ids[at - 1]!, ids[at]!) !== 0) entrySteps = null;
+    else steps += entrySteps ??= stepsOfEntry(stream.find(ids[at]!)?.fields ?? []);
+  }
+  return steps;
+}
+
+function stepsOfEntry(fields: readonly string[]): number {
+  return fields.length * stepsPerEntryValue + bytesOfArguments(fields, 0) * scannedByte;
 }
 
 /** How many pending entries `XPENDING key group IDLE ms start end count [consumer]` passes. */

@@ -16,7 +16,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { holds, readCollection } from "../typed-entry.ts";
-import { walksStream } from "../costs/streams.ts";
+import { claimsEntries, walksStream } from "../costs/streams.ts";
 import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";
 import { consumerOf } from "./consumers.ts";
 import { answerEntry, answerId } from "./entry-reply.ts";
@@ -37,7 +37,7 @@ const xclaim = {
   complexity: "O(log N) for each ID with N entries pending in the group",
   arity: -6,
   flags: ["write", "fast"],
-  work: walksStream,
+  work: claimsEntries,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [

@@ -14,7 +14,7 @@ import { denialFor } from "../acl/permission.ts";
 import { restrictedCaller } from "../acl/users.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import { WorkLimit } from "../costs/limit.ts";
+import { TransactionBudget } from "../costs/limit.ts";
 
 /** A key as it was when its client began to watch it. */
 export interface WatchedKey {
@@ -89,7 +89,7 @@ function execute(context: DataContext, args: readonly string[]): void {
   if (transaction === null) return reply.error(errors.syntax);
   if (transaction.watched.some((watched) => hasChanged(keyspace, watched))) return reply.nilArray();
   reply.array(transaction.calls.length);
-  const limit = new WorkLimit(context);
+  const budget = new TransactionBudget(context);
   for (const call of transaction.calls) {
     const found = commands.lookup(call.args);
     if (found.kind === "error") {
@@ -103,11 +103,7 @@ function execute(context: DataContext, args: readonly string[]): void {
     if (command.scope !== "data" || isForNodes || (isWrite && !mayWrite)) {
       reply.error(errorFor.unknownCommand(call.args));
     } else if (denial !== null) reply.error(errorFor.permissionLost(denial.reason));
-    else {
-      const refusal = limit.refusalOf({ command, args: call.args }, call.dbIndex);
-      if (refusal !== null) reply.error(refusal);
-      else context.execute(command, call.args, call.dbIndex, reply);
-    }
+    else budget.execute({ command, args: call.args }, call.dbIndex, reply);
   }
 }
 

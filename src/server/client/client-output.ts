@@ -20,7 +20,7 @@ const outputBytesMax = 64 * 1024 * 1024;
 export class ClientOutput {
   readonly #socket: ClientSocket;
   readonly #statistics: Statistics;
-  readonly #buffer = new ReplyBuffer();
+  readonly #buffer = new ReplyBuffer(Infinity);
   readonly #limit: OutputLimit;
   /** Where replies go now. */
   reply: Reply = this.#buffer;

@@ -27,6 +27,7 @@ import { CheckedLoad } from "../workload/checked-load.ts";
 import { Supervisor } from "../world/supervisor.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { DefinitionMaker } from "./definition-maker.ts";
+import { DefinitionWatch } from "./definition-watch.ts";
 import { MoveMaker } from "./move-maker.ts";
 import { OwnershipWatch } from "./ownership-watch.ts";
 
@@ -80,7 +81,7 @@ class ShardedHistory {
     this.#random = new SeededRandom(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.#watch = new OwnershipWatch(this.#whole.invariants, slots);
-    this.#whole.observers.push(this.#watch);
+    this.#whole.observers.push(this.#watch, new DefinitionWatch(this.#whole.invariants));
     this.#swarm = drawSwarm(seed);
     this.#whole.network.character = this.#swarm.network;
     const count = this.#random.below(4) === 0 ? 3 : 2;

@@ -19,7 +19,7 @@ export class SeededRandom implements Random {
     this.reseed(seed);
   }
 
-  /** Starts the sequence of `seed` anew, without allocating. Each 32-bit `stream` gives another sequence for the same seed. */
+  /** Starts the sequence of `seed` again, without allocating. Each 32-bit `stream` gives another sequence for the same seed. */
   reseed(seed: number, stream = 0): void {
     this.#a = seed >>> 0;
     this.#b = Math.floor(seed / 0x1_0000_0000) >>> 0;

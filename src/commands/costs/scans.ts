@@ -15,7 +15,7 @@ const stepsPerName = 18;
 const stepsPerPosition = 5;
 /** For each of the two values of a member whose score is written with 17 digits. */
 const stepsPerLongScore = 140;
-/** After a key was deleted, a draw counts the chunks of keys anew. Whether it has to differs between replicas, so this is a part of it. */
+/** After a key was deleted, a draw counts the chunks of keys again. Whether it has to differs between replicas, so this is a part of it. */
 const stepsPerRankedKey = 1 / 8192;
 /** `Database.randomEntry` draws so many keys before it walks. */
 const randomTriesMax = 100;

@@ -1,5 +1,5 @@
 // Saves term and vote without blocking the event loop, and holds back the messages that depend on them until they are durable
-// (Raft dissertation §3.8). Meanwhile the node goes on reading messages and answering clients.
+// (Raft dissertation §3.8). Meanwhile the node still reads messages and answers clients.
 //
 // Entries cannot wait here, because the core expects them in the log at once, and recovery rejects a log that has an entry of a later term
 // than the hard state. So the replica keeps a new leader's entries from the core until `durableTerm` covers them. Where the core hands out

@@ -292,7 +292,7 @@ export class Replica {
     return isInstalled;
   }
 
-  /** Ends a halt: goes on from another member's state after a committed entry of this log. */
+  /** Ends a halt: continues from another member's state after a committed entry of this log. */
   resumeFrom(state: LoadedState): void {
     this.stateMachine.restore(state);
     this.raft.applied(state.head.point.index);

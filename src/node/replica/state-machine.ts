@@ -57,7 +57,7 @@ export interface PassedWrites {
 export interface EntryPlan {
   /** Positions of the commands to leave out, from 1. */
   readonly skipped: readonly number[];
-  /** Is told of each of the other commands. */
+  /** Is called for each of the other commands. */
   readonly watcher: { began(index: LogIndex, position: number): void; ended(): void } | null;
 }
 

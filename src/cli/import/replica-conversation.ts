@@ -124,8 +124,8 @@ export class ReplicaConversation {
 
   /** False for a line that does not tell where the commands begin. */
   #takePlace(line: string, reader: CommandReader): boolean {
-    const [, id, offset] = /^\+FULLRESYNC ([0-9a-f]{40}) (\d{1,15})$/.exec(line) ?? [];
-    if (id !== undefined) {
+    const [, id, offset] = /^\+FULLRESYNC ([0-9a-f]{40}) (\d{1,16})$/.exec(line) ?? [];
+    if (id !== undefined && Number.isSafeInteger(Number(offset))) {
       reader.begin({ id, offset: Number(offset) }, true);
       return true;
     }

@@ -26,11 +26,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        clients that are passed on from shard to shard, users and functions that all shards have in common
  *    9   maxmemory checked when a command is applied, commands of scripts charged by their work, 64-bit integers in Lua's libraries,
  *        a limit on the work of logged commands, waiter ids that do not depend on the log index, commands that an operator skips
+ *   10   the commands of Redis 8 and Valkey 9, subscriber counts that all replicas share, corrected results of some older commands
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
  */
-export const featureLevel = 9;
+export const featureLevel = 10;
 
 /** The first level at which all members take a snapshot in the place of entries. */
 export const snapshotLevel = 2;
@@ -82,6 +83,9 @@ export const orderedValuesLevel = 9;
 
 /** The first level at which the target of a slot migration takes a value in several parts. */
 export const piecePartsLevel = 9;
+
+/** The first level with the commands, options and payloads of Redis 8 and Valkey 9, and with the corrections of older commands' results. */
+export const redis8Level = 10;
 
 /** The Redis version whose commands, replies and error texts are ours; clients choose features by it. */
 export const redisVersion = "7.2.7";

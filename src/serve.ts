@@ -40,6 +40,7 @@ import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { isForeign, StorageError } from "./storage/errors.ts";
+import { bootId } from "./storage/disk/boot-id.ts";
 import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { keepProgramInMemory, releaseMappedFiles } from "./storage/disk/mapped-files.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
@@ -250,7 +251,7 @@ class ServingProcess {
       heartbeats: this.#makeHeartbeats(),
       disk,
       directory,
-      applyMarker: new ApplyMarkerFile(disk, directory),
+      applyMarker: new ApplyMarkerFile(disk, directory, bootId(systemClock.wallMs())),
       commands: new CommandTable(),
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,

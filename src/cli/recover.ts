@@ -105,7 +105,8 @@ function indexFlag(text: string | undefined): number | null {
 
 /** The entry at which the node has halted, or would at its next start; null when there is none. */
 function haltIndexOf({ identity }: CheckedNode, path: string): number | null {
-  const marker = identity === null ? noMarker : new ApplyMarkerFile(new ReadOnlyDisk(), path).open(identity);
+  const marker =
+    identity === null ? noMarker : new ApplyMarkerFile(new ReadOnlyDisk(), path, "").open(identity);
   return marker.position > 0 ? marker.index : null;
 }
 

@@ -19,7 +19,7 @@ import {
 import type { Config } from "../config/config.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Network } from "../peer/connection.ts";
-import { type LogIndex, type Member, type NodeId } from "../raft/types.ts";
+import { isAfter, type LogIndex, type Member, type NodeId } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
@@ -67,12 +67,13 @@ export class HaltRecovery implements HaltPort {
 
   get state(): ApplyState {
     const { id, replica } = this.#options.member;
-    const { halt, highestAppliedIndex } = replica.guard;
+    const { halt, lastApplied } = replica.guard;
     const { appliedIndex } = replica.stateMachine;
     return {
       nodeId: id,
       appliedIndex,
-      highestAppliedIndex,
+      answeredIndex: lastApplied.index,
+      answeredPosition: lastApplied.position,
       haltIndex: halt?.index ?? 0,
       haltPosition: halt?.position ?? 0,
     };
@@ -188,7 +189,7 @@ export function skipRefusal(
   const earlier = nameWhere(
     (state) =>
       state !== null &&
-      (state.highestAppliedIndex >= index || (state.haltIndex === index && state.haltPosition > position)),
+      !isAfter({ index, position }, { index: state.answeredIndex, position: state.answeredPosition }),
   );
   if (earlier !== null) return haltErrors.appliedEarlierBy(earlier);
   const silent = nameWhere((state) => state === null);

@@ -8,7 +8,10 @@ import { ProxyBatch, requestSizeBytes, responseHeadBytes } from "./proxy-codec.t
 import type { ProxyRequest, ProxyResponse } from "./proxy-codec.ts";
 import type { TransportOptions } from "./transport-options.ts";
 
-/** A batch of this size does not wait for the end of the turn. */
+/**
+ * A batch of requests of this size does not wait for the end of the turn. Responses always wait: before one leaves, the apply marker
+ * has to record that its command was applied.
+ */
 const flushBytes = 256 * 1024;
 const frameOverheadBytes = framePrefixBytes + headerBytesMax;
 
@@ -85,7 +88,7 @@ export class ProxySender {
   }
 
   #schedule(): void {
-    if (this.#batch.sizeBytes >= flushBytes) this.#flush();
+    if (this.#batch.sizeBytes >= flushBytes && this.#type === frameType.proxyRequests) this.#flush();
     if (this.#scheduled || this.#batch.count === 0) return;
     this.#scheduled = true;
     this.#clock.endOfTurn(this.#endOfTurn);

@@ -51,6 +51,11 @@ export interface CommandPosition {
   readonly position: number;
 }
 
+/** Whether `a` comes later in the log than `b`. */
+export function isAfter(a: CommandPosition, b: CommandPosition): boolean {
+  return a.index > b.index || (a.index === b.index && a.position > b.position);
+}
+
 export const emptyMembership: Membership = { members: [], usedIds: [] };
 
 /** What every member can do, so that entries and messages may rely on it. */

@@ -12,7 +12,7 @@ export const haltErrors = {
   appliedBy: (node: string): string =>
     `ERR ${node} has applied this command, so it cannot be skipped: the halted nodes take that node's state by themselves`,
   appliedEarlierBy: (node: string): string =>
-    `ERR ${node} applied this command before it was restarted, so the command may have been acknowledged: FORCE skips it anyway`,
+    `ERR ${node} applied this command before it was restarted, or has no record of that time, so the command may have been acknowledged: FORCE skips it anyway`,
   silent: (node: string): string =>
     `TRYAGAIN ${node} does not answer, and may have applied and acknowledged this command: start it, or use FORCE`,
   notThereYet: (node: string): string =>

@@ -11,8 +11,9 @@ import { raftFacts } from "./facts.ts";
 export interface ApplyState {
   readonly nodeId: number;
   readonly appliedIndex: number;
-  /** Including earlier runs of the process. */
-  readonly highestAppliedIndex: number;
+  /** The last command that it may have answered, including earlier runs of the process. */
+  readonly answeredIndex: number;
+  readonly answeredPosition: number;
   /** The command at which it has halted; both 0 when it has not. */
   readonly haltIndex: number;
   readonly haltPosition: number;
@@ -99,17 +100,25 @@ const halt: LocalCommand = {
 };
 
 /** In the order of the reply to RAFT.HALT STATE. */
-const stateFields = ["nodeId", "appliedIndex", "highestAppliedIndex", "haltIndex", "haltPosition"] as const;
+const stateFields = [
+  "nodeId",
+  "appliedIndex",
+  "answeredIndex",
+  "haltIndex",
+  "haltPosition",
+  "answeredPosition",
+] as const;
 
 /** The state in the integers of a reply to RAFT.HALT STATE. */
 export function applyStateOf([
   nodeId = 0,
   appliedIndex = 0,
-  highestAppliedIndex = 0,
+  answeredIndex = 0,
   haltIndex = 0,
   haltPosition = 0,
+  answeredPosition = 0,
 ]: readonly number[]): ApplyState {
-  return { nodeId, appliedIndex, highestAppliedIndex, haltIndex, haltPosition };
+  return { nodeId, appliedIndex, answeredIndex, answeredPosition, haltIndex, haltPosition };
 }
 
 /** The arguments that follow RAFT.SKIP or RAFT.HALT SKIP. */

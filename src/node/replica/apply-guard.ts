@@ -9,9 +9,9 @@
 import type { Logger } from "../../base/logger.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { LogIndex, MembershipRecord } from "../../raft/types.ts";
+import { type CommandPosition, isAfter, type LogIndex, type MembershipRecord } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
-import { type ApplyMarker, type ApplyMarkerStore, noMarker } from "../../storage/notes/apply-marker.ts";
+import { type ApplyMarkerStore, type FoundMarker, noMarker } from "../../storage/notes/apply-marker.ts";
 import { commandAt } from "../requests/batch.ts";
 import { commandText, type NamedCommand, namedCommand } from "./command-failure.ts";
 import { planForSkips, type Skip, skipsIn } from "./skipped-commands.ts";
@@ -33,7 +33,8 @@ const entriesPerMarker = 8;
 export class ApplyGuard {
   readonly #options: ApplyGuardOptions;
   /** Where the previous process died. */
-  #found: ApplyMarker;
+  #found: FoundMarker;
+  #lastApplied: CommandPosition;
   /** The first entry that the marker covers now; 0 for none. */
   #markedIndex: LogIndex = 0;
   #halt: NamedCommand | null = null;
@@ -44,6 +45,8 @@ export class ApplyGuard {
   constructor(options: ApplyGuardOptions) {
     this.#options = options;
     this.#found = options.applyMarker?.open(options.files.identity) ?? noMarker;
+    // Without a record, any command in the log may have been answered.
+    this.#lastApplied = this.#found.lastApplied ?? { index: options.files.log.lastIndex + 1, position: 0 };
   }
 
   /** The command before whose entry this node has halted; null while it applies the log. */
@@ -52,9 +55,9 @@ export class ApplyGuard {
     return this.#halt;
   }
 
-  /** This node has applied at least so far, in this run of the process or in an earlier one. */
-  get highestAppliedIndex(): LogIndex {
-    return Math.max(this.#found.highestAppliedIndex, this.#options.stateMachine.appliedIndex);
+  /** This node has answered no command after this one, in this run of the process or in an earlier one. */
+  get lastApplied(): CommandPosition {
+    return this.#lastApplied;
   }
 
   /** All skips in this node's log, committed or not. */
@@ -83,11 +86,19 @@ export class ApplyGuard {
       if (index === found.index && plan?.skipped.includes(found.position) !== true && this.#halts())
         return "wait";
       this.#halt = null;
-      this.#found = { ...noMarker, highestAppliedIndex: found.highestAppliedIndex };
+      this.#found = noMarker;
     }
     if (this.#markedIndex === 0 || index >= this.#markedIndex + entriesPerMarker) this.#mark(index);
     const isSuspect = this.#found.index > 0 && index >= found.index && index < found.index + entriesPerMarker;
     return isSuspect ? { skipped: plan?.skipped ?? [], watcher: this.#watcher } : plan;
+  }
+
+  /** To be called after commands were applied, and before any of their replies leaves. */
+  applied(): void {
+    const now = this.#options.stateMachine.lastApplied;
+    if (isAfter(now, this.#lastApplied)) this.#lastApplied = now;
+    // The same write covers the entries that come next.
+    if (this.#markedIndex !== 0) this.#mark(now.index);
   }
 
   /** To be called periodically and at an orderly stop: a death between entries is no entry's fault. */
@@ -106,9 +117,7 @@ export class ApplyGuard {
   }
 
   #write(index: LogIndex, position: number): void {
-    const appliedIndex = index === 0 ? this.#options.stateMachine.appliedIndex : index - 1;
-    const highestAppliedIndex = Math.max(this.#found.highestAppliedIndex, appliedIndex);
-    this.#options.applyMarker?.write({ index, position, highestAppliedIndex });
+    this.#options.applyMarker?.write({ index, position, lastApplied: this.#lastApplied });
   }
 
   /** False when the marker names a command that the log does not have, as after files were put back from a copy. */

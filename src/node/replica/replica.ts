@@ -484,6 +484,7 @@ export class Replica {
     const startMs = this.#clock.monotonicMs();
     const endMs = this.#applyUpTo(target, startMs + (isAwaited ? awaitedApplySliceMs : applySliceMs));
     if (endMs === null) return;
+    this.guard.applied();
     this.#takeBackBlocked();
     this.raft.applied(machine.appliedIndex);
     this.#events.applied(machine.appliedIndex, endMs - startMs);

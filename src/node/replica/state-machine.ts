@@ -98,6 +98,11 @@ export class StateMachine {
     return this.isWithinEntry ? this.#begunIndex - 1 : this.#begunIndex;
   }
 
+  /** The newest applied command; position 0 stands for the start of an entry. */
+  get lastApplied(): CommandPosition {
+    return { index: this.appliedIndex + 1, position: this.isWithinEntry ? this.#position : 0 };
+  }
+
   get keyspace(): Keyspace {
     return this.#keyspace;
   }

@@ -71,14 +71,19 @@ function startLoad(world, random) {
   return load;
 }
 
-/** An operator who asks any node that has halted to skip its command, whether or not that is right. */
-function startOperator(world, random) {
+/**
+ * An operator who asks any node that has halted to skip its command, whether or not that is right. After a power cut a node cannot tell
+ * what it had applied: then the operator uses FORCE, if `mayForce`.
+ */
+function startOperator(world, random, mayForce) {
+  let force = [];
   const operator = { skips: 0, refusals: 0 };
   const step = () => {
     const machine = world.machines[random.below(world.machines.length)];
     const halt = haltOf(machine);
     const client = halt === null ? null : world.connect(machine.name);
-    client?.send(skipArgs(halt), (reply) => {
+    client?.send([...skipArgs(halt), ...force], (reply) => {
+      force = mayForce && reply?.text.includes("has no record") ? ["FORCE"] : [];
       if (reply !== null) operator[reply.kind === "simple" ? "skips" : "refusals"]++;
       client.close();
     });
@@ -95,7 +100,7 @@ testHistories("halted nodes serve again and lose no acknowledged write, whatever
   // In every third history one machine has enough memory.
   if (seed % 3 === 0 && weak.size > 1) weak.delete(`n${1 + random.below(3)}`);
   const load = startLoad(world, random);
-  const operator = startOperator(world, random);
+  const operator = startOperator(world, random, weak.size === world.machines.length);
   const faults = new ChosenFaults(world, ["kill", "power-cut", "transfer"]);
   faults.run(5000, 2000);
   load.isSending = false;
@@ -178,23 +183,47 @@ test.each(["n1", "n3"])(
   },
 );
 
-test("a command that was acknowledged before all nodes crashed in its replay is skipped by force only", () => {
-  const { world, weak } = clusterWith({});
-  weak.clear();
-  world.expectCall("n1", ["SET", "fatal", "x"], /^OK$/);
-  world.run(500);
-  for (const machine of world.machines) {
-    machine.kill();
-    weak.add(machine.name);
-  }
+test.each(["kill", "cutPower"])(
+  "a command that was acknowledged just before all nodes ended (%s) and crashed in its replay is skipped by force only",
+  (end) => {
+    const { world, weak } = clusterWith({});
+    weak.clear();
+    world.expectCall("n1", ["SET", "fatal", "x"], /^OK$/);
+    for (const machine of world.machines) {
+      machine[end]();
+      weak.add(machine.name);
+    }
+    const halt = restartUntilHalted(world);
+    world.expectCall(
+      "n1",
+      skipArgs(halt),
+      /^-ERR node \d+ at n\d:6379 applied this command before it was restarted/,
+    );
+    world.expectCall("n1", [...skipArgs(halt), "FORCE"], /^OK$/);
+    world.settle();
+  },
+);
+
+test.each([
+  ["fatal:slow", /^-ERR node \d+ at n1:6379 applied this command/],
+  ["fatal:last", /^OK$/],
+])("of an entry that was answered in part, the skip of %s gives %p", (fatalAtReplay, expected) => {
+  let fatal = "fatal:last";
+  const commands = commandsWithPlantedSet((key) => {
+    if (key === fatal) throw new PlantedFailure("planted");
+    if (key === "fatal:slow") world.machines[0].process.delay(100);
+  });
+  const world = new VirtualWorld({ seed: 7, machines: 1, commands });
+  world.formCluster();
+  sendAll(world, "n1", [
+    ["SET", "fatal:slow", "x"],
+    ["SET", "fatal:last", "x"],
+  ]);
+  world.runUntil("the crash", () => world.running.length === 0);
+  fatal = fatalAtReplay;
   const halt = restartUntilHalted(world);
-  world.expectCall(
-    "n1",
-    skipArgs(halt),
-    /^-ERR node \d+ at n\d:6379 applied this command before it was restarted/,
-  );
-  world.expectCall("n1", [...skipArgs(halt), "FORCE"], /^OK$/);
-  world.settle();
+  expect(halt).toMatchObject({ key: fatalAtReplay, position: fatalAtReplay === "fatal:slow" ? 1 : 2 });
+  world.expectCall("n1", skipArgs(halt), expected);
 });
 
 test("a member that had applied a command which was skipped by force has itself replaced", () => {

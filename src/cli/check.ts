@@ -75,7 +75,8 @@ export function statusOf({ kind, findings }: CheckReport): number {
 
 function textOf(report: CheckReport): string {
   const { path, kind, node, founderPromise, findings } = report;
-  if (kind === "nothing") return `${path}: there is nothing of vlot's to check here`;
+  if (kind === "nothing")
+    return `${path}: there is nothing of vlot's to check here. With --processes, check each shard-N folder.`;
   const lines = [`${path}: ${kind === "node" ? "the files of a node" : "a data directory"}`];
   if (node === null) lines.push("  no node: it belongs to no cluster");
   else lines.push(...nodeLines(node).map((line) => `  ${line}`));

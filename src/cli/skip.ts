@@ -11,11 +11,11 @@ import { addressArgument } from "./flags.ts";
 import { printable } from "./printable.ts";
 import { watchedCluster } from "./watched-cluster.ts";
 
-const about = `Skips the command at which the nodes have halted because it crashed them twice. The command was never acknowledged, and
-everything after it in the log is applied as usual. All members must be running.
+const about = `Skips the command at which the nodes have halted because it crashed them twice. Everything after it in the log is
+applied as usual. All members must be running. The skip is refused if the command may have been acknowledged.
 
   --yes    do not ask
-  --force  skip although a member does not answer, or had applied the command before a restart: it may have been acknowledged`;
+  --force  skip although a member does not answer, or may have applied the command before a restart: an acknowledged write may be lost`;
 
 /** The leader first waits for the answers of all members. */
 const timeoutMs = 30_000;
@@ -43,7 +43,7 @@ export async function skip(
 }
 
 function nothingToSkip({ nodes }: ClusterView): string {
-  if (nodes.every(({ problem }) => problem !== null)) return `no node answers: ${nodes[0]?.problem}`;
+  if (nodes.every(({ problem }) => problem !== null)) return `no node tells its state: ${nodes[0]?.problem}`;
   if (nodes.every(({ halt }) => halt === null)) return "no node has halted, so there is nothing to skip.";
   return "a node has applied the command, so it cannot be skipped. The halted nodes take that node's state by themselves.";
 }

@@ -50,7 +50,7 @@ export async function status(
   const login = loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"]);
   const start = addressArgument(words[0] ?? "");
   const nodes = await statusOf(start, login);
-  const isAnswering = nodes[0]?.problem === null;
+  const isAnswering = (nodes[0]?.id ?? null) !== null || nodes[0]?.problem === null;
   const whole = isAnswering ? await clusterWatch(start, login).lookIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   if (flags.has("json")) console.log(JSON.stringify({ nodes }, null, 2));
@@ -120,7 +120,7 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     featureLevel: levelIn("raft_feature_level"),
     clusterLevel: levelIn("raft_cluster_feature_level"),
-    problem,
+    problem: fields.get("raft_halted") === "yes" ? "halted at a command: see vlot doctor" : problem,
   };
 }
 

@@ -224,8 +224,6 @@ export const errors = {
   scriptLineInvalid: "ERR Invalid script shebang",
   scriptEngineInvalid: "ERR Invalid engine in script shebang",
   scriptMayWrite: "ERR Can not execute a script with write flag using *_ro command.",
-  scriptOutOfMemory:
-    "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'",
   scriptOverflowed: "ERR Script stopped: it needs more memory or deeper calls than a script may have",
   scriptCallOutside: "ERR redis.call can only be called inside a script invocation",
   scriptCallEmpty: "ERR Please specify at least one argument for this redis lib call",

@@ -138,6 +138,8 @@ function settingsIn(reply: Awaited<ReturnType<Ask>>): ReadonlyMap<string, string
 
 function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string | null {
   if (reply.kind === "unreachable") return reply.reason;
-  if (reply.kind === "error") return reply.text;
+  // Before a login a node takes no command with as many arguments as the question.
+  if (reply.kind === "error")
+    return reply.text.includes("unauthenticated") ? "NOAUTH Authentication required." : reply.text;
   return info.get("raft_state") === "" ? "it is no vlot node" : null;
 }

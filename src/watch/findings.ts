@@ -39,6 +39,15 @@ const clusterRules: readonly ClusterRule[] = [
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
+  if (nodes.every(({ problem, isAway }) => !isAway && /^(NOAUTH|WRONGPASS|NOPERM)/.test(problem ?? "")))
+    return [
+      {
+        severity: "down",
+        text: "The state of the cluster is not known: the login was refused.",
+        advice: "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default.",
+        command: "",
+      },
+    ];
   const members = nodes.filter(({ role }) => role !== "uninitialized");
   if (members.length === 0)
     return [
@@ -56,10 +65,17 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     {
       severity: "down",
       text: `There is no majority: ${members.length - away.length} of ${members.length} nodes answer, and it takes ${majority}. Reads and writes fail.`,
-      advice: `Start ${away.map(({ address }) => address).join(", ")}, or mend the network to there. Nothing is lost.`,
+      advice: `Start ${away.map(({ address }) => address).join(", ")}, or mend the network to there. Nothing is lost.${busyNote(away)}`,
       command: "systemctl start vlot",
     },
   ];
+}
+
+/** A node that applies a long command accepts connections and answers nothing. */
+function busyNote(away: readonly NodeView[]): string {
+  return away.some(({ problem }) => problem === "timed out")
+    ? " A node that runs and times out may be busy with a long script: if it uses a whole core, wait until the script is stopped at script-max-steps."
+    : "";
 }
 
 /** A majority runs, and has not elected a leader yet. */
@@ -91,10 +107,11 @@ function nodesAway(nodes: readonly NodeView[]): readonly Finding[] {
   const away = nodes.filter(({ isAway }) => isAway);
   const majority = Math.floor(nodes.length / 2) + 1;
   const spare = nodes.length - away.length - majority;
-  return away.map(({ address, problem }) => ({
+  const outlook = spare > 0 ? "The cluster can do without it." : "One more such node, and writes fail.";
+  return away.map((node) => ({
     severity: "risk",
-    text: `${address} does not answer (${problem}). ${spare > 0 ? "The cluster can do without it." : "One more such node, and writes fail."}`,
-    advice: "Start it again; it catches up by itself. If its disk is lost, let a new node take its place.",
+    text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
+    advice: `Start it again; it catches up by itself. If its disk is lost, let a new node take its place.${busyNote([node])}`,
     command: "systemctl start vlot",
   }));
 }

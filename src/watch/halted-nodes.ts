@@ -53,7 +53,7 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
       severity: "down",
       text: `Reads and writes fail: ${there.join(", ")} crashed twice while applying ${toSkip.text}, and no node that answers has applied it.`,
       advice:
-        "Stop the client that sends this command, then skip the command. No acknowledged write is lost.",
+        "Stop the client that sends this command, then skip the command, with the password and TLS flags that vlot doctor needs. The skip is refused if the command may have been acknowledged.",
       command: `vlot skip ${there[0]}`,
     },
   ];

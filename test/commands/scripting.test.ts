@@ -205,9 +205,7 @@ describe("when memory is short", () => {
     const set = "return redis.call('SET', 'a', 1)";
     expect(run(set)).toStartWith("(error) OOM command not allowed when used memory > 'maxmemory'.");
     expect(run(`redis.call('DEL', 'a') ${set}`)).toBe("OK");
-    expect(run(`#!lua\n${set}`)).toBe(
-      "(error) OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'",
-    );
+    expect(run(`#!lua\n${set}`)).toBe("(error) OOM command not allowed when used memory > 'maxmemory'.");
     expect(run(`#!lua flags=allow-oom\n${set}`)).toBe("OK");
     expect(run("#!lua flags=no-writes\nreturn redis.call('GET', 'a')")).toBe("(nil)");
   });

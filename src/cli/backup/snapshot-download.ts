@@ -68,6 +68,8 @@ class RunningDownload {
   #snapshot: LentSnapshot | null = null;
   #receivedBytes = 0;
   #attempts = 0;
+  /** How many nodes have answered that they are halted. */
+  #haltedCount = 0;
   /** When something last came forward. */
   #forwardAtMs = systemClock.monotonicMs();
 
@@ -154,7 +156,9 @@ class RunningDownload {
     const leader = redirectionOf(text);
     if (leader !== null) this.#address = leader;
     if (leader !== null || text.startsWith("LOADING ")) return text;
-    if (/^(CLUSTERDOWN|TIMEOUT|THROTTLED|MISCONF) /.test(text)) return this.#askAnother(text);
+    const areAllHalted = text.includes("has halted") && ++this.#haltedCount > this.#others.length;
+    if (/^(CLUSTERDOWN|TIMEOUT|THROTTLED|MISCONF) /.test(text) && !areAllHalted)
+      return this.#askAnother(text);
     throw new DownloadError(`${formatAddress(this.#address)} ${reasonOf(text)}`);
   }
 }

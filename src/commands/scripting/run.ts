@@ -107,5 +107,5 @@ function refusalFor(
 ): string | null {
   if (flags.has("no-writes")) return null;
   if (isReadOnly) return errors.scriptMayWrite;
-  return caller.noMemory && !flags.has("allow-oom") ? errors.scriptOutOfMemory : null;
+  return caller.noMemory && !flags.has("allow-oom") ? errors.outOfMemory : null;
 }

@@ -60,6 +60,12 @@ scenario(
       `-CLUSTERDOWN The node has halted at log index ${index}`,
     );
 
+    const status = await runVlot(place, ["status", node.address, ...login]);
+    expect([status.status, status.output]).toEqual([1, expect.stringContaining("halted at a command")]);
+    const backup = await runVlot(place, ["backup", node.address, join(place.folder, "backup"), ...login]);
+    expect([backup.status, backup.errors]).toEqual([1, expect.stringContaining("has halted")]);
+    expect((await runVlot(place, ["skip", node.address, "--yes"])).errors).toContain("NOAUTH");
+
     const copy = join(place.folder, "copy");
     cpSync(node.directory, copy, { recursive: true });
     const recover = ["recover", "--dir", copy, "--force-new-cluster", "--yes"];

@@ -7,6 +7,7 @@ import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import type { CommandTable, FoundCommand, LookupError } from "../commands/table.ts";
+import { exec, multi } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
 import { Request } from "../node/requests/request.ts";
@@ -18,6 +19,7 @@ import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
 import { Lanes } from "./client/lanes.ts";
 import { LeftBehind } from "./client/left-behind.ts";
 import { Pause } from "./client/pause.ts";
+import { execArgs } from "./client/pipelined-transactions.ts";
 import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
 
 export interface RouterOptions {
@@ -87,9 +89,11 @@ export class Router {
     if (restriction !== null) return pending === 0 && this.#reject(client, sent, restriction);
     const args = found.beforeLogging === null ? sent : found.beforeLogging(sent);
     if (client.transaction.isOpen && !transactionControl.has(found.command.name))
-      return pending === 0 && this.#queue(client, found, args);
+      return (pending === 0 || client.pipelined.canDefer) && this.#queue(client, found, args);
+    if (found.command === exec && client.transaction.isOpen && client.transaction.isSelfContained)
+      return pending < pendingPerClientMax && this.#execute(client);
     if (found.command.scope === "local") {
-      if (pending > 0) return false;
+      if (pending > 0) return found.command === multi && openBehindRequests(client, args);
       if (found.command.group === "cluster") client.followsRedirects = this.#isClusterEnabled;
       const forwarded = found.command.forward?.(client.context, args) ?? null;
       if (forwarded !== null) return this.#forward(client, { command: found.command, args }, forwarded);
@@ -113,25 +117,40 @@ export class Router {
   }
 
   /** Keeps a command for EXEC, unless it is clear already that it cannot be done. */
-  #queue(client: Client, { command, isWrite }: FoundCommand, args: readonly string[]): true {
-    if (command.flags.includes("no_multi")) return this.#refuse(client, args, errors.notInTransaction);
-    const disposition = this.#dispositionFor(client);
-    const isRefused = disposition === "redirect" || disposition === "refuse";
-    if (isRefused && command.scope === "data" && !takesOldData(client, command))
-      return this.#sendAway(client, args, this.#node.refusal(command, args, client.encryption !== null));
-    const isElsewhere =
-      this.#passesOn(client) &&
-      command.scope === "data" &&
-      this.#node.neighbours?.wayFor({ command, args }) != null;
-    if (command.scope === "data" && disposition === "serve" && !isElsewhere) {
+  #queue(client: Client, { command, isWrite }: FoundCommand, args: readonly string[]): boolean {
+    const isIdle = pendingCount(client) === 0;
+    if (command.flags.includes("no_multi"))
+      return isIdle && this.#refuse(client, args, errors.notInTransaction);
+    if (command.scope === "data") {
       const request = new Request(client, command, args, client.dbIndex, isWrite);
-      const foreign = this.#node.shardRefusal(request, client.encryption !== null);
-      const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
-      if (refusal !== null) return this.#refuse(client, args, refusal);
+      const disposition = this.#dispositionFor(client);
+      const isEncrypted = client.encryption !== null;
+      const isRefused = disposition === "redirect" || disposition === "refuse";
+      if (isRefused && !takesOldData(client, command))
+        return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, isEncrypted));
+      const isElsewhere = this.#passesOn(client) && this.#node.neighbours?.wayFor(request) != null;
+      if (disposition === "serve" && !isElsewhere) {
+        const foreign = this.#node.shardRefusal(request, isEncrypted);
+        const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
+        if (refusal !== null) return isIdle && this.#refuse(client, args, refusal);
+      }
     }
     client.transaction.queue(command, args, isWrite);
-    client.reply.simple("QUEUED");
+    if (isIdle) client.reply.simple("QUEUED");
+    else client.pipelined.defer(args);
     return true;
+  }
+
+  /** Sends the open transaction like any other data command: the client's next commands need not wait for its reply. */
+  #execute(client: Client): boolean {
+    const args = client.transaction.toArgs() ?? [];
+    const found = this.#commands.lookup(args);
+    assert(found.kind === "command" && found.command.scope === "data", "a transaction as one data command");
+    return this.#route(
+      client,
+      client,
+      new Request(client, found.command, args, client.dbIndex, found.isWrite),
+    );
   }
 
   /** Has the leader do what a command of the client stands for. */
@@ -349,6 +368,15 @@ function mayWrite({ transaction }: Client, found: FoundCommand | LookupError): b
   return (found.isWrite || found.command.flags.includes("write")) && !transaction.isOpen;
 }
 
+/** Takes a MULTI while requests of the client are open; false when it has to wait for them. */
+function openBehindRequests(client: Client, args: readonly string[]): boolean {
+  const { pipelined, transaction } = client;
+  if (transaction.isOpen || !pipelined.canDefer) return false;
+  transaction.open(client.dbIndex);
+  pipelined.defer(args);
+  return true;
+}
+
 /** Why a client that is here for messages may not send this; null when it may. */
 function restrictionOf(client: Client, { command, fullName }: FoundCommand): string | null {
   const { isMonitor, subscriber } = client.inbox;
@@ -370,5 +398,6 @@ function takesOldData({ readOnly }: Client, command: RunnableCommand): boolean {
 
 /** What the client has sent. */
 function sentArgs(requester: Client | ForwardedCall, request: Request): readonly string[] {
-  return requester instanceof ForwardedCall ? requester.args : request.args;
+  if (requester instanceof ForwardedCall) return requester.args;
+  return requester.transaction.isOpen ? execArgs : request.args;
 }

@@ -16,7 +16,7 @@ const facts = {
   arguments: [],
 } as const satisfies Partial<LocalCommand>;
 
-const multi: LocalCommand = {
+export const multi: LocalCommand = {
   ...facts,
   name: "multi",
   summary: "Starts a transaction.",
@@ -31,7 +31,7 @@ const multi: LocalCommand = {
   },
 };
 
-const exec: LocalCommand = {
+export const exec: LocalCommand = {
   ...facts,
   name: "exec",
   summary: "Executes all commands in a transaction.",

@@ -55,6 +55,19 @@ export class Transaction {
     if (dbIndex !== null && dbIndex >= 0 && dbIndex < databaseCount) this.#dbIndex = dbIndex;
   }
 
+  /** Opens the transaction again with `queued`, which has no SELECT: its EXEC was not executed. */
+  reopen(queued: readonly QueuedCommand[]): void {
+    this.open(queued[0]?.dbIndex ?? 0);
+    for (const { command, args, isWrite } of queued) this.queue(command, args, isWrite);
+  }
+
+  /** Whether the leader's reply to EXEC is all that the client gets, and nothing of the connection depends on it. */
+  get isSelfContained(): boolean {
+    const { queued } = this;
+    if (this.isDoomed || this.isWatching || queued.length === 0) return false;
+    return queued.every(({ command }) => command.scope === "data");
+  }
+
   /** A key watched twice keeps the version of the first time. */
   watch(keys: readonly WatchedKey[]): void {
     for (const watched of keys) {

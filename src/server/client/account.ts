@@ -1,11 +1,16 @@
 // What one client's commands count for: the statistics of this node, and what MONITOR shows.
 
 import type { RunnableCommand } from "../../commands/command.ts";
+import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Client } from "./client.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import type { SentCommand } from "./forwarded-call.ts";
+import { execArgs } from "./pipelined-transactions.ts";
+
+const sentExec: SentCommand = { command: exec, args: execArgs };
+const multiArgs: readonly string[] = [multi.name];
 
 /** Owned by its client. */
 export class Account {
@@ -31,23 +36,40 @@ export class Account {
   }
 
   /** The same, for a command on data. */
-  answered({ command, args, tookMs, longWait }: Request): void {
+  answered(request: Request): void {
+    const { command, args, tookMs, longWait } = request;
+    if (this.#client.pipelined.commandsOf(request) !== undefined) {
+      const failed = this.#out.countErrors() && !this.#host.innerCalls.hasRun;
+      return this.ranInstead(sentExec, request, { isFromHere: true, failed });
+    }
     if (longWait !== null) this.#host.statistics.slowCommands.noteWait(this.#client, args, longWait);
     this.ran(command, args, tookMs);
   }
 
   /** The answer to it, which was written elsewhere, is an error. */
-  failed({ command }: Request): void {
-    this.#host.statistics.commands.of(command).failedCalls++;
+  failed(request: Request): void {
+    const isExec = this.#client.pipelined.commandsOf(request) !== undefined;
+    this.#host.statistics.commands.of(isExec ? exec : request.command).failedCalls++;
   }
 
   /** The leader has; how long it took only that one knows. */
-  ranElsewhere({ command, args }: Request, failed: boolean): void {
+  ranElsewhere(request: Request, failed: boolean): void {
+    const { command, args } = request;
+    const queued = this.#client.pipelined.commandsOf(request);
+    if (queued !== undefined) {
+      this.#client.inbox.noteTransaction(queued);
+      return this.ranInstead(sentExec, request, { isFromHere: false, failed });
+    }
     const { commands } = this.#host.statistics;
     const counters = commands.of(command);
     counters.calls++;
     if (counters.mayNeedOneShard) commands.lookAtSlots(counters, { command, args });
     this.#ended(command, args, failed);
+  }
+
+  /** The reply to a pipelined MULTI has been written. */
+  openedTransaction(): void {
+    this.ran(multi, multiArgs, 0);
   }
 
   /** The command is about to wait for a key: who watches sees it now, and not when it has its answer. */

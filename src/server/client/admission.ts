@@ -3,6 +3,7 @@
 // keep it out, or a cluster whose links broke would stay without a leader. So above maxclients there is a little room
 // for guests: connections that have a moment to become a link, and are told what the refusal is otherwise.
 
+import type { Logger } from "../../base/logger.ts";
 import { errors } from "../../resp/errors.ts";
 
 export interface AdmissionState {
@@ -35,6 +36,14 @@ export function isForGuests(command: string): boolean {
 /** Whether this would-be command begins a line of an HTTP request that a browser sends to wherever a page tells it to. */
 export function beginsHttpLine(word: string): boolean {
   return /^(?:post|host:)$/i.test(word);
+}
+
+/** A web page makes a browser send commands to a server that only this machine can reach: none of them may run. */
+export function repel(client: { readonly address: string; close(): void }, logger: Logger): void {
+  logger.warning(
+    `Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to this server. This is likely due to an attacker attempting to use Cross Protocol Scripting to compromise it. Connection from ${client.address} aborted.`,
+  );
+  client.close();
 }
 
 /** An IPv4 address that came through an IPv6 socket as what it is; any other as it is. */

@@ -29,7 +29,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
 import { RequestParser } from "../../resp/request-parser.ts";
 import { Account } from "./account.ts";
-import { beginsHttpLine, isForGuests, plainAddress } from "./admission.ts";
+import { beginsHttpLine, isForGuests, plainAddress, repel } from "./admission.ts";
 import { answerInOrder } from "./answer-in-order.ts";
 import { ClientAccess } from "./client-access.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -40,6 +40,7 @@ import { hasHungUp, idleBeforeEnd } from "./end-of-input.ts";
 import { Inbox } from "./inbox.ts";
 import { InputHold } from "./input-hold.ts";
 import { Pace } from "./pace.ts";
+import { PipelinedTransactions } from "./pipelined-transactions.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import { type Successor, Takeover } from "./takeover.ts";
 import { pendingCount } from "../../node/requests/pending-work.ts";
@@ -81,6 +82,7 @@ export class Client implements ClientPort, Requester {
   wantsDataOnce = false;
   readonly access: ClientAccess;
   readonly transaction = new Transaction();
+  readonly pipelined = new PipelinedTransactions(this.transaction);
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
@@ -254,7 +256,7 @@ export class Client implements ClientPort, Requester {
 
   /** Answers `args` with an error instead of running them. */
   refuse(args: readonly string[], text: string): void {
-    if (beginsHttpLine(args[0] as string)) return this.#repel();
+    if (beginsHttpLine(args[0] as string)) return repel(this, this.#host.logger);
     this.transaction.refused(args);
     this.#out.reply.error(text);
     this.account.refused(args);
@@ -278,6 +280,7 @@ export class Client implements ClientPort, Requester {
   /** The node has taken the request. */
   began(request: Request): void {
     this.inbox.began(request);
+    this.pipelined.began(request);
     this.wait.began(request);
     if (this.wait.isInVain) this.close();
   }
@@ -322,7 +325,8 @@ export class Client implements ClientPort, Requester {
     if (this.#closed) return;
     this.inbox.cameBack(request);
     // Requests come back oldest first, and whatever waits here is newer than all of them.
-    this.#waiting.splice(this.#takenBackNow++, 0, request.args);
+    const commands = this.pipelined.cameBack(request, this.#takenBackNow === 0);
+    for (const args of commands) this.#waiting.splice(this.#takenBackNow++, 0, args);
     this.wait.ended(request);
     this.#host.processLater(this);
   }
@@ -444,14 +448,6 @@ export class Client implements ClientPort, Requester {
     this.#out.reply.error(text);
     this.#out.countErrors();
     this.closeAfterReplies();
-  }
-
-  /** A web page makes a browser send commands to a server that only this machine can reach: none of them may run. */
-  #repel(): void {
-    this.#host.logger.warning(
-      `Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to this server. This is likely due to an attacker attempting to use Cross Protocol Scripting to compromise it. Connection from ${this.address} aborted.`,
-    );
-    this.close();
   }
 
   #overrun(): void {
@@ -583,6 +579,7 @@ export class Client implements ClientPort, Requester {
   /** A request's answer has been written: it must leave, and may have been what held up the input. */
   #finished(request: Request): void {
     this.wait.ended(request);
+    if (this.pipelined.answered(request, this.#out.reply)) this.account.openedTransaction();
     if (this.#closed) return;
     // Thousands of requests may be answered before the turn ends: the limit is not left to the flush then.
     this.messageWritten();

@@ -36,6 +36,8 @@ export class InnerCallLog implements InnerCalls {
   readonly #begun: BegunCall[] = [];
   /** The slow commands of a transaction: who sent it is known when it has ended. */
   #slow: SlowCall[] = [];
+  /** The command that is being answered has run others: any errors in its reply are theirs. */
+  hasRun = false;
 
   constructor(clock: Pick<Clock, "monotonicMs">, statistics: Statistics, monitors: Monitors) {
     this.#clock = clock;
@@ -45,6 +47,7 @@ export class InnerCallLog implements InnerCalls {
 
   began(command: RunnableCommand, args: readonly string[], dbIndex: number, isOfScript: boolean): void {
     if (this.#monitors.isWatched) this.#monitors.noteInner({ command, args, dbIndex, isOfScript });
+    this.hasRun = true;
     const begun = (this.#begun[this.#depth++] ??= { args, isOfScript, sinceMs: 0 });
     begun.args = args;
     begun.isOfScript = isOfScript;
@@ -84,6 +87,7 @@ export class InnerCallLog implements InnerCalls {
     for (const { command, args, tookMs } of this.#slow.splice(0))
       slowCommands.note(sender, command, args, tookMs);
     this.#depth = 0;
+    this.hasRun = false;
     this.#statistics.commands.forgetErrorsBelow(0);
     this.#monitors.forgetInner();
   }

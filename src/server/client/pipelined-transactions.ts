@@ -1,0 +1,82 @@
+// Lets a client's transactions be under way together, as its other commands are. MULTI and the commands to be queued are taken
+// while earlier requests are open, and their replies (OK, QUEUED) are written right after the reply to the last of those:
+//
+//   sent      SET a   MULTI  INCR b  EXEC   MULTI  INCR b  EXEC
+//   requests  SET a                  first                 second
+//   replies   +OK     +OK    +QUEUED [1]    +OK    +QUEUED [2]
+//
+// When a request comes back unexecuted, so does everything after it, and the client has seen no reply to any of that. The
+// connection's transaction is then put back as it was before that request, and the commands are dispatched again.
+
+import type { QueuedCommand, Transaction } from "../../commands/transactions/transaction.ts";
+import type { Request } from "../../node/requests/request.ts";
+import type { Reply } from "../../resp/reply.ts";
+
+type Args = readonly string[];
+
+/** What a client sends for the request that holds its transaction. */
+export const execArgs: Args = ["exec"];
+
+/** Owned by one client, which tells it of every request. */
+export class PipelinedTransactions {
+  readonly #transaction: Transaction;
+  #newest: Request | null = null;
+  /** The MULTI and the queued commands that came right after an open request. */
+  #deferred: Map<Request, Args[]> | null = null;
+  /** The commands of each open request that is a transaction. */
+  #sent: Map<Request, readonly QueuedCommand[]> | null = null;
+
+  constructor(transaction: Transaction) {
+    this.#transaction = transaction;
+  }
+
+  /** Whether replies can be put behind the newest open request. After a request has come back, that one is not known. */
+  get canDefer(): boolean {
+    return this.#newest !== null && !this.#transaction.isWatching;
+  }
+
+  /** The node has taken `request`. While a transaction is open that is its EXEC, which ends it. */
+  began(request: Request): void {
+    this.#newest = request;
+    if (!this.#transaction.isOpen) return;
+    (this.#sent ??= new Map()).set(request, [...this.#transaction.queued]);
+    this.#transaction.end();
+  }
+
+  /** Notes that the reply to MULTI, or to a queued command, is owed. Only if `canDefer`. */
+  defer(args: Args): void {
+    const deferred = (this.#deferred ??= new Map<Request, Args[]>());
+    const known = deferred.get(this.#newest!);
+    if (known === undefined) deferred.set(this.#newest!, [args]);
+    else known.push(args);
+  }
+
+  /** The commands of the transaction that the open `request` is; undefined for other requests. */
+  commandsOf(request: Request): readonly QueuedCommand[] | undefined {
+    return this.#sent?.get(request);
+  }
+
+  /** The reply to `request` has been written: writes those that waited for it. True if there were any, the first being that to MULTI. */
+  answered(request: Request, reply: Reply): boolean {
+    if (request === this.#newest) this.#newest = null;
+    this.#sent?.delete(request);
+    const deferred = this.#deferred?.get(request);
+    if (deferred === undefined) return false;
+    this.#deferred?.delete(request);
+    reply.ok();
+    for (let count = deferred.length - 1; count > 0; count--) reply.simple("QUEUED");
+    return true;
+  }
+
+  /** The commands to dispatch again for `request`. `isOldest`: no request before it has come back with it. */
+  cameBack(request: Request, isOldest: boolean): readonly Args[] {
+    const queued = this.#sent?.get(request);
+    const deferred = this.#deferred?.get(request) ?? [];
+    this.#sent?.delete(request);
+    this.#deferred?.delete(request);
+    this.#newest = null;
+    if (isOldest && this.#transaction.isOpen) this.#transaction.end();
+    if (isOldest && queued !== undefined) this.#transaction.reopen(queued);
+    return [queued === undefined ? request.args : execArgs, ...deferred];
+  }
+}

@@ -4,7 +4,7 @@
 
 import type { LogLevel } from "../base/logger.ts";
 import { type Random, SeededRandom } from "../base/random.ts";
-import { countedWaitersLevel } from "../base/version.ts";
+import { countedWaitersLevel, redis8Level } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
@@ -22,7 +22,7 @@ import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { refusalByShard, slotOfCall, type SlottedCall, touchesForeignKeys } from "./shards/ownership.ts";
 import type { CommandTable } from "./table.ts";
-import { mayHaveNews } from "./waiting/news.ts";
+import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import { refusalOfWork } from "./costs/limit.ts";
 
 /** A data command as it is to run. */
@@ -116,6 +116,8 @@ export class Execution implements DataContext {
   #waiterId = 0;
   /** The running command brings the data of another server. */
   #isFollowing = false;
+  /** As the leader has logged it with the running command: from feature level 9 on, that is all that `noMemory` means in the log. */
+  #someDatabaseIsFull = false;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
@@ -249,6 +251,7 @@ export class Execution implements DataContext {
       if (this.#isBarred(command)) reply.error(errors.following);
       else if (shard !== null && touchesForeignKeys(shard, command, args))
         reply.error(shardErrors.keyOfOtherShard);
+      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#perform(command, args);
     } finally {
@@ -345,6 +348,11 @@ export class Execution implements DataContext {
     return flags.includes("write") && group !== "raft";
   }
 
+  /** The leader cannot know into which database a script will move keys, so none may while any database is full. */
+  #mayOverfill({ fills }: DataCommand): boolean {
+    return this.#someDatabaseIsFull && fills !== undefined && this.keyspace.level >= redis8Level;
+  }
+
   #newWaiterId(): number {
     if (this.#isRead) return -this.#reads;
     const { level, waiters } = this.keyspace;
@@ -381,6 +389,7 @@ export class Execution implements DataContext {
     this.innerCalls = reply === noReply ? unheardCalls : this.#events.innerCalls();
     this.#waiterId = 0;
     this.caller = caller;
+    this.#someDatabaseIsFull = caller.noMemory;
     this.#isFollowing = command.bringsData === true;
     this.#select(dbIndex, reply);
   }
@@ -395,12 +404,13 @@ export class Execution implements DataContext {
   #serve(): void {
     const { waiters } = this.keyspace;
     for (let ready = waiters.takeReady(); ready !== undefined; ready = waiters.takeReady()) {
-      const { dbIndex, key, newestId } = ready;
+      const { dbIndex, key, newestId, createdAs } = ready;
       // Who is served leaves the set meanwhile; nobody comes to it.
       for (const waiter of waiters.waitingFor(ready)) {
         const entry = this.keyspace.db(dbIndex).peek(key);
         if (entry === undefined && !waiters.someNeedKey) break;
-        if (waiter.id <= newestId && mayHaveNews(waiter.wait, entry?.value)) this.#retry(waiter);
+        if (waiter.id > newestId || !isWokenBy(waiter.wait, createdAs, this.keyspace.level)) continue;
+        if (mayHaveNews(waiter.wait, entry?.value)) this.#retry(waiter);
       }
     }
   }

@@ -102,7 +102,9 @@ function parseEnum({ values, otherWords }: Extract<OptionRow, { type: "enum" }>,
   const wanted = new Map(Object.entries(otherWords ?? {})).get(typed) ?? typed;
   const word = values.find((value) => value.toLowerCase() === wanted);
   if (word === undefined) {
-    return { error: `argument(s) must be one of the following: ${values.join(", ")}` };
+    return {
+      error: `argument(s) must be one of the following: ${[...values, ...Object.keys(otherWords ?? {})].join(", ")}`,
+    };
   }
   return { text: word, value: word };
 }

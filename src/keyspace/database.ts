@@ -19,7 +19,7 @@ import type { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { SlotRange } from "../shards/slots.ts";
 import type { Timeline } from "./timeline.ts";
 import type { StoredString } from "./string-value.ts";
-import type { Value } from "./value.ts";
+import { type Value, valueType } from "./value.ts";
 
 /** RANDOMKEY tries this often to hit a live key before it walks to the next one, as Redis does. */
 const randomTriesMax = 100;
@@ -160,6 +160,7 @@ export class Database {
     const entry = new KeyEntry(keys, this.#create(key, value), key);
     if (typeof value === "object") this.#placeFields(entry);
     this.#timeline.note("created", this.index, key, event);
+    this.#noteCreation(key, value);
     return entry;
   }
 
@@ -207,7 +208,14 @@ export class Database {
   /** As {@link set}; whoever listens hears of a new key also when there was one, which Redis deletes before. */
   setAnew(key: string, value: Value, event?: string): KeyEntry {
     if (this.#timeline.observer !== null && this.peek(key) !== undefined) this.notice(key, "new");
-    return this.set(key, value, event);
+    const entry = this.set(key, value, event);
+    this.#noteCreation(key, value);
+    return entry;
+  }
+
+  #noteCreation(key: string, value: Value): void {
+    const { waiters } = this.#timeline;
+    if (waiters.count > 0) waiters.signal(this.index, key, valueType(value));
   }
 
   /** Gives `entry` another value and keeps its deadline. The new value is not `rawEncoded`, unless the caller says so after. */

@@ -77,6 +77,8 @@ interface ReadyKey {
    * it: another node, where nobody waited for the key yet, has not even noted it.
    */
   readonly newestId: number;
+  /** The type with which the key was created; "any" when its whole database was replaced; null when it has only changed. */
+  readonly createdAs: string | null;
 }
 
 /** Adding and removing are O(keys log waiters). */
@@ -175,8 +177,9 @@ export class Waiters {
   }
 
   /** A key has changed in whatever way. */
-  signal(dbIndex: number, key: string): void {
-    if (this.#byKey.has(`${dbIndex}:${key}`)) this.#ready.push({ dbIndex, key, newestId: this.#newestId });
+  signal(dbIndex: number, key: string, createdAs: string | null = null): void {
+    if (this.#byKey.has(`${dbIndex}:${key}`))
+      this.#ready.push({ dbIndex, key, newestId: this.#newestId, createdAs });
   }
 
   /** All keys of a database may have changed. O(keys waited for). */
@@ -184,7 +187,12 @@ export class Waiters {
     const prefix = `${dbIndex}:`;
     for (const name of this.#byKey.keys())
       if (name.startsWith(prefix))
-        this.#ready.push({ dbIndex, key: name.slice(prefix.length), newestId: this.#newestId });
+        this.#ready.push({
+          dbIndex,
+          key: name.slice(prefix.length),
+          newestId: this.#newestId,
+          createdAs: "any",
+        });
   }
 
   /** The key that changed first of those not taken yet. */

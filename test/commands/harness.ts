@@ -46,6 +46,11 @@ export class CommandHarness {
 
   /** The reply itself, for tests that ask for its kind. */
   replyTo(args: readonly string[]): RecordedReply {
+    return this.send(args).only;
+  }
+
+  /** For a command that may wait, and has no reply then. */
+  send(args: readonly string[]): ReplyRecorder {
     const reply = new ReplyRecorder(this.protocol);
     reply.isEncrypted = this.isEncrypted;
     this.#execution.beginEntry(++this.#index, this.nowMs, 1);
@@ -58,7 +63,7 @@ export class CommandHarness {
       const { dbIndex, caller } = this;
       this.#execution.run({ command: found.command, args, dbIndex, caller }, reply);
     }
-    return reply.only;
+    return reply;
   }
 }
 

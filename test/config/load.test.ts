@@ -66,7 +66,7 @@ const bad: readonly (readonly [argv: readonly string[], message: string])[] = [
   ],
   [
     ["--loglevel", "loud"],
-    "--loglevel: 'loud' is not a value of 'loglevel': argument(s) must be one of the following: debug, verbose, notice, warning",
+    "--loglevel: 'loud' is not a value of 'loglevel': argument(s) must be one of the following: debug, verbose, notice, warning, nothing",
   ],
   [
     ["--tls-allowlist", "ann"],

@@ -133,6 +133,8 @@ describe("ClusterNode", () => {
       client.send(["MOVE", "0:0", "0"], (reply) => (answer = reply === null ? "lost" : textOf(reply)));
       world.runUntil("an answer", () => answer !== "");
       expect(answer).toStartWith("-OOM ");
+      const moveBack = "redis.call('SELECT', 1) return redis.call('MOVE', '0:0', 0)";
+      expect(textOf(world.call("n1", ["EVAL", moveBack, "0"]))).toStartWith("-OOM ");
       expect(textOf(world.call("n1", ["FLUSHALL"]))).toBe("OK");
       expect(set(0)).toBe("OK");
     } finally {

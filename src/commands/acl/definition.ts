@@ -23,6 +23,7 @@ const setUser: DataCommand = {
   ],
   complexity: "O(N) where N is the number of rules provided",
   arity: -3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   arguments: [
     { name: "username", type: "string" },
     { name: "rule", type: "string", optional: true, multiple: true },
@@ -60,6 +61,7 @@ const delUser: DataCommand = {
   since: "6.0.0",
   complexity: "O(1) amortized time considering the typical user.",
   arity: -3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   arguments: [{ name: "username", type: "string", multiple: true }],
   scope: "data",
   isLogged: true,

@@ -1,7 +1,6 @@
 // Commands over several sorted sets at once: ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD.
 
 import { collectionsLevel } from "../../base/version.ts";
-import type { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
@@ -16,7 +15,14 @@ import {
   storedScoredUnion,
 } from "../costs/combinations.ts";
 import { type CombinationForm, type CombinationQuery, readCombination } from "./combination-query.ts";
-import { differenceOf, intersectionOf, intersectionSize, unionOf } from "./combining.ts";
+import {
+  differenceOf,
+  intersectionOf,
+  intersectionSize,
+  type Scores,
+  sortedSetOf,
+  unionOf,
+} from "./combining.ts";
 import { answerMembers, formOf } from "./results.ts";
 
 const destination: ArgumentSpec = { name: "destination", type: "key", keySpecIndex: 0 };
@@ -51,7 +57,7 @@ const withScores: ArgumentSpec = {
 /** What tells the three from each other. */
 interface Combination {
   readonly options: CombinationForm["options"];
-  readonly combine: (query: CombinationQuery) => SortedSetValue;
+  readonly combine: (query: CombinationQuery) => Scores;
 }
 
 const union: Combination = {
@@ -206,7 +212,7 @@ function answerCombination(
   const query = readCombination(context, args, { countAt: 1, options: [...options, "withscores"] });
   const { reply } = context;
   if (typeof query === "string") return reply.error(query);
-  const set = combine(query);
+  const set = sortedSetOf(combine(query), "answered", context.keyspace.level);
   answerMembers(reply, set, { from: 0, to: set.size, isReversed: false }, formOf(reply, query.withScores));
 }
 
@@ -217,5 +223,5 @@ function storeCombination(
 ): void {
   const query = readCombination(context, args, { countAt: 2, options });
   if (typeof query === "string") return context.reply.error(query);
-  storeCollection(context, args[1] ?? "", combine(query));
+  storeCollection(context, args[1] ?? "", sortedSetOf(combine(query), "stored", context.keyspace.level));
 }

@@ -2,10 +2,14 @@
 //
 // Sums of floats depend on their order: as in Redis the smallest input comes first, and of equal ones the one named first.
 
+import { redis8Level } from "../../base/version.ts";
 import { SetValue } from "../../keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 
 export type Aggregate = "sum" | "min" | "max";
+
+/** Scores by member. */
+export type Scores = ReadonlyMap<string, number>;
 
 export interface Input {
   readonly set: SortedSetValue | SetValue;
@@ -13,7 +17,7 @@ export interface Input {
 }
 
 /** The members of any input, with what `aggregate` makes of their scores. */
-export function unionOf(inputs: readonly Input[], aggregate: Aggregate): SortedSetValue {
+export function unionOf(inputs: readonly Input[], aggregate: Aggregate): Scores {
   const scores = new Map<string, number>();
   for (const { set, weight } of bySize(inputs)) {
     for (let at = set.first(); at >= 0; at = set.next(at)) {
@@ -23,14 +27,14 @@ export function unionOf(inputs: readonly Input[], aggregate: Aggregate): SortedS
       scores.set(member, old === undefined ? score : aggregated(old, score, aggregate));
     }
   }
-  return sortedSetOf(scores);
+  return scores;
 }
 
 /** The members that all inputs have, with what `aggregate` makes of their scores. */
-export function intersectionOf(inputs: readonly Input[], aggregate: Aggregate): SortedSetValue {
+export function intersectionOf(inputs: readonly Input[], aggregate: Aggregate): Scores {
   const [smallest, ...others] = bySize(inputs);
   const scores = new Map<string, number>();
-  if (smallest === undefined) return sortedSetOf(scores);
+  if (smallest === undefined) return scores;
   const { set, weight } = smallest;
   for (let at = set.first(); at >= 0; at = set.next(at)) {
     const member = set.memberAt(at);
@@ -42,7 +46,7 @@ export function intersectionOf(inputs: readonly Input[], aggregate: Aggregate): 
     }
     if (score !== undefined) scores.set(member, score);
   }
-  return sortedSetOf(scores);
+  return scores;
 }
 
 /** How many members all inputs have, counted up to `limit`. */
@@ -59,9 +63,9 @@ export function intersectionSize(inputs: readonly Input[], limit: number): numbe
 }
 
 /** The members of the first input that no other has, with their scores there. */
-export function differenceOf([first, ...others]: readonly Input[]): SortedSetValue {
+export function differenceOf([first, ...others]: readonly Input[]): Scores {
   const scores = new Map<string, number>();
-  if (first === undefined) return sortedSetOf(scores);
+  if (first === undefined) return scores;
   const { set } = first;
   const otherMembers = others.reduce((sum, other) => sum + other.set.size, 0);
   // Many look-ups in small sets cost more than one look at each of their members.
@@ -71,7 +75,7 @@ export function differenceOf([first, ...others]: readonly Input[]): SortedSetVal
     const isTaken = taken?.has(member) ?? others.some((other) => scoreIn(other.set, member) !== undefined);
     if (!isTaken) scores.set(member, scoreAt(set, at));
   }
-  return sortedSetOf(scores);
+  return scores;
 }
 
 function membersOf(inputs: readonly Input[]): Set<string> {
@@ -106,11 +110,17 @@ function numberOrZero(score: number): number {
   return score === score ? score : 0;
 }
 
-/** Built in order, which is the fastest way. */
-function sortedSetOf(scores: ReadonlyMap<string, number>): SortedSetValue {
+/**
+ * Built in order, which is the fastest way. Redis builds a skiplist, in which a score of -0 keeps its sign, and packs a small one
+ * only to store it. Below feature level 10 the sign is lost in the first members.
+ */
+export function sortedSetOf(scores: Scores, use: "stored" | "answered", level: number): SortedSetValue {
   const set = new SortedSetValue();
   set.expect(scores.size);
   const ordered = [...scores].sort(([x, a], [y, b]) => (a === b ? (x < y ? -1 : 1) : a < b ? -1 : 1));
+  if (level >= redis8Level)
+    for (const [member, score] of ordered)
+      set.expectLength(use === "answered" && Object.is(score, -0) ? Infinity : member.length);
   for (const [member, score] of ordered) set.add(member, score);
   return set;
 }

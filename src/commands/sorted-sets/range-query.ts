@@ -1,11 +1,19 @@
 // ZRANGE and its older kin: they differ in what their name fixes and what an option says, and mean the same.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { DataContext } from "../context.ts";
 import { readCollection, storeCollection } from "../typed-entry.ts";
-import { type MemberRange, parseRange, type RangeOrder, ranksOf, type Selection } from "./member-range.ts";
+import {
+  type MemberRange,
+  parseRange,
+  type RangeOrder,
+  type Ranks,
+  ranksOf,
+  type Selection,
+} from "./member-range.ts";
 import { answerMembers, formOf } from "./results.ts";
 
 /** What the command's name says; null where an option does. */
@@ -40,14 +48,23 @@ export function storeRange(context: DataContext, args: readonly string[], form: 
   if (entry === null) return;
   const stored = new SortedSetValue();
   if (entry !== undefined) {
-    const { from, to } = ranksOf(entry.value, query.range, query);
-    stored.expect(to - from);
-    if (from < to) {
-      const place = entry.value.placeAt(from);
-      for (let left = to - from; left > 0; left--, place.forward()) stored.add(place.member, place.score);
-    }
+    const ranks = ranksOf(entry.value, query.range, query);
+    // Which scores of -0 keep their sign depends on the order in which Redis adds members, and on whether it knows their count before.
+    const isExact = context.keyspace.level >= redis8Level;
+    if (!isExact || query.range.by === "rank") stored.expect(ranks.to - ranks.from);
+    copyMembers(entry.value, stored, { ...ranks, isReversed: isExact && ranks.isReversed });
   }
   storeCollection(context, args[1] ?? "", stored);
+}
+
+function copyMembers(source: SortedSetValue, target: SortedSetValue, { from, to, isReversed }: Ranks): void {
+  if (from === to) return;
+  const place = source.placeAt(isReversed ? to - 1 : from);
+  for (let left = to - from; left > 0; left--) {
+    target.add(place.member, place.score);
+    if (isReversed) place.back();
+    else place.forward();
+  }
 }
 
 /** What the arguments from `at` on ask for, the first of the range's ends; or the text of the error to answer. */

@@ -54,7 +54,7 @@ const create = {
     group,
     idSelector,
     { name: "mkstream", type: "pure-token", token: "MKSTREAM", optional: true },
-    entriesRead,
+    { ...entriesRead, name: "entries-read" },
   ],
   run: createGroup,
 } as const satisfies DataCommand;

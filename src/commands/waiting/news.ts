@@ -1,6 +1,7 @@
 // Whether a changed key may have what a command waits for. To run the command again tells for certain, but costs some
 // microseconds, and of a thousand consumers that wait for a stream a new entry is for one.
 
+import { redis8Level } from "../../base/version.ts";
 import { compareIds } from "../../keyspace/collections/stream-id.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import { type Value, valueType } from "../../keyspace/value.ts";
@@ -13,4 +14,14 @@ export function mayHaveNews({ type, group }: Wait, value: Value | undefined): bo
   if (group === null || !(value instanceof StreamValue)) return true;
   const found = value.groups.find({ name: group });
   return found === undefined || compareIds(found.lastId, value.lastId) < 0;
+}
+
+/**
+ * Whether a signal for one of its keys concerns the command; `createdAs` is that of the signal. A key that is created gives two, one as any
+ * change does and one with its type. As in Redis, a client that waits for a list or a sorted set is woken by the second only, and so not when a
+ * STORE command overwrites a value of another type. Below feature level 10 every change wakes it.
+ */
+export function isWokenBy({ type }: Wait, createdAs: string | null, level: number): boolean {
+  if (createdAs === "any") return true;
+  return level >= redis8Level && type !== "stream" ? createdAs === type : createdAs === null;
 }

@@ -83,6 +83,11 @@ export class SortedSetValue implements Collection {
     if (this.#pack !== null && count > packedMembersMax) this.#unpack();
   }
 
+  /** As {@link expect} for the length of the longest member. A listpack would lose the sign of a score of -0 before that member comes. */
+  expectLength(longestBytes: number): void {
+    if (this.#pack !== null && longestBytes > packedTextMax) this.#unpack();
+  }
+
   /** The position of `member`; -1 when it is not there. */
   positionOf(member: string): number {
     if (this.#pack === null) return this.#table!.members.positionOf(member);

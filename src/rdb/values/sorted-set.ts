@@ -1,5 +1,6 @@
 // Sorted sets.
 
+import { redis8Level } from "../../base/version.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import { listpackTexts } from "../packed/listpack.ts";
 import { ziplistTexts } from "../packed/ziplist.ts";
@@ -34,10 +35,18 @@ function* readTextScores(input: RdbInput): Steps<SortedSetValue> {
 /** A count of members, each a string and its score as a double. */
 function* readBinaryScores(input: RdbInput): Steps<SortedSetValue> {
   const set = new SortedSetValue();
-  for (let left = yield* readLength(input); left > 0; left--) {
+  const count = yield* readLength(input);
+  const keepsSigns = input.level >= redis8Level;
+  if (keepsSigns) set.expect(count);
+  // Members whose score of -0 has lost its sign in the listpack: they get it back if the set does not stay one.
+  const unsigned: string[] = [];
+  for (let left = count; left > 0; left--) {
     const member = yield* readString(input);
-    add(set, member, (yield* input.bytes(8)).readDoubleLE(), input);
+    const score = (yield* input.bytes(8)).readDoubleLE();
+    add(set, member, score, input);
+    if (keepsSigns && set.pack !== null && Object.is(score, -0)) unsigned.push(member);
   }
+  if (set.pack === null) for (const member of unsigned) set.set(member, -0);
   return set;
 }
 

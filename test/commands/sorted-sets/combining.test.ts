@@ -21,26 +21,20 @@ function plain(members: readonly string[], weight = 1): Input {
   return { set, weight };
 }
 
-function scoresOf(set: SortedSetValue): Record<string, number> {
-  const scores: Record<string, number> = {};
-  for (let at = set.first(); at >= 0; at = set.next(at)) scores[set.memberAt(at)] = set.scoreAt(at);
-  return scores;
-}
-
 test("members of plain sets have score 1", () => {
   const inputs = [sorted({ a: 5, b: 6, "7": 8 }), plain(["b", "c", "7"], 10)];
-  expect(scoresOf(unionOf(inputs, "sum"))).toEqual({ a: 5, b: 16, c: 10, "7": 18 });
-  expect(scoresOf(intersectionOf(inputs, "max"))).toEqual({ b: 10, "7": 10 });
+  expect(Object.fromEntries(unionOf(inputs, "sum"))).toEqual({ a: 5, b: 16, c: 10, "7": 18 });
+  expect(Object.fromEntries(intersectionOf(inputs, "max"))).toEqual({ b: 10, "7": 10 });
   expect(intersectionSize(inputs, Infinity)).toBe(2);
-  expect(scoresOf(differenceOf(inputs))).toEqual({ a: 5 });
-  expect(scoresOf(differenceOf([...inputs].reverse()))).toEqual({ c: 1 });
+  expect(Object.fromEntries(differenceOf(inputs))).toEqual({ a: 5 });
+  expect(Object.fromEntries(differenceOf([...inputs].reverse()))).toEqual({ c: 1 });
 });
 
 test("sums begin with the smallest input", () => {
   const inputs = [sorted({ a: 1e16, x: 0, y: 0 }), sorted({ a: 1, x: 0 }), sorted({ a: 1 })];
   // The other way round, each 1 would be lost to rounding.
-  expect(unionOf(inputs, "sum").scoreOf("a")).toBe(1e16 + 2);
-  expect(intersectionOf(inputs, "sum").scoreOf("a")).toBe(1e16 + 2);
+  expect(unionOf(inputs, "sum").get("a")).toBe(1e16 + 2);
+  expect(intersectionOf(inputs, "sum").get("a")).toBe(1e16 + 2);
 });
 
 test("a difference is the same whether the others are large or small", () => {
@@ -49,5 +43,5 @@ test("a difference is the same whether the others are large or small", () => {
   const left = differenceOf([all, plain(members.slice(0, 10)), plain(members.slice(20, 40))]);
   expect(left.size).toBe(970);
   const few = differenceOf([sorted({ m1: 1, other: 2 }), plain(members), plain(["m1"])]);
-  expect(scoresOf(few)).toEqual({ other: 2 });
+  expect(Object.fromEntries(few)).toEqual({ other: 2 });
 });

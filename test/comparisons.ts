@@ -1,5 +1,6 @@
 // Programs that vlot is compared with or driven by in tests, and what is left out where one is missing.
 
+import { realServers, type RealServer } from "./differential/targets/real-servers.ts";
 import { redisServerPath } from "./differential/targets/redis-server.ts";
 import { chromiumPath } from "./support/browser.ts";
 import { promtoolPath } from "./support/promtool.ts";
@@ -58,4 +59,14 @@ export function leftOut(programs: readonly OtherProgram[]): string[] {
     ...missing.map(({ name, comparisons }) => `LEFT OUT, there is no ${name}: ${comparisons}`),
     `To have this tested as well: apt-get install ${packages}`,
   ];
+}
+
+/** The same for the releases of Redis and Valkey whose exact replies the tests compare with. */
+export function releasesLeftOut(servers: readonly RealServer[] = Object.values(realServers)): string[] {
+  return servers
+    .filter(({ path }) => path === null)
+    .map(
+      (server) =>
+        `LEFT OUT, there is no ${server.package}: the comparisons that need this version. Install it from conda-forge and set ${server.variable} to its path`,
+    );
 }

@@ -7,6 +7,7 @@ import { Comparison, type ComparisonResult } from "./comparison/comparison.ts";
 import { CommandGenerator } from "./generator/generator.ts";
 import { InProcessTarget } from "./targets/in-process-target.ts";
 import { comparableCommands } from "./targets/oracle.ts";
+import { realServers } from "./targets/real-servers.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import type { Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
@@ -14,27 +15,35 @@ import { withRedis } from "./targets/with-redis.ts";
 const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
 const count = Number(process.env["COUNT"] ?? 50_000);
 const group = process.env["GROUP"];
+/** Without Redis 7.2, the installed server is asked the commands on strings, whose replies are the same in every version since 7.0. */
+const has72 = realServers["redis-7.2"].path !== null;
 const commands = comparableCommands.filter(
-  (command) => group === undefined || [group, "generic"].includes(command.group),
+  (command) =>
+    (has72 || command.group === "string") &&
+    (group === undefined || [group, "generic"].includes(command.group)),
 );
 const differencesMax = 8;
 /** Each command must succeed and fail at least this often; a shorter run proves too little to ask for it. */
 const coverageMin = 5;
 const coverageCountMin = 200_000;
 
-withRedis("data commands", (redis) => {
-  for (const protocol of ["2", "3"] as const) {
-    test(
-      `answer as redis-server does over RESP${protocol} (SEED=${seed})`,
-      async () => {
-        const result = await compare(redis().socketPath, protocol);
-        expect(result.differences.join("\n\n")).toBe("");
-        if (count >= coverageCountMin) expect(uncovered(result)).toEqual([]);
-      },
-      { timeout: 60_000 + count * 5 },
-    );
-  }
-});
+withRedis(
+  "data commands",
+  (redis) => {
+    for (const protocol of ["2", "3"] as const) {
+      test(
+        `answer as redis-server does over RESP${protocol} (SEED=${seed})`,
+        async () => {
+          const result = await compare(redis().socketPath, protocol);
+          expect(result.differences.join("\n\n")).toBe("");
+          if (count >= coverageCountMin) expect(uncovered(result)).toEqual([]);
+        },
+        { timeout: 60_000 + count * 5 },
+      );
+    }
+  },
+  { release: has72 ? "redis-7.2" : "any" },
+);
 
 async function compare(path: string, protocol: "2" | "3"): Promise<ComparisonResult> {
   const vlotPort = process.env["VLOT_PORT"];
@@ -47,7 +56,14 @@ async function compare(path: string, protocol: "2" | "3"): Promise<ComparisonRes
   await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
   const generator = new CommandGenerator(commands, seed + Number(protocol));
   const half = Math.ceil(count / 2);
-  const result = await new Comparison({ ours, theirs, generator, count: half, differencesMax }).run();
+  const result = await new Comparison({
+    ours,
+    theirs,
+    generator,
+    count: half,
+    differencesMax,
+    ignoresEncodings: !has72,
+  }).run();
   await Promise.all([ours.close(), theirs.close()]);
   return result;
 }

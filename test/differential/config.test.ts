@@ -93,37 +93,41 @@ const patterns = [
 
 const seed = Number(process.env["SEED"] ?? 7);
 
-withRedis("Config", (redis) => {
-  test("CONFIG SET answers the same and leaves the same values", async () => {
-    const config = new Config();
-    const sets = everySet();
-    const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
-    const theirs = await server.exchange(sets.map((args) => ["CONFIG", "SET", ...args]));
-    const differing = sets.flatMap((args, index) => {
-      const error = config.set(args);
-      const ours = error === null ? "+OK\r\n" : `-${error}\r\n`;
-      return theirs[index] === ours ? [] : [{ args, redis: theirs[index], vlot: ours, seed }];
+withRedis(
+  "Config",
+  (redis) => {
+    test("CONFIG SET answers the same and leaves the same values", async () => {
+      const config = new Config();
+      const sets = everySet();
+      const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
+      const theirs = await server.exchange(sets.map((args) => ["CONFIG", "SET", ...args]));
+      const differing = sets.flatMap((args, index) => {
+        const error = config.set(args);
+        const ours = error === null ? "+OK\r\n" : `-${error}\r\n`;
+        return theirs[index] === ours ? [] : [{ args, redis: theirs[index], vlot: ours, seed }];
+      });
+      expect(differing).toEqual([]);
+      for (const name of names.filter((known) => known !== "nope")) {
+        expect([name, await getOf(server, name)]).toEqual([name, config.getMatching([name]).flat()]);
+      }
+      await server.close();
     });
-    expect(differing).toEqual([]);
-    for (const name of names.filter((known) => known !== "nope")) {
-      expect([name, await getOf(server, name)]).toEqual([name, config.getMatching([name]).flat()]);
-    }
-    await server.close();
-  });
 
-  test("CONFIG GET finds the same names", async () => {
-    const config = new Config();
-    const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
-    const known = new Set(config.getMatching(["*"]).map(([name]) => name));
-    for (const pattern of patterns) {
-      const theirs = (await getOf(server, pattern)).filter((_, index) => index % 2 === 0);
-      const shared = theirs.filter((name) => known.has(name.toLowerCase())).sort();
-      const ours = config.getMatching([pattern]).map(([name]) => name);
-      expect([pattern, ours.filter((name) => theirs.includes(name)).sort()]).toEqual([pattern, shared]);
-    }
-    await server.close();
-  });
-});
+    test("CONFIG GET finds the same names", async () => {
+      const config = new Config();
+      const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
+      const known = new Set(config.getMatching(["*"]).map(([name]) => name));
+      for (const pattern of patterns) {
+        const theirs = (await getOf(server, pattern)).filter((_, index) => index % 2 === 0);
+        const shared = theirs.filter((name) => known.has(name.toLowerCase())).sort();
+        const ours = config.getMatching([pattern]).map(([name]) => name);
+        expect([pattern, ours.filter((name) => theirs.includes(name)).sort()]).toEqual([pattern, shared]);
+      }
+      await server.close();
+    });
+  },
+  { release: "redis-7.2" },
+);
 
 // Every value for every option, then random sets of two and three.
 function everySet(): string[][] {

@@ -39,7 +39,7 @@ const calls: readonly (readonly string[])[] = [
   ["XGROUP", "CREATE", "stream", "group", "0"],
 ];
 
-test("scores count with the digits of Redis 7.2, of which 7.0 has more", () => {
+test("scores count with the shortest digits that read back as the same number", () => {
   const h = new CommandHarness();
   const digestWith = (...args: readonly string[]): string => {
     h.runArgs(["ZADD", "scores", ...args]);

@@ -76,38 +76,44 @@ function streamCommands(random: Random, texts: readonly string[]): Args[] {
   ];
 }
 
-withRedis("DUMP and RESTORE", (redis) => {
-  const title = `hand values of all types over, both ways (SEED=${seed})`;
-  test(title, { timeout: 30_000 + count * 50 }, async () => {
-    const random = new SeededRandom(seed);
-    const server = await SocketTarget.connect("redis", { path: redis().socketPath });
-    for (let round = 0; round < count; round++) {
-      const commands = valueCommands(random);
-      await server.exchange([["DEL", "k", "copy"], ...commands]);
-      const content = await contentInRedis(server, "k");
-      const [theirs = ""] = await server.exchange([["DUMP", "k"]]);
-      const value = valueIn(bulkOf(theirs) ?? "");
-      expect(contentOf(value)).toEqual(content);
-      expect(await server.exchange([["RESTORE", "copy", "0", dumpOf(value) ?? ""]])).toEqual(["+OK\r\n"]);
-      expect(await contentInRedis(server, "copy")).toEqual(content);
-    }
-    await server.close();
-  });
+withRedis(
+  "DUMP and RESTORE",
+  (redis) => {
+    const title = `hand values of all types over, both ways (SEED=${seed})`;
+    test(title, { timeout: 30_000 + count * 50 }, async () => {
+      const random = new SeededRandom(seed);
+      const server = await SocketTarget.connect("redis", { path: redis().socketPath });
+      for (let round = 0; round < count; round++) {
+        const commands = valueCommands(random);
+        await server.exchange([["DEL", "k", "copy"], ...commands]);
+        const [theirs = ""] = await server.exchange([["DUMP", "k"]]);
+        // A skiplist that is small enough comes back as a listpack, in which no score is -0.
+        await server.exchange([["RESTORE", "k", "0", bulkOf(theirs) ?? "", "REPLACE"]]);
+        const content = await contentInRedis(server, "k");
+        const value = valueIn(bulkOf(theirs) ?? "");
+        expect(contentOf(value)).toEqual(content);
+        expect(await server.exchange([["RESTORE", "copy", "0", dumpOf(value) ?? ""]])).toEqual(["+OK\r\n"]);
+        expect(await contentInRedis(server, "copy")).toEqual(content);
+      }
+      await server.close();
+    });
 
-  const known = values.flatMap(([form, type, bytes, content]): [string, string, ValueContent][] => {
-    // Later forms are of later versions than this Redis.
-    return form > 19 || content === null
-      ? []
-      : [[`${type} of form ${form}`, payloadOf(form, bytes), content]];
-  });
-  test.each(known)("take a %s as redis-server does", async (_, payload, content) => {
-    const server = await SocketTarget.connect("redis", { path: redis().socketPath });
-    expect(await server.exchange([["RESTORE", "k", "0", payload, "REPLACE"]])).toEqual(["+OK\r\n"]);
-    if (!payload.startsWith("\x0f")) expect(await contentInRedis(server, "k")).toEqual(content);
-    expect(contentOf(valueIn(payload))).toEqual(content);
-    await server.close();
-  });
-});
+    const known = values.flatMap(([form, type, bytes, content]): [string, string, ValueContent][] => {
+      // Later forms are of later versions than this Redis.
+      return form > 19 || content === null
+        ? []
+        : [[`${type} of form ${form}`, payloadOf(form, bytes), content]];
+    });
+    test.each(known)("take a %s as redis-server does", async (_, payload, content) => {
+      const server = await SocketTarget.connect("redis", { path: redis().socketPath });
+      expect(await server.exchange([["RESTORE", "k", "0", payload, "REPLACE"]])).toEqual(["+OK\r\n"]);
+      if (!payload.startsWith("\x0f")) expect(await contentInRedis(server, "k")).toEqual(content);
+      expect(contentOf(valueIn(payload))).toEqual(content);
+      await server.close();
+    });
+  },
+  { release: "redis-7.2" },
+);
 
 function valueIn(payload: string): Value {
   const bytes = bytesOf(payload);

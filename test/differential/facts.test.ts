@@ -7,135 +7,13 @@ import { keysOf } from "../../src/commands/keys-of.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { CommandGenerator } from "./generator/generator.ts";
 import { bulkOf, elementsOf, integerOf } from "./comparison/reply-text.ts";
-import { cameWith72, comparableCommands } from "./targets/oracle.ts";
+import { comparableCommands, isAfter72, laterCommandsOf } from "./targets/oracle.ts";
+import type { RedisServer } from "./targets/redis-server.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
 const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
 const callCount = 3000;
-
-/** What Redis 7.2 changed in the facts of 7.0, applied to what the 7.0 server says. */
-const changesIn72: Readonly<Record<string, (facts: PlainFacts) => void>> = {
-  // The tips wrongly let clients split the command (redis/redis#12417).
-  msetnx: (facts) => {
-    facts.tips = [];
-    renameFirst(facts.arguments, "key_value", "data");
-  },
-  // Scripts may call them since then, and do not wait (redis/redis#11568).
-  ...Object.fromEntries(
-    ["blpop", "brpop", "blmove", "brpoplpush", "bzpopmin", "bzpopmax"].map((name) => [
-      name,
-      (facts: PlainFacts) => void facts.flags.splice(facts.flags.indexOf("noscript"), 1),
-    ]),
-  ),
-  mset: (facts) => renameFirst(facts.arguments, "key_value", "data"),
-  hset: (facts) => renameFirst(facts.arguments, "field_value", "data"),
-  hmset: (facts) => renameFirst(facts.arguments, "field_value", "data"),
-  zadd: (facts) => renameFirst(facts.arguments, "score_member", "data"),
-  ...Object.fromEntries(
-    ["zrange", "zrangestore", "zrangebyscore", "zrevrangebyscore", "zrangebylex", "zrevrangebylex"].map(
-      (name) => [name, (facts: PlainFacts) => renameFirst(facts.arguments, "offset_count", "limit")],
-    ),
-  ),
-  zrank: addWithScore,
-  zrevrank: addWithScore,
-  lcs: (facts) => {
-    const minMatchLength = facts.arguments.find((spec) => spec.token === "MINMATCHLEN");
-    if (minMatchLength !== undefined) minMatchLength.name = "min-match-len";
-  },
-  geoadd: (facts) => renameFirst(facts.arguments, "longitude_latitude_member", "data"),
-  geohash: (facts) => makeOptional(facts.arguments, "member"),
-  geopos: (facts) => makeOptional(facts.arguments, "member"),
-  geosearch: (facts) => changeSearchArguments(facts.arguments),
-  geosearchstore: (facts) => changeSearchArguments(facts.arguments),
-  georadius: (facts) => changeRadiusArguments(facts.arguments),
-  georadiusbymember: (facts) => changeRadiusArguments(facts.arguments),
-  georadius_ro: (facts) => renameFirst(facts.arguments, "count", "count-block"),
-  georadiusbymember_ro: (facts) => renameFirst(facts.arguments, "count", "count-block"),
-  xadd: (facts) => {
-    renameFirst(facts.arguments, "field_value", "data");
-    renameFirst(facts.arguments, "id_or_auto", "id-selector");
-    const id = facts.arguments.find((spec) => spec.name === "id-selector");
-    renameFirst(id?.arguments ?? [], "auto_id", "auto-id");
-  },
-  xsetid: (facts) => {
-    renameFirst(facts.arguments, "entries_added", "entries-added");
-    renameFirst(facts.arguments, "max_deleted_entry_id", "max-deleted-id");
-  },
-  xclaim: (facts) => {
-    const lastId = facts.arguments.find((spec) => spec.token === "LASTID");
-    if (lastId !== undefined) lastId.name = "lastid";
-  },
-  xreadgroup: (facts) => renameFirst(facts.arguments, "group_consumer", "group-block"),
-  "xgroup|create": renameGroupArguments,
-  "xgroup|setid": renameGroupArguments,
-  "xgroup|destroy": renameGroupArguments,
-  "xgroup|createconsumer": renameGroupArguments,
-  "xgroup|delconsumer": renameGroupArguments,
-  "xinfo|consumers": renameGroupArguments,
-  "xinfo|stream": (facts) => {
-    const full = facts.arguments.find((spec) => spec.name === "full");
-    if (full === undefined) return;
-    full.name = "full-block";
-    delete full.token;
-    full.arguments.unshift({ name: "full", type: "pure-token", token: "FULL", flags: [], arguments: [] });
-  },
-  flushall: (facts) => renameFirst(facts.arguments, "async", "flush-type"),
-  flushdb: (facts) => renameFirst(facts.arguments, "async", "flush-type"),
-  "script|flush": (facts) => renameFirst(facts.arguments, "async", "flush-type"),
-  "function|flush": (facts) => renameFirst(facts.arguments, "async", "flush-type"),
-  sort: (facts) => renameSortOptions(facts.arguments),
-  sort_ro: (facts) => renameSortOptions(facts.arguments),
-  bitcount: (facts) => renameAll(facts.arguments, rangesIn72),
-  bitpos: (facts) => renameAll(facts.arguments, rangesIn72),
-  bitop: (facts) => {
-    facts.arguments[0] = {
-      name: "operation",
-      type: "oneof",
-      flags: [],
-      arguments: ["and", "or", "xor", "not"].map((name) => ({
-        name,
-        type: "pure-token",
-        token: name.toUpperCase(),
-        flags: [],
-        arguments: [],
-      })),
-    };
-  },
-  bitfield: (facts) => renameAll(facts.arguments, fieldsIn72),
-  bitfield_ro: (facts) => renameAll(facts.arguments, fieldsIn72),
-  pfmerge: (facts) => facts.arguments[1]?.flags.unshift("optional"),
-  scan: (facts) => facts.tips.push("response_policy:special"),
-  randomkey: (facts) => facts.tips.push("response_policy:special"),
-};
-
-const rangesIn72: Readonly<Record<string, string>> = {
-  index: "range",
-  end_index: "end-unit-block",
-  index_unit: "unit",
-};
-
-const fieldsIn72: Readonly<Record<string, string>> = {
-  encoding_offset: "get-block",
-  wrap_sat_fail: "overflow-block",
-  write_operation: "write-operation",
-  encoding_offset_value: "set-block",
-  encoding_offset_increment: "incrby-block",
-};
-
-/** The history that Redis 7.2 added to that of 7.0. */
-const historyIn72: Readonly<Record<string, (history: PlainHistory) => void>> = {
-  setex: (history) => deprecate(history, "2.6.12"),
-  psetex: (history) => deprecate(history, "2.6.12"),
-  setnx: (history) => deprecate(history, "2.6.12"),
-  zrank: (history) => history.changedIn.push("7.2.0"),
-  zrevrank: (history) => history.changedIn.push("7.2.0"),
-  quit: (history) => deprecate(history, "7.2.0"),
-  "acl|log": (history) => history.changedIn.push("7.2.0"),
-  "client|list": (history) => history.changedIn.push("7.2.0"),
-  "xinfo|stream": (history) => history.changedIn.push("7.2.0"),
-  "xinfo|consumers": (history) => history.changedIn.push("7.2.0"),
-};
 
 interface PlainArgument {
   name: string;
@@ -165,40 +43,58 @@ interface PlainHistory {
   changedIn: string[];
 }
 
-withRedis("facts", (redis) => {
-  for (const [fullName, command] of everyCommand()) {
+for (const release of ["redis-8.8", "valkey-9.1"] as const) {
+  const commands = laterCommandsOf(release);
+  withRedis(
+    "facts",
+    (redis) => {
+      testFacts(redis, commands);
+      if (commands.length > 0) testKeys(redis, commands);
+    },
+    { release },
+  );
+}
+
+withRedis(
+  "facts",
+  (redis) => {
+    testFacts(redis, comparableCommands);
+    testKeys(redis, comparableCommands);
+
+    test("tell of every command that redis-server has too what changed in it and since when it is deprecated", async () => {
+      const commands = new Map(everyCommand(comparableCommands));
+      const theirs = await historiesOfRedis(redis().socketPath, [...commands.keys()]);
+      for (const [fullName, command] of commands) {
+        const history = theirs.get(fullName);
+        if (history === undefined) {
+          expect([fullName, command.group, command.since]).toEqual([fullName, "raft", "0.1.0"]);
+          continue;
+        }
+        expect([fullName, ownHistory(command)]).toEqual([fullName, history]);
+      }
+    });
+  },
+  { release: "redis-7.2" },
+);
+
+function testFacts(redis: () => RedisServer, commands: readonly Command[]): void {
+  for (const [fullName, command] of everyCommand(commands)) {
     // Redis has none of those that nodes send each other.
     if (command.scope !== "data" || command.group === "raft") continue;
-    test(`of ${fullName} are those of redis-server`, async () => {
+    test(`of ${fullName} are those of the real server`, async () => {
       const theirs = await factsOfRedis(redis().socketPath, fullName);
-      changesIn72[fullName]?.(theirs);
+      // A TTL of a field takes memory, and the flag decides the results of released log entries (docs/differences.md).
+      if (/^hp?expire(at)?$/.test(fullName)) theirs.flags.unshift("denyoom");
       expect(ownFacts(command)).toEqual(theirs);
     });
   }
+}
 
-  test("tell of every command that redis-server has too what changed in it and since when it is deprecated", async () => {
-    const commands = new Map(everyCommand());
-    const theirs = await historiesOfRedis(redis().socketPath, [...commands.keys()]);
-    for (const [fullName, command] of commands) {
-      const history = theirs.get(fullName);
-      if (history === undefined) {
-        const isOfValkey = /^cluster\|(?:\w+slotmigrations|migrateslots)$/.test(fullName);
-        const later = isOfValkey ? "9.0.0" : fullName === "cluster|migration" ? "8.4.0" : "7.2.0";
-        const since = command.group === "raft" ? "0.1.0" : later;
-        expect([fullName, command.since]).toEqual([fullName, since]);
-        continue;
-      }
-      historyIn72[fullName]?.(history);
-      expect([fullName, ownHistory(command)]).toEqual([fullName, history]);
-    }
-  });
-
+function testKeys(redis: () => RedisServer, commands: readonly Command[]): void {
   test(`lead to the keys that COMMAND GETKEYS finds (SEED=${seed})`, async () => {
-    const generator = new CommandGenerator(comparableCommands, seed);
+    const generator = new CommandGenerator(commands, seed);
     const table = new CommandTable();
-    const calls = Array.from({ length: callCount }, () => generator.next().args).filter(
-      (args) => !cameWith72(args),
-    );
+    const calls = Array.from({ length: callCount }, () => generator.next().args);
     const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
     const replies = await server.exchange(calls.map((args) => ["COMMAND", "GETKEYS", ...args]));
     await server.close();
@@ -216,7 +112,7 @@ withRedis("facts", (redis) => {
     });
     expect(different.slice(0, 5)).toEqual([]);
   });
-});
+}
 
 /** Whether the count of keys is one that the command refuses and COMMAND GETKEYS, which reads it with C's atoi, does not. */
 function hasOddCount({ keySpecs }: CommandFacts, args: readonly string[]): boolean {
@@ -244,8 +140,8 @@ function storesTwice([name = "", ...others]: readonly string[]): boolean {
 }
 
 /** Containers and what they hold, by full name. */
-function everyCommand(): [string, Command][] {
-  return comparableCommands.flatMap((command): [string, Command][] => {
+function everyCommand(commands: readonly Command[]): [string, Command][] {
+  return commands.flatMap((command): [string, Command][] => {
     const inner = command.scope === "container" ? command.subcommands : [];
     return [
       [command.name, command],
@@ -261,12 +157,6 @@ function ownHistory({ deprecated, history, internal }: CommandFacts): PlainHisto
     hasReplacement: (deprecated?.replacedBy ?? "") !== "",
     changedIn: (history ?? []).map(([since]) => since),
   };
-}
-
-function deprecate(history: PlainHistory, since: string): void {
-  history.docFlags.push("deprecated");
-  history.deprecatedSince = since;
-  history.hasReplacement = true;
 }
 
 function ownFacts(command: CommandFacts & Command): PlainFacts {
@@ -312,10 +202,15 @@ function plainArgument(spec: ArgumentSpec): PlainArgument {
     name: spec.name,
     type: spec.type,
     ...(spec.token === undefined ? {} : { token: spec.token }),
-    ...(spec.since === undefined ? {} : { since: spec.since }),
+    ...sinceOf(spec.since),
     flags,
     arguments: (spec.arguments ?? []).map(plainArgument),
   };
+}
+
+/** The real servers leave it out for many options that came after Redis 7.2, where vlot always has it. */
+function sinceOf(since: string | undefined): { since?: string } {
+  return since === undefined || isAfter72(since) ? {} : { since };
 }
 
 async function factsOfRedis(path: string, fullName: string): Promise<PlainFacts> {
@@ -384,71 +279,10 @@ function argumentOfRedis(reply: string): PlainArgument {
     name: text(spec["name"]),
     type: text(spec["type"]),
     ...(spec["token"] === undefined ? {} : { token: text(spec["token"]) }),
-    ...(spec["since"] === undefined ? {} : { since: text(spec["since"]) }),
+    ...sinceOf(spec["since"] === undefined ? undefined : text(spec["since"])),
     flags: texts(spec["flags"]),
     arguments: elements(spec["arguments"]).map(argumentOfRedis),
   };
-}
-
-function addWithScore(facts: PlainFacts): void {
-  facts.arity = -3;
-  facts.arguments.push({
-    name: "withscore",
-    type: "pure-token",
-    token: "WITHSCORE",
-    flags: ["optional"],
-    arguments: [],
-  });
-}
-
-function renameGroupArguments(facts: PlainFacts): void {
-  renameFirst(facts.arguments, "groupname", "group");
-  renameFirst(facts.arguments, "consumername", "consumer");
-  renameFirst(facts.arguments, "entries_read", "entriesread");
-  const id = facts.arguments.find((spec) => spec.name === "id");
-  if (id === undefined) return;
-  id.name = "id-selector";
-  renameFirst(id.arguments, "new_id", "new-id");
-}
-
-function renameFirst(specs: PlainArgument[], from: string, to: string): void {
-  const spec = specs.find((candidate) => candidate.name === from);
-  if (spec !== undefined) spec.name = to;
-}
-
-function renameSortOptions(specs: PlainArgument[]): void {
-  renameFirst(specs, "pattern", "by-pattern");
-  renameFirst(specs, "pattern", "get-pattern");
-  renameFirst(specs, "offset_count", "limit");
-}
-
-function makeOptional(specs: readonly PlainArgument[], name: string): void {
-  specs.find((candidate) => candidate.name === name)?.flags.unshift("optional");
-}
-
-function changeSearchArguments(specs: PlainArgument[]): void {
-  renameFirst(specs, "count", "count-block");
-  const from = specs.find((spec) => spec.name === "from");
-  if (from !== undefined) renameFirst(from.arguments, "longitude_latitude", "fromlonlat");
-}
-
-/** The two keys to store in exclude each other in the facts as well. */
-function changeRadiusArguments(specs: PlainArgument[]): void {
-  renameFirst(specs, "count", "count-block");
-  const stores = specs.splice(-2).map((spec) => ({
-    ...spec,
-    name: spec.token === "STORE" ? "storekey" : "storedistkey",
-    flags: [],
-  }));
-  specs.push({ name: "store", type: "oneof", flags: ["optional"], arguments: stores });
-}
-
-/** Arguments within others as well. */
-function renameAll(specs: PlainArgument[], names: Readonly<Record<string, string>>): void {
-  for (const spec of specs) {
-    spec.name = names[spec.name] ?? spec.name;
-    renameAll(spec.arguments, names);
-  }
 }
 
 function elements(reply: string | undefined): readonly string[] {

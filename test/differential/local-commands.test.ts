@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { splitArguments } from "../../src/base/split-arguments.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Serving } from "../server/serving.ts";
-import { inPresentWords } from "./comparison/reply-text.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
@@ -92,11 +91,11 @@ withRedis(
         }),
       );
       const different = lines.flatMap((line, at) => {
-        const wanted = inPresentWords(theirs?.[at] ?? "");
+        const wanted = theirs?.[at];
         return ours?.[at] === wanted ? [] : [{ line, vlot: ours?.[at], redis: wanted }];
       });
       expect(different).toEqual([]);
     });
   },
-  { args: ["--enable-debug-command", "yes"] },
+  { release: "redis-7.2", args: ["--enable-debug-command", "yes"] },
 );

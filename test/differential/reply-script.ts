@@ -6,8 +6,7 @@
 //       *4 "a" "1" "b" "2"          over RESP2, and below it over RESP3 where that is another
 //       %2 "a" "1" "b" "2"
 //
-// A command is split and unquoted as redis-cli does it. Lines that begin with `#` are comments; `#!` says why redis-server 7.0
-// answers the next command otherwise, and the replies are those of 7.2.
+// A command is split and unquoted as redis-cli does it. Lines that begin with `#` are comments.
 
 import { splitArguments } from "../../src/base/split-arguments.ts";
 import { quoted } from "../commands/reply-recorder.ts";
@@ -20,28 +19,19 @@ export interface ScriptTargets {
   readonly resp3: Target;
 }
 
-/** `script` with the replies of the targets in the place of its own. With `keeps72`, those of commands marked `#!` stay. */
-export async function replay(script: string, targets: ScriptTargets, keeps72 = false): Promise<string> {
+/** `script` with the replies of the targets in the place of its own. */
+export async function replay(script: string, targets: ScriptTargets): Promise<string> {
   await targets.resp2.exchange([["HELLO", "2"], ["FLUSHDB"]]);
   await targets.resp3.exchange([["HELLO", "3"], ["FLUSHDB"]]);
   const result: string[] = [];
-  const lines = script.split("\n");
-  let isMarked = false;
-  let keepsReplies = false;
-  for (const line of lines) {
-    if (line.startsWith("  ")) {
-      if (keepsReplies) result.push(line);
-      continue;
-    }
+  for (const line of script.split("\n")) {
+    if (line.startsWith("  ")) continue;
     result.push(line);
-    if (line.startsWith("#!")) isMarked = true;
     if (line.trim() === "" || line.startsWith("#")) continue;
     const args = splitArguments(line);
     if (args === null || args.length === 0) throw new Error(`quotes that do not close: ${line}`);
     const replies = await repliesTo(args, targets);
-    keepsReplies = isMarked && keeps72;
-    isMarked = false;
-    if (!keepsReplies) result.push(...replies.map((reply) => `  ${reply}`));
+    result.push(...replies.map((reply) => `  ${reply}`));
   }
   return result.join("\n");
 }

@@ -14,27 +14,17 @@ const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
 const count = Number(process.env["COUNT"] ?? 10_000);
 const differencesMax = 8;
 
-/** Scripts may call commands that wait only since 7.2, which also gave two commands an argument more. */
-const unlike70: readonly string[] = ["zrank", "zrevrank"];
 /** What differs from node to node is only for scripts that write nothing. */
 const refused: readonly string[] = ["freq", "idletime", "usage"];
 const commands = comparableCommands
   .filter(
-    ({ name, flags, scope, group }) =>
-      scope !== "local" &&
-      group !== "scripting" &&
-      !flags.includes("noscript") &&
-      !flags.includes("blocking") &&
-      !unlike70.includes(name),
+    ({ flags, scope, group }) => scope !== "local" && group !== "scripting" && !flags.includes("noscript"),
   )
   .map((command) =>
     command.scope !== "container"
       ? command
       : { ...command, subcommands: command.subcommands.filter(({ name }) => !refused.includes(name)) },
   );
-
-/** Over RESP3 7.0 writes coordinates with more digits, and XINFO has fewer fields. */
-const otherwise3: readonly string[] = ["geo", "stream"];
 
 /** Has each command called by a script, but those that steer the connection. */
 class ScriptingTarget implements Target {
@@ -59,22 +49,25 @@ class ScriptingTarget implements Target {
   }
 }
 
-withRedis("commands called by scripts", (redis) => {
-  for (const protocol of ["2", "3"]) {
-    test(`answer as on redis-server with redis.setresp(${protocol}) (SEED=${seed})`, async () => {
-      const targets = [
-        new InProcessTarget(),
-        await SocketTarget.connect("redis", { path: redis().socketPath }),
-      ];
-      for (const target of targets) await target.exchange([["HELLO", protocol], ["FLUSHALL"]]);
-      const [ours, theirs] = targets.map((target) => new ScriptingTarget(target, protocol));
-      if (ours === undefined || theirs === undefined) throw new Error("two targets");
-      const comparable = commands.filter(({ group }) => protocol === "2" || !otherwise3.includes(group));
-      const generator = new CommandGenerator(comparable, seed + Number(protocol));
-      const comparison = new Comparison({ ours, theirs, generator, count: count / 2, differencesMax });
-      const { differences } = await comparison.run();
-      await Promise.all([ours.close(), theirs.close()]);
-      expect(differences.join("\n\n")).toBe("");
-    }, 60_000);
-  }
-});
+withRedis(
+  "commands called by scripts",
+  (redis) => {
+    for (const protocol of ["2", "3"]) {
+      test(`answer as on redis-server with redis.setresp(${protocol}) (SEED=${seed})`, async () => {
+        const targets = [
+          new InProcessTarget(),
+          await SocketTarget.connect("redis", { path: redis().socketPath }),
+        ];
+        for (const target of targets) await target.exchange([["HELLO", protocol], ["FLUSHALL"]]);
+        const [ours, theirs] = targets.map((target) => new ScriptingTarget(target, protocol));
+        if (ours === undefined || theirs === undefined) throw new Error("two targets");
+        const generator = new CommandGenerator(commands, seed + Number(protocol));
+        const comparison = new Comparison({ ours, theirs, generator, count: count / 2, differencesMax });
+        const { differences } = await comparison.run();
+        await Promise.all([ours.close(), theirs.close()]);
+        expect(differences.join("\n\n")).toBe("");
+      }, 60_000);
+    }
+  },
+  { release: "redis-7.2" },
+);

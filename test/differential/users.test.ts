@@ -1,13 +1,12 @@
 // Users and their permissions against redis-server: what rules are taken, what a user is shown to be, and which commands it may
-// run with which keys and channels. Redis 7.2 keeps the rules about commands as they were given where 7.0 shows the shortest ones
-// with the same effect, so these are compared by their effect.
+// run with which keys and channels.
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type Command, fitsArity } from "../../src/commands/command.ts";
 import { allCommands } from "../../src/commands/table.ts";
 import { Serving } from "../server/serving.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
-import { bulkOf, elementsOf, inPresentWords } from "./comparison/reply-text.ts";
+import { bulkOf, elementsOf } from "./comparison/reply-text.ts";
 import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
@@ -94,114 +93,117 @@ const mistakes: readonly (readonly string[])[] = [
   ["on", "off", "+get", "-@x"],
 ];
 
-withRedis("users", (redis) => {
-  let serving: Serving;
-  let ours: SocketTarget;
-  let theirs: SocketTarget;
+withRedis(
+  "users",
+  (redis) => {
+    let serving: Serving;
+    let ours: SocketTarget;
+    let theirs: SocketTarget;
 
-  beforeAll(async () => {
-    serving = new Serving();
-    ours = await SocketTarget.connect("vlot", { port: serving.port, host: "127.0.0.1" });
-    theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
-  });
-  afterAll(async () => {
-    await Promise.all([ours.close(), theirs.close()]);
-    serving.close();
-  });
+    beforeAll(async () => {
+      serving = new Serving();
+      ours = await SocketTarget.connect("vlot", { port: serving.port, host: "127.0.0.1" });
+      theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
+    });
+    afterAll(async () => {
+      await Promise.all([ours.close(), theirs.close()]);
+      serving.close();
+    });
 
-  const both = async (calls: readonly Args[]): Promise<[readonly string[], readonly string[]]> =>
-    Promise.all([ours.exchange(calls), theirs.exchange(calls)]);
+    const both = async (calls: readonly Args[]): Promise<[readonly string[], readonly string[]]> =>
+      Promise.all([ours.exchange(calls), theirs.exchange(calls)]);
 
-  test.each(users.map((calls) => [JSON.stringify(calls), calls] as const))(
-    "made by %s may do the same",
-    async (_, calls) => {
-      const made = await both([
-        ["ACL", "DELUSER", "u"],
-        ...calls.map((rules) => ["ACL", "SETUSER", "u", ...rules]),
-      ]);
-      expect(made[0].slice(1)).toEqual(made[1].slice(1));
-      await expectSameRights(both, "u");
-      // What vlot lists makes the same user in Redis.
-      const [listed = ""] = await ours.exchange([["ACL", "LIST"]]);
-      const rules = elementsOf(listed)
-        ?.map(bulkOf)
-        .find((line) => line?.startsWith("user u "))
-        ?.split(" ")
-        .slice(2);
-      expect(await theirs.exchange([["ACL", "SETUSER", "u", "reset", ...(rules ?? ["none"])]])).toEqual([
-        "+OK\r\n",
-      ]);
-      await expectSameRights(both, "u");
-    },
-  );
-
-  test.each(["2", "3"])("are shown as redis-server shows them in RESP%s", async (protocol) => {
-    const rules = ["on", "skip-sanitize-payload", ">x", "~a", "%R~b", "&c", "+get", "(+set ~k)"];
-    const [our, their] = await both([
-      ["ACL", "DELUSER", "u", "v"],
-      ["HELLO", protocol],
-      ["ACL", "SETUSER", "u", ...rules],
-      ["ACL", "SETUSER", "v", "nopass", "skip-sanitize-payload"],
-      ["ACL", "GETUSER", "u"],
-      ["ACL", "GETUSER", "nobody"],
-      ["ACL", "LIST"],
-      ["ACL", "USERS"],
-      ["ACL", "WHOAMI"],
-      ["ACL", "HELP"],
-      ["ACL", "LOAD"],
-      ["HELLO", "2"],
-    ]);
-    expect(our.slice(2, -1).map((reply) => reply.replace(defaultLine, ""))).toEqual(
-      their.slice(2, -1).map((reply) => inPresentWords(reply.replace(defaultLine, ""))),
+    test.each(users.map((calls) => [JSON.stringify(calls), calls] as const))(
+      "made by %s may do the same",
+      async (_, calls) => {
+        const made = await both([
+          ["ACL", "DELUSER", "u"],
+          ...calls.map((rules) => ["ACL", "SETUSER", "u", ...rules]),
+        ]);
+        expect(made[0].slice(1)).toEqual(made[1].slice(1));
+        await expectSameRights(both, "u");
+        // What vlot lists makes the same user in Redis.
+        const [listed = ""] = await ours.exchange([["ACL", "LIST"]]);
+        const rules = elementsOf(listed)
+          ?.map(bulkOf)
+          .find((line) => line?.startsWith("user u "))
+          ?.split(" ")
+          .slice(2);
+        expect(await theirs.exchange([["ACL", "SETUSER", "u", "reset", ...(rules ?? ["none"])]])).toEqual([
+          "+OK\r\n",
+        ]);
+        await expectSameRights(both, "u");
+      },
     );
-  });
 
-  test.each(mistakes.map((rules) => [rules] as const))("are not made by %j", async (rules) => {
-    const calls = [
-      ["ACL", "SETUSER", "u", "reset", "on", "~k*"],
-      ["ACL", "SETUSER", "u", ...rules],
-      ["ACL", "DELUSER", "nobody"],
-    ];
-    const [our, their] = await both(calls);
-    expect(our).toEqual(their);
-    expect(our[1]).toStartWith("-ERR ");
-    await expectSameRights(both, "u");
-  });
-});
+    test.each(["2", "3"])("are shown as redis-server shows them in RESP%s", async (protocol) => {
+      const rules = ["on", "skip-sanitize-payload", ">x", "~a", "%R~b", "&c", "+get", "(+set ~k)"];
+      const [our, their] = await both([
+        ["ACL", "DELUSER", "u", "v"],
+        ["HELLO", protocol],
+        ["ACL", "SETUSER", "u", ...rules],
+        ["ACL", "SETUSER", "v", "nopass", "skip-sanitize-payload"],
+        ["ACL", "GETUSER", "u"],
+        ["ACL", "GETUSER", "nobody"],
+        ["ACL", "LIST"],
+        ["ACL", "USERS"],
+        ["ACL", "WHOAMI"],
+        ["ACL", "HELP"],
+        ["ACL", "LOAD"],
+        ["HELLO", "2"],
+      ]);
+      expect(our.slice(2, -1)).toEqual(their.slice(2, -1));
+    });
 
-withRedis("categories", (redis) => {
-  test("hold what they hold in redis-server, of what both have", async () => {
-    const serving = new Serving();
-    const ours = await SocketTarget.connect("vlot", { port: serving.port, host: "127.0.0.1" });
-    const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
-    const calls = [
-      ["ACL", "CAT"],
-      ["COMMAND", "LIST"],
-    ];
-    const [ourNames, ourCommands] = (await ours.exchange(calls)).map(textsOf) as [string[], string[]];
-    const [theirNames, theirCommands] = (await theirs.exchange(calls)).map(textsOf) as [string[], string[]];
-    expect(ourNames).toEqual([...theirNames, "raft"]);
-    for (const category of theirNames) {
-      const ask = [["ACL", "CAT", category]];
-      const [our = []] = (await ours.exchange(ask)).map(textsOf);
-      const [their = []] = (await theirs.exchange(ask)).map(textsOf);
-      // Since 7.2 WAIT has the flag that makes it blocking.
-      if (category === "blocking") their.push("wait");
-      const ofBoth = (names: readonly string[]): readonly string[] =>
-        names.filter((name) => ourCommands.includes(name) && theirCommands.includes(name)).sort();
-      expect([category, ofBoth(our)]).toEqual([category, ofBoth(their)]);
-    }
-    await Promise.all([ours.close(), theirs.close()]);
-    serving.close();
-  });
-});
+    test.each(mistakes.map((rules) => [rules] as const))("are not made by %j", async (rules) => {
+      const calls = [
+        ["ACL", "SETUSER", "u", "reset", "on", "~k*"],
+        ["ACL", "SETUSER", "u", ...rules],
+        ["ACL", "DELUSER", "nobody"],
+      ];
+      const [our, their] = await both(calls);
+      expect(our).toEqual(their);
+      expect(our[1]).toStartWith("-ERR ");
+      await expectSameRights(both, "u");
+    });
+  },
+  { release: "redis-7.2" },
+);
+
+withRedis(
+  "categories",
+  (redis) => {
+    test("hold what they hold in redis-server, of what both have", async () => {
+      const serving = new Serving();
+      const ours = await SocketTarget.connect("vlot", { port: serving.port, host: "127.0.0.1" });
+      const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
+      const calls = [
+        ["ACL", "CAT"],
+        ["COMMAND", "LIST"],
+      ];
+      const [ourNames, ourCommands] = (await ours.exchange(calls)).map(textsOf) as [string[], string[]];
+      const [theirNames, theirCommands] = (await theirs.exchange(calls)).map(textsOf) as [string[], string[]];
+      expect(ourNames).toEqual([...theirNames, "raft"]);
+      for (const category of theirNames) {
+        const ask = [["ACL", "CAT", category]];
+        const [our = []] = (await ours.exchange(ask)).map(textsOf);
+        const [their = []] = (await theirs.exchange(ask)).map(textsOf);
+        // As in Redis 8 (docs/differences.md).
+        if (category === "blocking") their.push("wait", "waitaof");
+        const ofBoth = (names: readonly string[]): readonly string[] =>
+          names.filter((name) => ourCommands.includes(name) && theirCommands.includes(name)).sort();
+        expect([category, ofBoth(our)]).toEqual([category, ofBoth(their)]);
+      }
+      await Promise.all([ours.close(), theirs.close()]);
+      serving.close();
+    });
+  },
+  { release: "redis-7.2" },
+);
 
 function textsOf(reply: string): string[] {
   return (elementsOf(reply) ?? []).map((element) => bulkOf(element) ?? element);
 }
-
-/** The user that 7.0 shows without a flag. */
-const defaultLine = /\$\d+\r\nuser default [^\r]*/;
 
 type Both = (calls: readonly Args[]) => Promise<[readonly string[], readonly string[]]>;
 
@@ -210,30 +212,16 @@ const names = ["k", "a", "b:1", "app:1"];
 
 async function expectSameRights(both: Both, user: string): Promise<void> {
   const shown = await both([["ACL", "GETUSER", user]]);
-  expect(shownFields(shown[0])).toEqual(shownFields(shown[1]));
+  expect(shown[0]).toEqual(shown[1]);
   const calls = (await comparableNames(both)).flatMap((name) =>
     names.map((word) => dryRun(user, name, word)),
   );
   const [our, their] = await both(calls);
   const different = calls.flatMap((args, at) => {
-    const answers = { ours: reasonOf(our[at]), theirs: reasonOf(their[at]) };
+    const answers = { ours: our[at], theirs: their[at] };
     return answers.ours === answers.theirs ? [] : [{ args: args.slice(3).join(" "), ...answers }];
   });
   expect(different.slice(0, 10)).toEqual([]);
-}
-
-/** What GETUSER tells in RESP2, without the rules about commands, and without the one flag that 7.0 does not show. */
-function shownFields([reply = ""]: readonly string[]): unknown {
-  const fields = elementsOf(reply) ?? [];
-  return fields.flatMap((name, at): unknown[] => {
-    if (at % 2 === 1 || bulkOf(name) === "commands") return [];
-    const value = fields[at + 1] ?? "";
-    const inner = elementsOf(value);
-    if (bulkOf(name) === "selectors") return [inner?.map((selector) => shownFields([selector]))];
-    return [
-      [bulkOf(name), inner?.map(bulkOf).filter((flag) => flag !== "sanitize-payload") ?? bulkOf(value)],
-    ];
-  });
 }
 
 function dryRun(user: string, fullName: string, word: string): Args {
@@ -243,8 +231,7 @@ function dryRun(user: string, fullName: string, word: string): Args {
   // A count of keys wherever one may stand, else one of the names.
   const counted = command.keySpecs.find(({ findKeys }) => findKeys.kind === "keynum")?.beginSearch;
   while (words.length < 4 || !fitsArity(command, words.length)) {
-    // WITHSCORE came with 7.2.
-    if (words.length === command.arity || (/^z(rev)?rank$/.test(name) && words.length === 3)) break;
+    if (words.length === command.arity) break;
     words.push(counted?.kind === "index" && counted.index === words.length ? "1" : word);
   }
   return ["ACL", "DRYRUN", user, ...words];
@@ -269,10 +256,4 @@ async function comparableNames(both: Both): Promise<readonly string[]> {
   );
   expect(names.length).toBeGreaterThan(200);
   return names;
-}
-
-/** What is refused; 7.0 does not name the user. */
-function reasonOf(reply = ""): string {
-  const text = bulkOf(reply) ?? reply;
-  return text.replace(/^(?:This user|User u) has/, "");
 }

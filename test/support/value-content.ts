@@ -56,8 +56,7 @@ function elementsOf(list: ListValue): string[][] {
 function membersByRank(set: SortedSetValue): (string | number)[][] {
   const place = set.size === 0 ? null : set.placeAt(0);
   return Array.from({ length: set.size }, () => {
-    // The sum makes 0 of -0: small sets keep the one in Redis 7.2, and the other in 7.0.
-    const member = [place?.member ?? "", (place?.score ?? 0) + 0];
+    const member = [place?.member ?? "", place?.score ?? 0];
     place?.forward();
     return member;
   });

@@ -13,6 +13,8 @@ export interface ComparisonOptions {
   readonly count: number;
   /** Stop after so many differences. */
   readonly differencesMax: number;
+  /** For another server than Redis 7.2, whose encodings are the ones that vlot reports. */
+  readonly ignoresEncodings?: boolean;
 }
 
 export interface Coverage {
@@ -140,8 +142,8 @@ export class Comparison {
       const left = ours[at] ?? "";
       const right = theirs[at] ?? "";
       if (left === right) continue;
-      const type = theirs[0]?.slice(1, -2);
-      if (explanationOf(question.commandName, { ours: left, theirs: right, type }, []) === null) {
+      if (question.commandName === "object|encoding" && this.#options.ignoresEncodings === true) continue;
+      if (explanationOf(question.commandName, { ours: left, theirs: right }, []) === null) {
         this.#report(`${where}: ${question.commandName}`, left, right);
       }
     }

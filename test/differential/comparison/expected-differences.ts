@@ -1,4 +1,4 @@
-// Where vlot's reply may differ from that of redis-server 7.0, each with its reason. Everything else must be equal to the
+// Where vlot's reply may differ from that of the real server, each with its reason. Everything else must be equal to the
 // byte. A rule sees only replies that differ; it says what must hold all the same.
 
 import { bytesOf } from "../../../src/base/byte-strings.ts";
@@ -7,11 +7,9 @@ import { librarySources } from "../../../src/rdb/function-payload.ts";
 import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
 import type { Value } from "../../../src/keyspace/value.ts";
 import { contentOf, type ValueContent } from "../../support/value-content.ts";
-import { int64Max, int64Min } from "../../../src/base/numbers/parse-integer.ts";
-import { errorFor, errors } from "../../../src/resp/errors.ts";
+import { errors } from "../../../src/resp/errors.ts";
 import type { Args } from "../targets/target.ts";
 import { bulkOf, elementsOf, integerOf, isError } from "./reply-text.ts";
-import { cameWith72 } from "../targets/oracle.ts";
 import { haveCloseScores, sameBesideDigits, samePairsBesideDigits } from "./score-replies.ts";
 import { streamDifferences } from "./stream-differences.ts";
 import { placeKeys } from "../generator/values.ts";
@@ -20,10 +18,8 @@ export interface ExpectedDifference {
   /** Full names as in the table. */
   readonly commands: readonly string[];
   readonly reason: string;
-  /** Redis 7.2 does as 7.0 does: the reason stands in docs/differences.md. */
+  /** Programs may notice it: the reason stands in docs/differences.md. */
   readonly isLasting?: true;
-  /** Only for keys that hold this type, where that is known. */
-  readonly type?: string;
   /** Whether the difference is the expected one. */
   accepts(ours: string, theirs: string, args: Args): boolean;
 }
@@ -55,7 +51,7 @@ const scoreCommands = [
     "zinter",
     "zdiff",
   ],
-  ...["zrange", "zrevrange", "zrangebyscore", "zrevrangebyscore"],
+  ...["zrange", "zrevrange", "zrangebyscore", "zrevrangebyscore", "zrank", "zrevrank"],
 ];
 
 const expectedDifferences: readonly ExpectedDifference[] = [
@@ -128,13 +124,8 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   {
     commands: scoreCommands,
     reason:
-      "7.0 prints 17 digits of a score where 7.2 prints the shortest text that reads back as the same number.",
+      "A score has the shortest text that reads back as the same number; Redis prints other last digits for about one in 500.",
     accepts: sameBesideDigits,
-  },
-  {
-    commands: ["zrank", "zrevrank"],
-    reason: "WITHSCORE came with 7.2.",
-    accepts: (_, theirs, args) => cameWith72(args) && theirs.startsWith("-ERR wrong number of arguments"),
   },
   {
     commands: ["spop", "srandmember", "zrandmember"],
@@ -152,32 +143,7 @@ const expectedDifferences: readonly ExpectedDifference[] = [
       (hasWord(args, "limit") ? sameCount(ours, theirs) : sameElements(ours, theirs)),
   },
   {
-    commands: ["object|encoding"],
-    type: "set",
-    reason: "Small sets are listpacks since 7.2.",
-    accepts: (ours, theirs) => bulkOf(ours) === "listpack" && bulkOf(theirs) === "hashtable",
-  },
-  {
-    commands: ["object|encoding"],
-    type: "zset",
-    reason: "Redis makes a skiplist of a small sorted set when SORT reads it.",
-    accepts: (ours, theirs) => bulkOf(ours) === "listpack" && bulkOf(theirs) === "skiplist",
-  },
-  {
-    commands: ["object|encoding"],
-    type: "list",
-    reason: "Small lists are listpacks since 7.2.",
-    accepts: (ours, theirs) => bulkOf(ours) === "listpack" && bulkOf(theirs) === "quicklist",
-  },
-  {
-    commands: ["zscan"],
-    reason: "As HSCAN, and for the digits of scores as ZRANGE.",
-    accepts: (ours, theirs, args) =>
-      acceptsScan(ours, theirs, args) ||
-      (isWholeWalk(ours, theirs, args) && samePairsBesideDigits(ours, theirs)),
-  },
-  {
-    commands: ["scan", "hscan", "sscan"],
+    commands: ["scan", "hscan", "sscan", "zscan"],
     reason:
       "Cursors are each server's own; only walks that end at once can be compared, whole walks are elsewhere.",
     accepts: acceptsScan,
@@ -185,7 +151,7 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   {
     commands: ["geodist", ...searches],
     reason:
-      "A distance about half-way between two of four decimals becomes either: the last bit of a sine differs from one C library to the next, and 7.2 rounds otherwise than 7.0.",
+      "A distance about half-way between two of four decimals becomes either: the last bit of a sine differs from one C library to the next.",
     accepts: (ours, theirs) =>
       haveCloseDistances(ours, theirs) && ours.replace(distances, "") === theirs.replace(distances, ""),
   },
@@ -247,13 +213,6 @@ const expectedDifferences: readonly ExpectedDifference[] = [
     accepts: (ours, theirs) => bulkOf(ours) === "int" && bulkOf(theirs) === "embstr",
   },
   {
-    commands: ["lpos"],
-    reason: "Redis 7.2 refuses the lowest integer as a RANK, 7.0 takes it for -1.",
-    accepts: (ours, _, args) =>
-      args.some((arg, at) => arg.toLowerCase() === "rank" && args[at + 1] === String(int64Min)) &&
-      ours.startsWith(`-${errorFor.outOfRangeBetween(-int64Max, int64Max)}`),
-  },
-  {
     commands: ["object|idletime"],
     reason:
       "Each key has a time of access of its own; in Redis, keys that hold the same small integer share it.",
@@ -265,13 +224,12 @@ const expectedDifferences: readonly ExpectedDifference[] = [
 /** The rule that accepts the difference; null if nothing explains it. */
 export function explanationOf(
   commandName: string,
-  replies: { readonly ours: string; readonly theirs: string; readonly type?: string | undefined },
+  replies: { readonly ours: string; readonly theirs: string },
   args: Args,
 ): ExpectedDifference | null {
-  const { ours, theirs, type } = replies;
+  const { ours, theirs } = replies;
   for (const rule of expectedDifferences) {
     if (!rule.commands.includes(commandName)) continue;
-    if (rule.type !== undefined && type !== undefined && rule.type !== type) continue;
     if (rule.accepts(ours, theirs, args)) return rule;
   }
   return null;
@@ -376,7 +334,9 @@ function acceptsScan(ours: string, theirs: string, args: Args): boolean {
   const [theirCursor = "", theirKeys = ""] = elementsOf(theirs) ?? [];
   if (bulkOf(ourCursor) === null || bulkOf(theirCursor) === null) return false;
   if (!isWholeWalk(ours, theirs, args)) return elementsOf(ourKeys) !== null && elementsOf(theirKeys) !== null;
-  return sameElements(ourKeys, theirKeys);
+  const name = hasWord(args, "novalues") || hasWord(args, "noscores") ? "" : args[0]?.toLowerCase();
+  if (name === "zscan") return samePairsBesideDigits(ourKeys, theirKeys);
+  return name === "hscan" ? samePairs(ourKeys, theirKeys) : sameElements(ourKeys, theirKeys);
 }
 
 /** Whether both replies are walks that began and ended with this call. */

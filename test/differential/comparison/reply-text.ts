@@ -55,8 +55,3 @@ function elementCount(line: string): number {
   const count = Math.max(0, Number(line.slice(1)));
   return line[0] === "%" ? count * 2 : count;
 }
-
-/** A text of redis-server 7.0 as 7.2 has it, where only the words are others. */
-export function inPresentWords(text: string): string {
-  return text.replaceAll("    Prints this help.", "    Print this help.");
-}

@@ -1,26 +1,25 @@
-// Replies with scores of sorted sets: redis-server 7.0 prints 17 digits where 7.2 prints as few as the number needs.
+// Replies with scores whose last digits may differ.
 
 import { formatDouble } from "../../../src/base/numbers/format-double.ts";
+import { formatByGrisu } from "../../../src/base/numbers/grisu-digits.ts";
 import { bulkOf, elementsOf } from "./reply-text.ts";
 
-/** Whether `ours` is `theirs` with every score in the shortest form. */
+/** Whether the replies are equal but for scores of which ours has the shortest text and theirs exactly the text that Grisu2 gives. */
 export function sameBesideDigits(ours: string, theirs: string): boolean {
   if (ours === theirs) return true;
-  const left = elementsOf(ours);
-  const right = elementsOf(theirs);
-  if (left === null || right === null)
-    return ours[0] === theirs[0] && isShortened(textOf(ours), textOf(theirs));
-  return (
-    ours[0] === theirs[0] &&
-    left.length === right.length &&
-    left.every((element, at) => sameBesideDigits(element, right[at] ?? ""))
-  );
+  if (ours[0] !== theirs[0]) return false;
+  const [left, right] = [elementsOf(ours), elementsOf(theirs)];
+  if (left !== null && right !== null)
+    return left.length === right.length && left.every((part, at) => sameBesideDigits(part, right[at] ?? ""));
+  const [ourText, theirText] = [ours, theirs].map((reply) => bulkOf(reply) ?? reply.slice(1, -2));
+  const score = Number(ourText);
+  return Number.isFinite(score) && ourText === formatDouble(score) && theirText === formatByGrisu(score);
 }
 
-/** As {@link sameBesideDigits} for a whole walk of ZSCAN, which may return members in any order. */
+/** As {@link sameBesideDigits} for the members and scores of ZSCAN, which come in any order. */
 export function samePairsBesideDigits(ours: string, theirs: string): boolean {
-  const left = elementsOf(elementsOf(ours)?.[1] ?? "") ?? [];
-  const right = elementsOf(elementsOf(theirs)?.[1] ?? "") ?? [];
+  const left = elementsOf(ours) ?? [];
+  const right = elementsOf(theirs) ?? [];
   const scores = new Map<string, string>();
   for (let at = 0; at < right.length; at += 2) scores.set(right[at] ?? "", right[at + 1] ?? "");
   return (
@@ -48,14 +47,4 @@ export function haveCloseScores(ours: string, theirs: string): boolean {
 
 function areClose(left: number, right: number): boolean {
   return Math.abs(left - right) <= Math.abs(left) * scoreTolerance;
-}
-
-function textOf(reply: string): string {
-  return bulkOf(reply) ?? reply.slice(1, -2);
-}
-
-function isShortened(ours: string, theirs: string): boolean {
-  if (!/^-?[0-9]/.test(theirs)) return false;
-  // A small set of 7.2 keeps no sign of 0, and what is made of its scores has another one then.
-  return ours === formatDouble(Number(theirs)) || (/^-?0$/.test(ours) && /^-?0$/.test(theirs));
 }

@@ -6,7 +6,7 @@ import type { ArgumentSpec, Command, CommandGroup, DataCommand } from "../../../
 import { parseDouble } from "../../../src/base/numbers/parse-double.ts";
 import { placeOfBlock } from "../../../src/commands/streams/read-arguments.ts";
 import { sortedSetCall } from "./sorted-set-calls.ts";
-import { isIncomparable, preparationsFor, repairFor } from "./stream-values.ts";
+import { isIncomparable, preparationsFor } from "./stream-values.ts";
 import type { Args } from "../targets/target.ts";
 import {
   anyValue,
@@ -79,15 +79,16 @@ export class CommandGenerator {
     if (waiting !== undefined) return waiting;
     const sample = this.#anySample();
     const { commandName, args } = sample;
-    const repair = repairFor(commandName, args);
     // Redis takes an error of an earlier number for one of SORT, unless a cursor was read in between.
     if (commandName.startsWith("sort")) this.#waiting.push(plainSample(["HSCAN", "none", "0"]));
     this.#waiting.push(...preparationsFor(commandName, args).map(plainSample), sample);
+    // Redis makes a skiplist of a small sorted set when SORT reads it; stored anew, it has the same encoding on both sides.
+    if (commandName.startsWith("sort") && args[1] !== undefined)
+      this.#waiting.push(plainSample(["ZRANGESTORE", args[1], args[1], "0", "-1"]));
     // Only redis-server remembers a script that came so.
     if (commandName === "eval_ro") this.#waiting.unshift(plainSample(["SCRIPT", "LOAD", args[1] ?? ""]));
     // Each side removes other members: what is left cannot be compared.
     if (commandName === "spop" && args.length > 1) this.#waiting.push(plainSample(["DEL", args[1] ?? ""]));
-    if (repair !== null) this.#waiting.push(plainSample(repair));
     return this.next();
   }
 
@@ -298,8 +299,9 @@ function answersForever({ name }: DataCommand, args: Args): boolean {
   return args.some((arg) => /^-[0-9]+$/.test(arg) && Number(arg) < -repeatedPicksMax);
 }
 
-/** Whether Redis would take a time to live that leaves 64 bits for one that is over; vlot refuses it. */
+/** Whether Redis would wrap a number around that vlot refuses: a time to live beyond 64 bits, or an index of LSET beyond 32. */
 function wrapsAround({ name }: DataCommand, args: Args): boolean {
+  if (name === "lset") return Math.abs(Number(args[2])) >= 2 ** 31;
   return name.startsWith("restore") && Number(args[2]) > 2 ** 62;
 }
 

@@ -11,8 +11,8 @@ import { chance, pick, randomFloat } from "./values.ts";
  */
 const equalScoreKeys = ["equal:1", "equal:2"];
 
-/** More in one call make a large set since 7.2, even when they are the same. */
-const pairsMax = 120;
+/** More than 128 in one call make a large set, even when they are the same. */
+const pairsMax = 140;
 
 /** `args` themselves, or in their place another call of the same command. */
 export function sortedSetCall(args: Args, random: SeededRandom): Args {

@@ -1,5 +1,4 @@
-// Values for the arguments of stream commands, and what else random calls of them need to meet on entries and groups, and to do the
-// same in Redis 7.0 and 7.2.
+// Values for the arguments of stream commands, and what else random calls of them need to meet on entries and groups.
 
 import type { ArgumentSpec } from "../../../src/commands/command.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
@@ -61,8 +60,9 @@ export function streamValueFor({ name, multiple }: ArgumentSpec, random: SeededR
       return pick(random, consumers);
     case "count":
       return pick(random, counts);
+    case "entries-read":
     case "entriesread":
-      return pick(random, ["0", "0", "-1", "-2"]);
+      return pick(random, ["0", "0", "3", "-1", "-2"]);
     case "min-idle-time":
     case "ms":
       return pick(random, timesMs);
@@ -84,7 +84,7 @@ function idFor(random: SeededRandom): string {
   return kind < 96 ? `${random.below(10)}-${random.below(3)}` : pick(random, oddIds);
 }
 
-/** Whether the reply depends on the clock, would not come for long, or makes streams that 7.0 and 7.2 go on with differently. */
+/** Whether the reply depends on the clock or would not come for long. */
 export function isIncomparable(commandName: string, args: Args): boolean {
   switch (commandName) {
     case "xadd":
@@ -99,10 +99,6 @@ export function isIncomparable(commandName: string, args: Args): boolean {
       return passesDuringRun(args[4]);
     case "xpending":
       return passesDuringRun(args[4]) && args[3]?.toLowerCase() === "idle";
-    // A count that cannot be true makes 7.0 and 7.2.7 tell other lies.
-    case "xgroup|create":
-    case "xgroup|setid":
-      return args.some((arg, at) => arg.toLowerCase() === "entriesread" && /^[1-9]/.test(args[at + 1] ?? ""));
     default:
       return false;
   }
@@ -117,12 +113,9 @@ function passesDuringRun(idleMs = ""): boolean {
 const moreEntries = 10;
 const longValue = "long".repeat(250);
 
-/**
- * Commands to run before. Redis 7.2 makes the consumer who is to get something in any case, 7.0 only when it gets something. One of the
- * groups is made as well, and entries come in numbers, or there would be little to read.
- */
+/** Commands to run before: one of the groups is made, and entries come in numbers, or there would be little to read. */
 export function preparationsFor(commandName: string, args: Args): readonly Args[] {
-  const [, key = "", group = "", consumer = ""] = args;
+  const [, key = "", group = ""] = args;
   switch (commandName) {
     case "eval_ro":
       // Redis keeps the script, and vlot does not, as a read must change nothing.
@@ -133,28 +126,18 @@ export function preparationsFor(commandName: string, args: Args): readonly Args[
         : [];
     case "xclaim":
     case "xautoclaim":
-      return args.length > 3 ? consumerPreparations(key, group, consumer) : [];
+      return args.length > 3 ? groupPreparations(key, group) : [];
     case "xreadgroup": {
       const groupAt = args.findIndex((arg) => arg.toLowerCase() === "group");
       const streamsAt = args.findIndex((arg) => arg.toLowerCase() === "streams");
       const keys = args.slice(streamsAt + 1, streamsAt + 1 + (args.length - streamsAt) / 2);
-      return keys.flatMap((each) =>
-        consumerPreparations(each, args[groupAt + 1] ?? "", args[groupAt + 2] ?? ""),
-      );
+      return keys.flatMap((each) => groupPreparations(each, args[groupAt + 1] ?? ""));
     }
     default:
       return [];
   }
 }
 
-function consumerPreparations(key: string, group: string, consumer: string): Args[] {
-  const createConsumer = ["XGROUP", "CREATECONSUMER", key, group, consumer];
-  return group === "g"
-    ? [["XGROUP", "CREATE", key, group, "0", "MKSTREAM"], createConsumer]
-    : [createConsumer];
-}
-
-/** A command to run after: 7.2 refuses a last ID below one that was deleted, 7.0 does not. */
-export function repairFor(commandName: string, args: Args): Args | null {
-  return commandName === "xsetid" && args[1] !== undefined ? ["DEL", args[1]] : null;
+function groupPreparations(key: string, group: string): Args[] {
+  return group === "g" ? [["XGROUP", "CREATE", key, group, "0", "MKSTREAM"]] : [];
 }

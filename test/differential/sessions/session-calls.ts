@@ -120,7 +120,6 @@ export function connectionCall(random: SeededRandom): Args {
     ["CLIENT", "GETREDIR"],
     ["CLIENT", "UNBLOCK", "999999"],
     ["CLIENT", "UNBLOCK", pick(random, ["<a>", "<b>"]), pick(random, ["TIMEOUT", "ERROR"])],
-    ["AUTH", "nobody", "x"],
     ["READONLY", "x"],
     ["QUIT"],
   ]);
@@ -179,10 +178,8 @@ export function waitingCalls(seconds: string, hasStreams: boolean, random: Seede
   const set = pick(random, sortedSets);
   const stream = pick(random, streams);
   const milliseconds = String(Number(seconds) * 1000);
-  // Since 7.2 a consumer is there as soon as it asks.
-  const consumer = ["XGROUP", "CREATECONSUMER", stream, "g", "me"];
   const readGroup = ["XREADGROUP", "GROUP", "g", "me", "BLOCK", milliseconds, "STREAMS", stream, ">"];
-  if (hasStreams && chance(random, 15)) return [consumer, readGroup];
+  if (hasStreams && chance(random, 15)) return [readGroup];
   const call = pick<Args>(random, [
     ["BLPOP", list, pick(random, lists), seconds],
     ["BRPOP", list, seconds],

@@ -168,12 +168,9 @@ function comparable(state: ClientState | undefined, fields: readonly string[]): 
   return fields.map((field) => `${field}=${valueOf(field, state?.get(field) ?? "")}`).join(" ");
 }
 
-/**
- * Redis' own notes: U for a socket file, d for a watched key that has changed, which here is seen by EXEC alone; e for NO-EVICT,
- * which RESET ends since 7.2.
- */
+/** Redis' own notes: U for a socket file, d for a watched key that has changed, which here is seen by EXEC alone. */
 function valueOf(field: string, value: string): string {
-  return field === "flags" ? value.replace(/[NUde]/g, "") : value;
+  return field === "flags" ? value.replace(/[NUd]/g, "") : value;
 }
 
 /** What a script was told to call. */

@@ -22,8 +22,8 @@ export function repliesIn(text: string): string[] {
 /** `calls` are those that may have been answered, by the client or a script of it. */
 export function saySame(ours: string, theirs: string, calls: readonly Args[]): boolean {
   if (ours === theirs) return true;
-  const left = inOneOrder(messagesLast(withNamesSorted(plain(ours))));
-  const right = inOneOrder(messagesLast(withNamesSorted(plain(theirs))));
+  const left = inOneOrder(repliesIn(withNamesSorted(plain(ours))));
+  const right = inOneOrder(repliesIn(withNamesSorted(plain(theirs))));
   return areSameReplies(left, right, calls);
 }
 
@@ -36,8 +36,6 @@ function areSameReplies(left: readonly string[], right: readonly string[], calls
 function isSameReply(ours: string, theirs: string, calls: readonly Args[]): boolean {
   if (ours === theirs) return true;
   if (replyEnd(ours, 0) < 0 || replyEnd(theirs, 0) < 0) return isSameSoFar(ours, theirs, calls);
-  // Who waits for a group that goes is told by 7.2 what anybody is told who asks for it.
-  if (/^-(UNBLOCKED|NOGROUP) the /.test(theirs) && /^-(NOGROUP|WRONGTYPE) /.test(ours)) return true;
   if (
     calls.some((args) => namesOf(args).some((name) => explanationOf(name, { ours, theirs }, args) !== null))
   )
@@ -72,24 +70,6 @@ function plain(text: string): string {
     "$1$2$3",
   );
 }
-
-/**
- * What a client of RESP3 causes to be sent to itself comes after the answer since 7.2; in 7.0 before it, or amid those of
- * a transaction.
- */
-function messagesLast(text: string): string[] {
-  const messages: string[] = [];
-  let rest = text;
-  for (let at = rest.search(message); at >= 0; at = rest.search(message)) {
-    const end = replyEnd(rest, at);
-    if (end < 0) break;
-    messages.push(rest.slice(at, end));
-    rest = rest.slice(0, at) + rest.slice(end);
-  }
-  return [...repliesIn(rest), ...messages];
-}
-
-const message = />\d\r\n\$\d+\r\n([sp]?message|invalidate)\r\n/;
 
 /** Redis goes through all patterns in the order of a hash that it draws anew at each start. */
 function inOneOrder(replies: readonly string[]): string[] {

@@ -16,11 +16,8 @@ export function comparablePart(session: readonly Step[]): Step[] {
   const hasGroups = session.some(({ calls }) => calls.some((args) => args.some((arg) => ofGroups.test(arg))));
   // A client is told of the keys that its scripts are given, in Redis of those that they read.
   const hasTracking = !hasGroups && session.some(({ calls }) => calls.some(isTracking));
-  const awaited = new Set<string>();
   return session.map((step) => {
-    if (step.mayLast) for (const arg of step.calls.flatMap((args) => args.slice(1))) awaited.add(arg);
     const calls = step.calls.filter((args) => {
-      if (keysToWatch(args).some((key) => awaited.has(key))) return false;
       if (hasGroups && (isTracking(args) || /^watch$/i.test(args[0] ?? ""))) return false;
       if (hasTracking && /^(eval|fcall)/i.test(args[0] ?? "")) return false;
       const name = (args[0] ?? "").toLowerCase();
@@ -36,15 +33,6 @@ export function comparablePart(session: readonly Step[]): Step[] {
 
 /** Commands that change the groups of a stream. Here this is a change of the key, in Redis nobody who watches it hears of it. */
 const ofGroups = /^x(ack|autoclaim|claim|group|readgroup|setid)$/i;
-
-/**
- * Of WATCH, and of the APPEND that makes a string of a missing key for it. Who waits for that key and another is told WRONGTYPE since
- * 7.2 when the other one comes, where 7.0 serves; and Redis wakes nobody when a STORE command replaces the string.
- */
-function keysToWatch([name, ...rest]: Args): readonly string[] {
-  if (name === "WATCH") return rest;
-  return name === "APPEND" && rest[1] === "" ? rest.slice(0, 1) : [];
-}
 
 function isTracking(args: Args): boolean {
   return /^tracking$/i.test(args[1] ?? "");

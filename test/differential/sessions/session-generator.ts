@@ -37,14 +37,11 @@ const clients = ["a", "a", "b", "b", "c"];
 const callsMax = 8;
 /** Long enough to be seen waiting, short enough to try often. */
 const shortWaits = ["0.001", "0.005"];
-/** Chance is each side's own; and what 7.0 does not know would be refused there while a transaction is queued. */
+/** Chance is each side's own, and so is what the single commands may answer otherwise. */
 const incomparable: ReadonlySet<string> = new Set([
   ...["spop", "srandmember", "hrandfield", "zrandmember", "randomkey", "sort", "sort_ro", "acl"],
-  ...["object", "memory", "function", "zrank", "zrevrank", "eval_ro", "pfdebug"],
+  ...["object", "memory", "function", "eval_ro", "pfdebug"],
 ]);
-
-/** As script-calls.test.ts says, 7.0 answers scripts otherwise here; and Redis takes PFCOUNT for a write, which it is not here. */
-const otherwiseInScripts: readonly string[] = ["scripting", "geo", "stream"];
 
 export class SessionGenerator {
   readonly #random: SeededRandom;
@@ -60,11 +57,8 @@ export class SessionGenerator {
     const plain = comparable.filter(({ group }) => group !== "stream");
     this.#plainData = new CommandGenerator(plain, seed + 3);
     const scriptable = comparable.filter(
-      ({ name, flags, group }) =>
-        name !== "pfcount" &&
-        !flags.includes("noscript") &&
-        !flags.includes("blocking") &&
-        !otherwiseInScripts.includes(group),
+      // Redis takes PFCOUNT for a write, which it is not here.
+      ({ name, flags, group }) => name !== "pfcount" && !flags.includes("noscript") && group !== "scripting",
     );
     this.#scriptable = new CommandGenerator(scriptable, seed + 2);
   }

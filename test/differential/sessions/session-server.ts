@@ -17,22 +17,6 @@ interface Client {
 /** What CLIENT LIST tells of a client, by field. */
 export type ClientState = ReadonlyMap<string, string>;
 
-/** Makes hashes of sorted sets: 7.0 has another digest than 7.2 of the same scores. Adding 0 takes the sign from a 0, which 7.0 keeps more often. */
-const scoresInFull = `
-  for index = 0, 15 do
-    redis.call('SELECT', index)
-    for _, key in ipairs(redis.call('KEYS', '*')) do
-      if redis.call('TYPE', key).ok == 'zset' then
-        local pairs, deadline = redis.call('ZRANGE', key, 0, -1, 'WITHSCORES'), redis.call('PEXPIRETIME', key)
-        redis.call('DEL', key)
-        for at = 1, #pairs, 2 do
-          redis.call('HSET', key, pairs[at], string.format('%.17g', tonumber(pairs[at + 1]) + 0))
-        end
-        if deadline > 0 then redis.call('PEXPIREAT', key, string.format('%.0f', math.min(deadline, 2 ^ 53))) end
-      end
-    end
-  end`;
-
 const emptying = [["FLUSHALL"], ["SCRIPT", "FLUSH"], ["FUNCTION", "FLUSH"]];
 
 export class SessionServer {
@@ -119,11 +103,7 @@ export class SessionServer {
 
   /** What stands for all data. */
   async digest(): Promise<string> {
-    const [made = "", digest = ""] = await this.#watcher.exchange([
-      ["EVAL", scoresInFull, "0"],
-      ["DEBUG", "DIGEST"],
-    ]);
-    if (made.startsWith("-")) throw new Error(made);
+    const [digest = ""] = await this.#watcher.exchange([["DEBUG", "DIGEST"]]);
     return digest;
   }
 

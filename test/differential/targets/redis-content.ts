@@ -89,7 +89,7 @@ function inGroups(value: Plain, length: number): string[][] {
 
 function scoreOf(text: string): number {
   if (text === "inf") return Infinity;
-  return text === "-inf" ? -Infinity : Number(text) + 0;
+  return text === "-inf" ? -Infinity : Number(text);
 }
 
 function sorted(entries: string[][]): string[][] {

@@ -5,11 +5,19 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assert } from "../../../src/base/assert.ts";
+import { realServers, type Release } from "./real-servers.ts";
 
-/** Path of the redis-server of this machine; null without one. */
-export const redisServerPath = Bun.which("redis-server");
+/** For tests that any version can serve: Redis 7.2, or else the installed redis-server; null without either. */
+export const redisServerPath = realServers["redis-7.2"].path ?? Bun.which("redis-server");
+
+/** The executable of that release; null where it is missing. */
+export function pathOfRelease(release: Release | "any"): string | null {
+  return release === "any" ? redisServerPath : realServers[release].path;
+}
 
 export interface RedisOptions {
+  /** Left out: any. */
+  readonly release?: Release | "any";
   /** An RDB file to start from. */
   readonly dump?: Uint8Array;
   /** More of its command line. */
@@ -32,8 +40,9 @@ export class RedisServer {
   }
 
   /** Resolves when the server takes commands. The caller stops it. */
-  static async start({ dump, args = [] }: RedisOptions = {}): Promise<RedisServer> {
-    assert(redisServerPath !== null, "a redis-server on this machine");
+  static async start({ release = "any", dump, args = [] }: RedisOptions = {}): Promise<RedisServer> {
+    const executable = pathOfRelease(release);
+    assert(executable !== null, "that server on this machine");
     const directory = mkdtempSync(join(tmpdir(), "vlot-redis-"));
     if (dump !== undefined) writeFileSync(dumpPathIn(directory), dump);
     const path = socketPathIn(directory);
@@ -50,7 +59,7 @@ export class RedisServer {
       "no",
       ...args,
     ];
-    const child = Bun.spawn([redisServerPath, ...options], {
+    const child = Bun.spawn([executable, ...options], {
       cwd: directory,
       stdout: "pipe",
       stderr: "ignore",

@@ -1,4 +1,4 @@
-// INFO of the built executable against that of redis-server 7.0: the sections, their order and their fields.
+// INFO of the built executable against that of Redis 7.2: the sections, their order and their fields.
 
 import { expect } from "bun:test";
 import { bulkOf } from "../../differential/comparison/reply-text.ts";
@@ -37,30 +37,42 @@ const leftOut: Readonly<Record<string, readonly string[]>> = {
     "total_net_repl_input_bytes",
     "total_net_repl_output_bytes",
   ],
+  "an event loop that it can measure": [
+    "eventloop_cycles",
+    "eventloop_duration_cmd_sum",
+    "eventloop_duration_sum",
+    "instantaneous_eventloop_cycles_per_sec",
+    "instantaneous_eventloop_duration_usec",
+  ],
+  "a socket file in this test, as redis-server has": ["listener1"],
   "reply buffers of one size": ["reply_buffer_expands", "reply_buffer_shrinks"],
   "a thread of its own for commands": ["used_cpu_sys_main_thread", "used_cpu_user_main_thread"],
 };
 
-withRedis("INFO", (redis) => {
-  scenario(
-    "has redis-server's sections in its order, and its fields but for those listed",
-    30,
-    async (place) => {
-      const cluster = await Cluster.form(place, 1);
-      const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
-      const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
-      const texts = await Promise.all([ours, theirs].map(infoOf));
-      await Promise.all([ours.close(), theirs.close()]);
-      const [own = new Map(), wanted = new Map()] = texts.map(fieldsBySection);
-      expect([...own.keys()].filter((title) => !title.startsWith("raft_"))).toEqual([...wanted.keys()]);
-      const excused = Object.values(leftOut).flat().sort();
-      const missing = [...wanted].flatMap(([title, fields]) =>
-        [...fields].filter((field) => own.get(title)?.has(field) !== true),
-      );
-      expect(missing.sort()).toEqual(excused);
-    },
-  );
-});
+withRedis(
+  "INFO",
+  (redis) => {
+    scenario(
+      "has redis-server's sections in its order, and its fields but for those listed",
+      30,
+      async (place) => {
+        const cluster = await Cluster.form(place, 1);
+        const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
+        const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
+        const texts = await Promise.all([ours, theirs].map(infoOf));
+        await Promise.all([ours.close(), theirs.close()]);
+        const [own = new Map(), wanted = new Map()] = texts.map(fieldsBySection);
+        expect([...own.keys()].filter((title) => !title.startsWith("raft_"))).toEqual([...wanted.keys()]);
+        const excused = Object.values(leftOut).flat().sort();
+        const missing = [...wanted].flatMap(([title, fields]) =>
+          [...fields].filter((field) => own.get(title)?.has(field) !== true),
+        );
+        expect(missing.sort()).toEqual(excused);
+      },
+    );
+  },
+  { release: "redis-7.2" },
+);
 
 async function infoOf(target: SocketTarget): Promise<string> {
   // Something in every section: a key, an error.

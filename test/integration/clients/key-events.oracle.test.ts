@@ -15,11 +15,6 @@ const single = new SharedCluster(1);
 /** DUMP of a string. */
 const payload = '"\\x00\\x01\\x61\\x0a\\x00\\xbf\\xfe\\xef\\x9b\\x8f\\x36\\x7d\\xb4"';
 
-/** What Redis 7.2 does otherwise than the 7.0 of the comparison. */
-const changedIn72: Readonly<Record<string, string>> = {
-  "XREADGROUP GROUP g d COUNT 1 STREAMS x >": "consumers are created though there is nothing to read",
-};
-
 /** By family. Each begins with an empty database. */
 const commands: Readonly<Record<string, readonly string[]>> = {
   strings: [
@@ -298,31 +293,35 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-withRedis("keyspace notifications", (redis) => {
-  for (const [family, lines] of Object.entries(commands)) {
-    scenario(`of commands on ${family}: those of redis-server`, 30, async (place) => {
-      const [ours, theirs] = await listeningTo(place, redis().socketPath);
-      const differences: string[] = [];
-      for (const line of lines) {
-        const [own, wanted] = await Promise.all([ours.step("client", line), theirs.step("client", line)]);
-        const [ownEvents, wantedEvents] = [own, wanted].map((heard) => eventsIn(heard["listener"] ?? ""));
-        if (changedIn72[line] === undefined && !Bun.deepEquals(ownEvents, wantedEvents)) {
-          differences.push(`${line}: ${ownEvents?.join(", ")} instead of ${wantedEvents?.join(", ")}`);
+withRedis(
+  "keyspace notifications",
+  (redis) => {
+    for (const [family, lines] of Object.entries(commands)) {
+      scenario(`of commands on ${family}: those of redis-server`, 30, async (place) => {
+        const [ours, theirs] = await listeningTo(place, redis().socketPath);
+        const differences: string[] = [];
+        for (const line of lines) {
+          const [own, wanted] = await Promise.all([ours.step("client", line), theirs.step("client", line)]);
+          const [ownEvents, wantedEvents] = [own, wanted].map((heard) => eventsIn(heard["listener"] ?? ""));
+          if (!Bun.deepEquals(ownEvents, wantedEvents)) {
+            differences.push(`${line}: ${ownEvents?.join(", ")} instead of ${wantedEvents?.join(", ")}`);
+          }
         }
-      }
-      expect(differences).toEqual([]);
-    });
-  }
+        expect(differences).toEqual([]);
+      });
+    }
 
-  scenario("of keys that expire: those of redis-server", 30, async (place) => {
-    const [ours, theirs] = await listeningTo(place, redis().socketPath);
-    const [own, wanted] = await Promise.all(
-      [ours, theirs].map((talk) => untilExpired(talk, ["SET k v PX 10", "SADD s a", "PEXPIRE s 150"], 2)),
-    );
-    expect(own).toEqual(["K expired 0:k", "E expired 0:k", "K expired 0:s", "E expired 0:s"]);
-    expect(own).toEqual(wanted);
-  });
-});
+    scenario("of keys that expire: those of redis-server", 30, async (place) => {
+      const [ours, theirs] = await listeningTo(place, redis().socketPath);
+      const [own, wanted] = await Promise.all(
+        [ours, theirs].map((talk) => untilExpired(talk, ["SET k v PX 10", "SADD s a", "PEXPIRE s 150"], 2)),
+      );
+      expect(own).toEqual(["K expired 0:k", "E expired 0:k", "K expired 0:s", "E expired 0:s"]);
+      expect(own).toEqual(wanted);
+    });
+  },
+  { release: "redis-7.2" },
+);
 
 /** Conversations with vlot and with redis-server, in each of which `listener` hears of everything. */
 async function listeningTo(place: Place, socketPath: string): Promise<[Conversation, Conversation]> {

@@ -3,7 +3,6 @@
 
 import { expect } from "bun:test";
 import { Conversation, type Server } from "../../differential/sessions/conversation.ts";
-import { inPresentWords } from "../../differential/comparison/reply-text.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
@@ -206,24 +205,28 @@ const conversations: Readonly<Record<string, readonly Step[]>> = {
   ],
 };
 
-withRedis("messages", (redis) => {
-  for (const [title, steps] of Object.entries(conversations)) {
-    scenario(`${title}: what redis-server sends`, 30, async (place) => {
-      const cluster = await single.lend(place);
-      const ours = new Named({ port: cluster.ports[0] ?? 0 });
-      const theirs = new Named({ path: redis().socketPath });
-      place.atEnd(() => ours.close());
-      place.atEnd(() => theirs.close());
-      await theirs.step("z", "FLUSHALL");
-      for (const step of steps) {
-        const wanted = await theirs.step(...step);
-        const heard = await ours.step(...step);
-        // Who answers is no secret.
-        if (step[1] !== "HELLO 3") expect([step, heard]).toEqual([step, wanted]);
-      }
-    });
-  }
-});
+withRedis(
+  "messages",
+  (redis) => {
+    for (const [title, steps] of Object.entries(conversations)) {
+      scenario(`${title}: what redis-server sends`, 30, async (place) => {
+        const cluster = await single.lend(place);
+        const ours = new Named({ port: cluster.ports[0] ?? 0 });
+        const theirs = new Named({ path: redis().socketPath });
+        place.atEnd(() => ours.close());
+        place.atEnd(() => theirs.close());
+        await theirs.step("z", "FLUSHALL");
+        for (const step of steps) {
+          const wanted = await theirs.step(...step);
+          const heard = await ours.step(...step);
+          // Who answers is no secret.
+          if (step[1] !== "HELLO 3") expect([step, heard]).toEqual([step, wanted]);
+        }
+      });
+    }
+  },
+  { release: "redis-7.2" },
+);
 
 /** A conversation in which `<a>` stands for the number of connection `a`, both ways, and MONITOR shows no times and places. */
 class Named {
@@ -253,11 +256,7 @@ class Named {
   #plain(text: string): string {
     // Whoever watches sees the signs of life as well.
     const shown = text.replace(/^\+.*"PING" "mark-\d+"\r\n/gm, "");
-    // As Redis 7.2 says it.
-    const refused = "this user has no permissions to access one of the channels used as arguments";
-    let plain = inPresentWords(shown)
-      .replaceAll(refused, "No permissions to access a channel")
-      .replace(/^\+\d+\.\d{6} \[(\d+) \S+\]/gm, "+<time> [$1 <address>]");
+    let plain = shown.replace(/^\+\d+\.\d{6} \[(\d+) \S+\]/gm, "+<time> [$1 <address>]");
     for (const [name, id] of this.#ids)
       plain = plain.replaceAll(`redirect\r\n:${id}\r\n`, `redirect\r\n:<${name}>\r\n`);
     return plain.replace(/(tracking-redir-broken\r\n):\d+/g, "$1:<gone>");

@@ -36,6 +36,16 @@ const onceDifferent: Readonly<Record<string, readonly string[]>> = {
     "b: GET",
     "c: XGROUP CREATE x g 0",
   ],
+  // Not in random sessions: Redis 7.2 leaves this reply out while others wait to be sent.
+  "a wrong password is refused": ["a: AUTH nobody x"],
+  "a STORE command that overwrites another type serves nobody, a key that is created does": [
+    "b: BZPOPMIN z 0",
+    "a: SET z text | ZADD from 1 m | ZUNIONSTORE z 1 from | ZADD z 2 n | ZCARD z",
+    "a: RENAME from z | ZCARD z",
+    "b: BLPOP l 0",
+    "a: RPUSH from 1 | MULTI | SET l text | SORT from STORE l | EXEC | LLEN l",
+    "a: DEL l | SORT from STORE l | LLEN l",
+  ],
   "SSUBSCRIBE is no part of a transaction": ["a: MULTI | SSUBSCRIBE one | SUBSCRIBE one | EXEC"],
   "CLIENT REPLY SKIP in a transaction is about what comes after it": [
     "a: MULTI | CLIENT REPLY SKIP | GET a | EXEC | ECHO unheard | ECHO heard",
@@ -86,7 +96,7 @@ withRedis(
       }
     });
   },
-  { args: ["--enable-debug-command", "yes"] },
+  { release: "redis-7.2", args: ["--enable-debug-command", "yes"] },
 );
 
 /** Makes comparisons of a cluster of one node with `redis`; each runs one session. */
@@ -105,6 +115,6 @@ async function comparisonWith(
 function stepOf(line: string): Step {
   const [client = "", commands = ""] = line.split(": ");
   const calls = commands.split(" | ").map((command) => splitArguments(command) ?? []);
-  const mayLast = commands.startsWith("BLPOP");
+  const mayLast = /^B[LZ]POP/.test(commands);
   return { client, calls, bytesLater: 0, waitsForNext: false, mayLast };
 }

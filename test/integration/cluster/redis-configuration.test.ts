@@ -3,7 +3,7 @@
 import { expect } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { redisServerPath } from "../../differential/targets/redis-server.ts";
+import { realServers } from "../../differential/targets/real-servers.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
@@ -27,7 +27,7 @@ async function rewritten(place: Place, path: string, commands: readonly string[]
   const [port = 0] = freePorts(1);
   const args = [path, "--port", String(port), "--daemonize", "no", "--logfile", ""];
   const child = place.adopt(
-    Bun.spawn([redisServerPath ?? "", ...args], { stdout: "ignore", stderr: "ignore" }),
+    Bun.spawn([realServers["redis-7.2"].path ?? "", ...args], { stdout: "ignore", stderr: "ignore" }),
   );
   const client = await until("redis-server answers", () =>
     RespClient.connect(port).catch((error: unknown) =>
@@ -43,8 +43,8 @@ async function rewritten(place: Place, path: string, commands: readonly string[]
   return users;
 }
 
-if (redisServerPath === null) {
-  console.log("redis-server is not installed: no file that it has rewritten is tried");
+if (realServers["redis-7.2"].path === null) {
+  console.log("Redis 7.2 is not installed: no file that it has rewritten is tried");
 } else {
   scenario("a file that redis-server has rewritten starts a node, with the same users", 30, async (place) => {
     const path = fileOf(place, "redis.conf", [
@@ -64,7 +64,7 @@ if (redisServerPath === null) {
     const node = new VlotProcess(place, { name: "n1", port, configFile: path, flags: ["--init"] });
     await node.start();
     const ours = (await node.ask("ACL", "LIST")) as string[];
-    expect(ours.map((line) => line.replace(" sanitize-payload", ""))).toEqual(theirs as string[]);
+    expect(ours).toEqual(theirs as string[]);
     expect(await node.ask("CONFIG", "GET", "timeout")).toEqual(["timeout", "77"]);
     expect(await node.ask("CONFIG", "GET", "maxmemory")).toEqual(["maxmemory", String(100 * 1024 * 1024)]);
     expect(await node.ask("CONFIG", "GET", "dir")).toEqual(["dir", node.directory]);

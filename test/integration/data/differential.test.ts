@@ -14,22 +14,26 @@ const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
 const count = Number(process.env["COUNT"] ?? 3000);
 const single = new SharedCluster(1);
 
-withRedis("the executable", (redis) => {
-  for (const protocol of ["2", "3"]) {
-    scenario(
-      `answers as redis-server does over RESP${protocol} (SEED=${seed})`,
-      60 + count / 200,
-      async (place) => {
-        const cluster = await single.lend(place);
-        const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
-        const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
-        const clean = [["HELLO", protocol], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];
-        await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
-        const generator = new CommandGenerator(comparableCommands, seed + Number(protocol));
-        const result = await new Comparison({ ours, theirs, generator, count, differencesMax: 5 }).run();
-        expect(result.differences.join("\n\n")).toBe("");
-        await Promise.all([ours.close(), theirs.close()]);
-      },
-    );
-  }
-});
+withRedis(
+  "the executable",
+  (redis) => {
+    for (const protocol of ["2", "3"]) {
+      scenario(
+        `answers as redis-server does over RESP${protocol} (SEED=${seed})`,
+        60 + count / 200,
+        async (place) => {
+          const cluster = await single.lend(place);
+          const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
+          const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
+          const clean = [["HELLO", protocol], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];
+          await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
+          const generator = new CommandGenerator(comparableCommands, seed + Number(protocol));
+          const result = await new Comparison({ ours, theirs, generator, count, differencesMax: 5 }).run();
+          expect(result.differences.join("\n\n")).toBe("");
+          await Promise.all([ours.close(), theirs.close()]);
+        },
+      );
+    }
+  },
+  { release: "redis-7.2" },
+);

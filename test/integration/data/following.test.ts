@@ -6,6 +6,7 @@ import { expect } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SeededRandom } from "../../../src/base/random.ts";
+import { realServers } from "../../differential/targets/real-servers.ts";
 import { RedisServer, redisServerPath } from "../../differential/targets/redis-server.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
@@ -178,8 +179,9 @@ else {
     expect(sharedWithReplicas(await contentsOf(last.port))).toEqual(
       sharedWithReplicas(await contentsOf(port)),
     );
-    // Redis 7.0 has other digits for fractions.
-    for (const side of [redis, last]) await side.ask("DEL", "zset:3", "zset:2000");
+    // Other versions have other digits for fractions.
+    if (realServers["redis-7.2"].path === null)
+      for (const side of [redis, last]) await side.ask("DEL", "zset:3", "zset:2000");
     expect(await last.ask("DEBUG", "DIGEST")).toBe(await redis.ask("DEBUG", "DIGEST"));
     expect(await last.ask("FCALL", "f", "0")).toBe(1);
     expect(new Set(await cluster.digests()).size).toBe(1);

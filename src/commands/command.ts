@@ -155,9 +155,11 @@ export interface DataCommand extends CommandFacts {
   readonly isLogged?: true;
   /** Refused as soon as the cluster has several shards. */
   readonly isForOneShard?: boolean;
+  /** The same for calls with certain arguments. */
+  needsOneShard?(args: readonly string[]): boolean;
   /** A node that does not lead passes it on whatever follower-mode says: clients give it to any node, and follow no redirection for it. */
   readonly isForAnyNode?: true;
-  /** Passed on, it is answered when the node that got it has applied it as well: there its client may look at what it has done. */
+  /** Passed on, it is answered when the node that got it has applied it as well: there its client may look at what it has done. The client's next command waits for that. */
   readonly isAwaitedHere?: true;
   /** It runs other commands, for which the permissions of its caller count. */
   readonly runsOthers?: true;
@@ -188,6 +190,8 @@ export interface LocalCommand extends CommandFacts {
    * Changes nothing, as it may be asked several times before the leader can be.
    */
   forward?(context: LocalContext, args: readonly string[]): Forwarded | null;
+  /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
+  readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
   run(context: LocalContext, args: readonly string[]): void;
 }
 
@@ -215,6 +219,11 @@ export type Command = RunnableCommand | ContainerCommand;
 /** Whether scripts can call the command. */
 export function isForScripts({ flags, group }: CommandFacts): boolean {
   return !flags.includes("noscript") && group !== "raft";
+}
+
+/** Whether only nodes send the command, to themselves or each other: its name is not shown to clients. */
+export function isBetweenNodes({ group, internal }: CommandFacts): boolean {
+  return group === "raft" && internal === true;
 }
 
 /** Whether a call of `command` may have so many arguments, the name included. */

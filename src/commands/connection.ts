@@ -50,6 +50,7 @@ const hello: LocalCommand = {
     },
   ],
   scope: "local",
+  readsReplicated: (_context, args) => args.some((arg) => arg.toLowerCase() === "auth"),
   run: runHello,
 };
 
@@ -124,6 +125,9 @@ const auth: LocalCommand = {
     { name: "password", type: "string" },
   ],
   scope: "local",
+  // The links between nodes must not depend on a leader.
+  readsReplicated: ({ server }, args) =>
+    !server.access.isClusterLogin(args.length === 2 ? defaultUserName : args[1]!, args.at(-1)!),
   run(context, args) {
     const { reply, client } = context;
     const { access } = context.server;

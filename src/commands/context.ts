@@ -13,6 +13,7 @@ import type { Reply } from "../resp/reply.ts";
 import type { ShardNews } from "../shards/neighbour.ts";
 import type { SlotRange } from "../shards/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
+import type { DeniedCall } from "./call-report.ts";
 import type { DataCommand, LocalCommand } from "./command.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort } from "./diagnosis/ports.ts";
 import type { DenialLog } from "./acl/denial-log.ts";
@@ -46,6 +47,11 @@ export interface DataContext {
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void;
   /** To be told of commands that this one answers or refuses in the place of running them. */
   readonly innerCalls: InnerCalls;
+  /** A command within this one was denied: for ACL LOG on the node of the client. */
+  denied(call: DeniedCall): void;
+  /** Whether the client tracks keys. `tracked` is then to be told of each key that is read without being named in the arguments. */
+  readonly isTracked: boolean;
+  tracked(key: string): void;
   /** Whether the command may answer later: not within another, where BLPOP finds nothing at once. */
   readonly mayWait: boolean;
   /** A script makes the call. False below feature level 5, where that made no difference to any command. */
@@ -305,6 +311,10 @@ export interface AccessPort {
   /** By name. */
   readonly users: readonly User[];
   readonly denials: DenialLog;
+  /** Whether ACL SETUSER or the configuration has defined the user; `default` exists without that. */
+  isDefined(name: string): boolean;
+  /** Whether these are cluster-user and cluster-password. */
+  isClusterLogin(user: string, password: string): boolean;
   /** So many hexadecimal digits that nobody can guess. */
   randomDigits(count: number): string;
 }
@@ -444,6 +454,11 @@ export interface ClusterPort {
   peerError(hello: PeerHello): string | null;
   /** Runs a data command on this node's own keyspace, past the log; for diagnosis only. */
   executeLocally(args: readonly string[], reply: Reply): void;
+  /**
+   * Calls `done` once the users and cluster-wide settings on this node have all changes that were acknowledged before, or after a short
+   * time if the leader does not answer. False, without a call, if there is nothing to wait for.
+   */
+  catchUp(done: () => void): boolean;
   /** Options of the cluster are told to all nodes: this one is a member, and all members understand it. See settings.ts. */
   readonly sharesSettings: boolean;
   /**

@@ -14,19 +14,24 @@ import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { noReply } from "../resp/no-reply.ts";
 import type { Reply } from "../resp/reply.ts";
+import { denialFor } from "./acl/permission.ts";
+import { defaultUserName } from "./acl/user.ts";
+import { restrictedUser, usersOf } from "./acl/users.ts";
 import { refusalOfCalls } from "./call-refusal.ts";
+import { type CallReport, type DeniedCall, type ReportedCall, reportDenial } from "./call-report.ts";
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
+import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { refusalByShard, slotOfCall, type SlottedCall, touchesForeignKeys } from "./shards/ownership.ts";
-import type { CommandTable } from "./table.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
+import type { CommandTable, FoundCommand } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
 
 /** A data command as it is to run. */
-export interface Call extends SlottedCall {
+export interface Call extends SlottedCall, ReportedCall {
   readonly dbIndex: number;
   readonly caller: Caller;
 }
@@ -38,6 +43,8 @@ export const nobody: Caller = { user: "", noMemory: false, mayRunLong: false };
 export interface WaitingAnswers {
   /** Where the answer to the waiting command `waiterId` goes. */
   replyTo(waiterId: number): Reply;
+  /** Its user may not run it any more; the error is about to be written. */
+  denied(waiterId: number, call: DeniedCall): void;
   /** The waiting command has its answer, written to that reply. */
   resolved(waiterId: number): void;
   /** The command waits no more, though nothing came of it: it can be asked anew, as `args`. */
@@ -70,7 +77,13 @@ export interface ExecutionEvents {
 
 /** For a node, or a tool, that has no clients. */
 export const noEvents: ExecutionEvents = {
-  waiting: { replyTo: () => noReply, resolved: () => undefined, dropped: () => undefined, wallMs: () => 0 },
+  waiting: {
+    replyTo: () => noReply,
+    denied: () => undefined,
+    resolved: () => undefined,
+    dropped: () => undefined,
+    wallMs: () => 0,
+  },
   published: () => 0,
   settingsChanged: () => undefined,
   logged: () => undefined,
@@ -101,6 +114,8 @@ export class Execution implements DataContext {
   #reads = 0;
   /** The running command is a read. */
   #isRead = false;
+  /** Whose it is then. */
+  #reader = "";
   #seeded = false;
   readonly #random = new SeededRandom(0);
   /** How many commands run within others. */
@@ -118,6 +133,10 @@ export class Execution implements DataContext {
   #isFollowing = false;
   /** As the leader has logged it with the running command: from feature level 9 on, that is all that `noMemory` means in the log. */
   #someDatabaseIsFull = false;
+  /** The running command, if it runs others and its reply is heard. */
+  #reported: ReportedCall | null = null;
+  /** Its report, if that is to have the keys that are read. */
+  #readsReport: CallReport | null = null;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
@@ -177,8 +196,12 @@ export class Execution implements DataContext {
     if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
     else this.#performWithinLimit(call);
+    const report = this.#readsReport;
+    this.#endReport();
     const waiterId = this.#waiterId;
-    if (this.keyspace.waiters.hasReady) this.#serve();
+    if (!this.keyspace.waiters.hasReady) return waiterId;
+    this.#serve();
+    report?.checkReads(this.keyspace);
     return waiterId;
   }
 
@@ -199,15 +222,20 @@ export class Execution implements DataContext {
    * Runs a read on the state as it is; `nowMs` is the wall clock, used for remaining times only. Returns as `run`: who waits
    * is tried again on this node only.
    */
-  read(call: Call, reply: Reply, { nowMs, noTouch = false }: ReadOptions): number {
+  read(call: Call, reply: Reply, { nowMs, noTouch = false, user = "" }: ReadOptions): number {
     this.keyspace.beginRead(nowMs, noTouch);
     this.#reads++;
     this.#isRead = true;
     this.#begin(call, reply);
+    this.#reader = user;
     this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
     const refusal = this.#shardRefusal(call);
     if (refusal !== null) reply.error(refusal);
-    else call.command.run(this, call.args);
+    else {
+      if (this.#readsReport !== null) this.#trackKeys(call.command, call.args);
+      call.command.run(this, call.args);
+    }
+    this.#endReport();
     return this.#waiterId;
   }
 
@@ -233,6 +261,18 @@ export class Execution implements DataContext {
     return this.#events.stoppedScripts;
   }
 
+  get isTracked(): boolean {
+    return this.#readsReport !== null;
+  }
+
+  tracked(key: string): void {
+    this.#readsReport?.noteRead(this.keyspace, this.dbIndex, key);
+  }
+
+  denied(call: DeniedCall): void {
+    if (this.#reported !== null) reportDenial(this.#reported, call);
+  }
+
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void {
     const outerReply = this.reply;
     const outerDbIndex = this.dbIndex;
@@ -243,6 +283,7 @@ export class Execution implements DataContext {
     this.keyspace.observer?.commandBegins(command, null);
     this.#events.progressed();
     this.innerCalls.began(command, args, dbIndex, outerIsScript);
+    if (this.#readsReport !== null) this.#trackKeys(command, args);
     this.#depth++;
     this.#isScript = command.group === "scripting";
     this.#isOfScript = outerIsScript;
@@ -267,7 +308,8 @@ export class Execution implements DataContext {
     const retried = this.#retried;
     this.#waiterId = retried === null ? this.#newWaiterId() : retried.id;
     if (retried !== null) return;
-    const waiter = new Waiter(this.#waiterId, this.dbIndex, wait, this.#isRead ? nobody : this.caller);
+    const caller = this.#isRead ? { ...nobody, user: this.#reader } : this.caller;
+    const waiter = new Waiter(this.#waiterId, this.dbIndex, wait, caller);
     this.keyspace.waiters.add(waiter);
   }
 
@@ -303,6 +345,18 @@ export class Execution implements DataContext {
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** As in Redis, a script counts by the commands that it calls, and not by the keys that it is given. */
+  #trackKeys(command: DataCommand, args: readonly string[]): void {
+    if (command.runsOthers === true || !command.flags.includes("readonly")) return;
+    for (const at of keysOf(command, args)) this.tracked(args[at] ?? "");
+  }
+
+  #endReport(): void {
+    this.#readsReport?.endReads(this.keyspace);
+    this.#readsReport = null;
+    this.#reported = null;
+  }
 
   #performWithinLimit(call: Call): void {
     const { command, args, caller } = call;
@@ -381,12 +435,16 @@ export class Execution implements DataContext {
     this.nowMs = this.keyspace.clockMs;
   }
 
-  #begin({ command, dbIndex, caller }: Call, reply: Reply): void {
+  #begin(call: Call, reply: Reply): void {
+    const { command, dbIndex, caller, report } = call;
+    const hasHeardCalls = command.runsOthers === true && reply !== noReply;
     this.keyspace.observer?.commandBegins(command, reply);
     this.#seeded = false;
     this.#isScript = command.group === "scripting";
     this.#isOfScript = false;
-    this.innerCalls = reply === noReply ? unheardCalls : this.#events.innerCalls();
+    this.innerCalls = hasHeardCalls ? this.#events.innerCalls() : unheardCalls;
+    this.#reported = hasHeardCalls ? call : null;
+    this.#readsReport = report?.wantsReads === true ? report : null;
     this.#waiterId = 0;
     this.caller = caller;
     this.#someDatabaseIsFull = caller.noMemory;
@@ -419,6 +477,7 @@ export class Execution implements DataContext {
     const { wait, dbIndex, caller } = waiter;
     const found = this.commands.lookup(wait.args);
     if (found.kind === "error" || found.command.scope !== "data") return;
+    if (this.#endIfDenied(waiter, found)) return;
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
     const reply = this.#events.waiting.replyTo(waiter.id);
     this.#retried = waiter;
@@ -431,12 +490,26 @@ export class Execution implements DataContext {
     this.keyspace.waiters.remove(waiter);
     this.#events.waiting.resolved(waiter.id);
   }
+
+  /** The user may have lost permissions while the command waited. Decided from replicated state, so alike on all replicas. */
+  #endIfDenied({ id, isShared, caller, wait: { args } }: Waiter, found: FoundCommand): boolean {
+    if (isShared && this.keyspace.level < redis8Level) return false;
+    // The log does not name the default user.
+    const name = caller.user || defaultUserName;
+    const user = restrictedUser(name, usersOf(this.keyspace.definitions, this.commands));
+    const denial = user === null ? null : denialFor(user, found, args);
+    if (denial === null) return false;
+    this.#events.waiting.denied(id, { context: "toplevel", denial, found, args });
+    return this.end(id, (reply) => reply.error(denial.text));
+  }
 }
 
 export interface ReadOptions {
   readonly nowMs: number;
   /** Keys that are read are not noted as accessed. */
   readonly noTouch?: boolean;
+  /** Whose permissions count if the read has to wait; the default user's when left out. */
+  readonly user?: string;
 }
 
 /** Whether the command that becomes the shared waiter `waiterId` comes after `keyspace`, the state at `appliedIndex`. */

@@ -1,7 +1,13 @@
 // A node that belongs to a cluster, at work: its replica, its links to the others, and the conclusions that are drawn
 // when role, leader or membership change. It begins with the node's files and ends when the node leaves or stops.
 
-import { explainedWaitsLevel, sessionsLevel, sharedSettingsLevel, snapshotLevel } from "../base/version.ts";
+import {
+  explainedWaitsLevel,
+  redis8Level,
+  sessionsLevel,
+  sharedSettingsLevel,
+  snapshotLevel,
+} from "../base/version.ts";
 import { usersOf } from "../commands/acl/users.ts";
 import type { ExecutionEvents } from "../commands/execution.ts";
 import { noStanding } from "../peer/heartbeats/busy-messages.ts";
@@ -32,6 +38,7 @@ import { HaltRecovery } from "./halt-recovery.ts";
 import { ApplyGuard } from "./replica/apply-guard.ts";
 import { LeaderLimits } from "./leader-limits.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
+import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import { LogRoom } from "./replica/log-room.ts";
@@ -80,6 +87,7 @@ export class ClusterMember {
   readonly unheard: UnheardAnswers;
   readonly copyWaits: CopyWaits;
   readonly followerReads: FollowerReads;
+  readonly catchUp: CatchUp;
   readonly compactor: Compactor;
   readonly exchange: SnapshotExchange;
   readonly lending: SnapshotLending;
@@ -159,22 +167,13 @@ export class ClusterMember {
     });
     this.lending = new SnapshotLending({ ...options, worker: options.snapshotWorker, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
-    this.proxyOrigin = new ProxyOrigin({
-      node: nodeId,
-      firstId: random.below(requestIdsMax),
-      clock,
-      state: this.replica.stateMachine,
-      term: () => (this.level >= sessionsLevel ? this.raft.currentTerm : 0),
-      send: (to, request) => this.transport.sendProxyRequest(to, request),
-      closeClient: (to, clientId) => this.transport.sendProxyClientClosed(to, clientId),
-      waiting: this.#blocked,
-      unheard: this.unheard,
-    });
+    this.proxyOrigin = this.#newProxyOrigin();
     this.replica.stateMachine.passed = this.proxyOrigin;
     this.proxyTarget = this.#newProxyTarget();
     this.#followerMode = config.watch("follower-mode");
     config.onChange("follower-mode", () => this.#changed());
     this.followerReads = new FollowerReads(this, clock);
+    this.catchUp = new CatchUp({ ...options, member: this });
     this.readIndexService = new ReadIndexService(this, clock);
     followOptions(config, this.raft, linkOptions);
     onLinksEncrypted(config, () => this.#stopped || this.transport.closePlainLinks());
@@ -190,6 +189,22 @@ export class ClusterMember {
       },
       sendOn: (givenBack, done) => this.sharding.sendOn(givenBack, done),
       forget: (requester) => this.proxyOrigin.forget(requester),
+    });
+  }
+
+  #newProxyOrigin(): ProxyOrigin {
+    const { clock, random } = this.#options;
+    return new ProxyOrigin({
+      node: this.id,
+      firstId: random.below(requestIdsMax),
+      clock,
+      state: this.replica.stateMachine,
+      term: () => (this.level >= sessionsLevel ? this.raft.currentTerm : 0),
+      send: (to, request) => this.transport.sendProxyRequest(to, request),
+      sendsReports: () => this.level >= redis8Level,
+      closeClient: (to, clientId) => this.transport.sendProxyClientClosed(to, clientId),
+      waiting: this.#blocked,
+      unheard: this.unheard,
     });
   }
 
@@ -275,8 +290,9 @@ export class ClusterMember {
           this.wake();
           this.#dataLoading.applied();
           this.ticks.forWaiters();
-          this.#users.follow(this.replica.stateMachine);
+          this.#followUsers();
           this.followerReads.applied();
+          this.catchUp.applied();
           if (this.disposition === "wait") this.#changed();
           this.#limits.look();
           this.sharding.look();
@@ -286,13 +302,19 @@ export class ClusterMember {
           this.#loading?.cancel();
           this.compactor.abandon();
           this.administration.restored();
-          this.#users.follow(this.replica.stateMachine);
+          this.#followUsers();
           this.proxyOrigin.restored();
           this.#blocked.restored(this.replica.stateMachine);
         },
         failed: (error) => events.failed(error),
       },
     });
+  }
+
+  #followUsers(): void {
+    if (!this.#users.follow(this.replica.stateMachine)) return;
+    this.raft.announceCommit();
+    this.followerReads.usersChanged();
   }
 
   /** Takes up work. A cluster of one serves as soon as this returns. */
@@ -315,7 +337,7 @@ export class ClusterMember {
       if (outcome instanceof Error) return events.failed(outcome);
       snapshots.noteChecksum(outcome.size.checksum);
       stateMachine.restore(outcome);
-      this.#users.follow(this.replica.stateMachine);
+      this.#followUsers();
       logger.notice(`Loaded the snapshot at entry ${snapshot.point.index}`);
       this.settle();
     });
@@ -325,6 +347,7 @@ export class ClusterMember {
   stop(): void {
     this.#stopped = true;
     this.ticks.stop();
+    this.catchUp.stop();
     this.#loading?.cancel();
     this.exchange.stop();
     this.lending.stop();
@@ -473,6 +496,7 @@ export class ClusterMember {
     this.#noticeMembers();
     this.administration.leaderMayHaveChanged();
     this.followerReads.changed();
+    this.catchUp.changed();
     this.readIndexService.settle();
     const before = this.disposition;
     this.disposition = this.#currentDisposition();
@@ -482,7 +506,15 @@ export class ClusterMember {
   }
 
   get #canServe(): boolean {
-    return this.raft.canServe && !this.raft.isTransferring && !this.isReplaying && !this.replica.isThrottled;
+    // Permissions are checked by the applied state: it must have all that earlier leaders have acknowledged.
+    const hasCaughtUp = this.replica.stateMachine.appliedTerm === this.raft.currentTerm;
+    return (
+      hasCaughtUp &&
+      this.raft.canServe &&
+      !this.raft.isTransferring &&
+      !this.isReplaying &&
+      !this.replica.isThrottled
+    );
   }
 
   get #proxyStanding(): "serve" | "wait" | "refuse" {

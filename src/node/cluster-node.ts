@@ -363,6 +363,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     executeOn(this.#member?.replica.stateMachine, args, reply, this.#options);
   }
 
+  catchUp(done: () => void): boolean {
+    return this.#member !== null && this.#present().catchUp.wait(done);
+  }
+
   get sharesSettings(): boolean {
     return this.#member !== null && this.#member.level >= sharedSettingsLevel;
   }

@@ -16,6 +16,7 @@ export interface PeerListenerOptions {
   /** Only `trace` has to exist when the listener is made. */
   readonly member: Pick<
     ClusterMember,
+    | "catchUp"
     | "followerReads"
     | "isStopped"
     | "proxyOrigin"
@@ -59,10 +60,12 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
     },
     readIndexAnswered: (from, answer) => {
       member.followerReads.receive(from, answer);
+      member.catchUp.receive(from, answer);
       events.repliesWritten();
     },
     proxyLinkDown: (id) => {
       member.followerReads.linkLost(id);
+      member.catchUp.linkLost(id);
       member.proxyOrigin.linkLost(id);
       events.repliesWritten();
     },

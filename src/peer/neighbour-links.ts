@@ -12,7 +12,14 @@ import type { NodeId } from "../raft/types.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
 import { type Frame, frameType } from "./frame.ts";
 import { Handshake, type HandshakeOwner } from "./handshake.ts";
-import { type Hello, type PeerAddress, peerVersionOf, refusals, versionSpoken } from "./hello.ts";
+import {
+  type Hello,
+  levelOfVersion,
+  type PeerAddress,
+  peerVersionOf,
+  refusals,
+  versionSpoken,
+} from "./hello.ts";
 import type { ProxySession } from "./incoming-link.ts";
 import { Link, type LinkOwner } from "./link.ts";
 import { PeerTrace } from "./peer-trace.ts";
@@ -104,6 +111,11 @@ export class NeighbourLinks {
   /** The node behind the link is of a build that takes no commands of other shards' clients. */
   isTooOld(to: number): boolean {
     return this.#byNumber.get(to)?.isTooOld === true;
+  }
+
+  /** The feature level that both ends of the link have, once it is open; 0 without such a link. */
+  levelOf(to: number): number {
+    return this.#byNumber.get(to)?.level ?? 0;
   }
 
   /** False when the request surely was not and will not be sent; the link is opened then if it was not. */
@@ -210,6 +222,10 @@ class OutgoingNeighbour implements HandshakeOwner, LinkOwner {
     this.link?.discard();
     this.link = null;
     this.sender = null;
+  }
+
+  get level(): number {
+    return levelOfVersion(this.#version);
   }
 
   send(request: ProxyRequest): boolean {

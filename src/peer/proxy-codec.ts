@@ -2,12 +2,14 @@
 // It knows how they lie in a frame's body, not what a command means. Several of them, those of one turn, share a frame;
 // its header is [number of items].
 //
-//   request   u8 kind = 0, f64 requestId, f64 clientId, u16 dbIndex, u8 protocol, u8 noTouch, u16 + user, u32 argc, argc × (u32 + bytes)
+//   request   u8 kind = 0, f64 requestId, f64 clientId, u16 dbIndex, u8 protocol, u8 flags, u16 + user, u32 argc, argc × (u32 + bytes)
 //             u8 kind = 2, f64 term, and the same               valid in that term only, and to be found in the log
 //   closed    u8 kind = 1, f64 clientId                          the client is gone: nobody waits for its answers
 //
-//   response  u8 kind, f64 requestId, u32 + bytes: of the reply (kind 0), of what waits (kind 3); none for the other kinds
+//   response  u8 kind, f64 requestId, u32 + bytes: of the reply (kind 0), of what waits (kind 3), of a report (kind 4); none for
+//             the other kinds
 //
+// The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10).
 // Numbers are little-endian; "u16 + user" is a length and that many bytes. Strings are byte strings (one char per byte,
 // below 256), written as those bytes: UTF-8 would double every byte from 128 on.
 
@@ -28,6 +30,8 @@ export interface ProxyRequest {
   readonly protocol: 2 | 3;
   /** CLIENT NO-TOUCH is on. */
   readonly noTouch: boolean;
+  /** What the sender wants to be told before the reply (commands/call-report.ts); nothing when left out. */
+  readonly report?: "denials" | "reads" | undefined;
   /** The name of the user whose permissions count; a byte string below 65,536 bytes. */
   readonly user: string;
   /** Name and arguments; byte strings. At least one. */
@@ -52,12 +56,15 @@ export type ProxyResponse =
   /** Executed, not executed, or yet to be executed: nobody can tell. */
   | { readonly kind: "unknownOutcome"; readonly requestId: number }
   /** The command waits for a key, and will be answered some time; `bytes` are what the node says of it. */
-  | { readonly kind: "waits"; readonly requestId: number; readonly bytes: Uint8Array };
+  | { readonly kind: "waits"; readonly requestId: number; readonly bytes: Uint8Array }
+  /** Comes right before the reply, if the request has asked for it and there is something to tell. */
+  | { readonly kind: "report"; readonly requestId: number; readonly bytes: Uint8Array };
 
 const requestKind = 0;
 const clientClosedKind = 1;
 const termRequestKind = 2;
-const responseKinds = ["reply", "notExecuted", "unknownOutcome", "waits"] as const;
+const responseKinds = ["reply", "notExecuted", "unknownOutcome", "waits", "report"] as const;
+const reportKinds = [undefined, "denials", "reads"] as const;
 const userBytesMax = 0xffff;
 const lengthMax = 0xffff_ffff;
 
@@ -94,7 +101,7 @@ export class ProxyBatch {
     this.#double(request.clientId);
     this.#uint16(request.dbIndex);
     this.#uint8(request.protocol);
-    this.#uint8(request.noTouch ? 1 : 0);
+    this.#uint8((request.noTouch ? 1 : 0) + 2 * reportKinds.indexOf(request.report));
     this.#uint16(request.user.length);
     this.#bytesOf(request.user);
     this.#uint32(request.args.length);
@@ -200,7 +207,8 @@ export function decodeResponses(
     const requestId = reader.id("requestId");
     const bytes = reader.bytes(reader.uint32());
     if (kind === undefined) reader.fail("a response of unknown kind");
-    else if (kind === "reply" || kind === "waits") responses.push({ kind, requestId, bytes });
+    else if (kind === "reply" || kind === "waits" || kind === "report")
+      responses.push({ kind, requestId, bytes });
     else if (bytes.length > 0) reader.fail(`bytes in a response of kind ${kind}`);
     else responses.push({ kind, requestId });
   }
@@ -223,13 +231,15 @@ function readRequest(reader: BodyReader, term: Term): ProxyRequest {
   const clientId = reader.id("clientId");
   const dbIndex = reader.uint16();
   const protocol = readProtocol(reader);
-  const noTouch = readFlag(reader);
+  const flags = readFlags(reader);
+  const noTouch = (flags & 1) === 1;
+  const report = reportKinds[flags >>> 1];
   const user = reader.text(reader.uint16());
   const argCount = reader.uint32();
   if (argCount === 0) reader.fail("a request without a command");
   const args: string[] = [];
   while (args.length < argCount && reader.error === null) args.push(reader.text(reader.uint32()));
-  return { kind: "request", requestId, clientId, dbIndex, protocol, noTouch, user, args, term };
+  return { kind: "request", requestId, clientId, dbIndex, protocol, noTouch, report, user, args, term };
 }
 
 function readTerm(reader: BodyReader): Term {
@@ -238,10 +248,10 @@ function readTerm(reader: BodyReader): Term {
   return term;
 }
 
-function readFlag(reader: BodyReader): boolean {
+function readFlags(reader: BodyReader): number {
   const flag = reader.uint8();
-  if (flag > 1) reader.fail(`flag ${flag} is unknown`);
-  return flag === 1;
+  if (flag >= 2 * reportKinds.length) reader.fail(`flag ${flag} is unknown`);
+  return flag;
 }
 
 function readProtocol(reader: BodyReader): 2 | 3 {

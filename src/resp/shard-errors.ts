@@ -4,6 +4,10 @@ const nodeNameLength = 40;
 
 export const shardErrors = {
   crossSlot: "CROSSSLOT Keys in request don't hash to the same slot",
+  sortByOtherSlots:
+    "ERR BY option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.",
+  sortGetOtherSlots:
+    "ERR GET option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.",
   slotOutOfRange: "ERR Invalid or out of range slot",
   slotRangesOverlap: "ERR Slot ranges in migrations overlap",
   noSlotRanges: "ERR No slot ranges specified",

@@ -14,6 +14,7 @@ import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
+import { CatchUpWaits } from "./client/catch-up-waits.ts";
 import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
 import { Lanes } from "./client/lanes.ts";
@@ -50,6 +51,7 @@ export class Router {
   readonly #config: Config;
   readonly #clock: Clock;
   readonly pause: Pause;
+  readonly #catchUp: CatchUpWaits;
   readonly #leftBehind: LeftBehind;
   readonly #isClusterEnabled: boolean;
   readonly #followerMode: () => "redirect" | "proxy" | "auto";
@@ -66,6 +68,7 @@ export class Router {
     this.#config = options.config;
     this.#clock = options.clock;
     this.pause = new Pause(options.clock);
+    this.#catchUp = new CatchUpWaits(options.node);
     this.#isClusterEnabled = options.config.get("cluster-enabled");
     this.#leftBehind = new LeftBehind(options.clock, this.#isClusterEnabled);
     this.#followerMode = options.config.watch("follower-mode");
@@ -83,8 +86,8 @@ export class Router {
     const pending = pendingCount(client);
     if (found.kind === "error") return pending === 0 && this.#reject(client, sent, found.text);
     const mayRun = client.access.isUnrestricted && !found.isForNodes;
-    const refusal = mayRun ? null : client.access.refusalOf(found, sent, pending === 0);
-    if (refusal !== null) return pending === 0 && this.#reject(client, sent, refusal);
+    const refusal = mayRun ? null : client.access.refusalOf(found, sent, false);
+    if (refusal !== null) return pending === 0 && this.#deny(client, found, sent);
     const restriction = client.inbox.isRestricted ? restrictionOf(client, found) : null;
     if (restriction !== null) return pending === 0 && this.#reject(client, sent, restriction);
     const args = found.beforeLogging === null ? sent : found.beforeLogging(sent);
@@ -94,6 +97,7 @@ export class Router {
       return pending < pendingPerClientMax && this.#execute(client);
     if (found.command.scope === "local") {
       if (pending > 0) return found.command === multi && openBehindRequests(client, args);
+      if (this.#catchUp.holds(client, found.command, args)) return false;
       if (found.command.group === "cluster") client.followsRedirects = this.#isClusterEnabled;
       const forwarded = found.command.forward?.(client.context, args) ?? null;
       if (forwarded !== null) return this.#forward(client, { command: found.command, args }, forwarded);
@@ -175,6 +179,7 @@ export class Router {
     const disposition = this.#dispositionFor(client);
     const here = pendingHere(client);
     if (command.runsOthers === true) request.caller = callerOf(client.user, request);
+    client.inbox.tracking?.prepare(request);
     const isTaken = node.neighbours === null ? null : this.#takeAlongLanes(client, requester, request);
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
@@ -272,6 +277,12 @@ export class Router {
     requester.began(request);
     requester.answered(request);
     return true;
+  }
+
+  /** Refuses a command for lack of permission, once this node knows the newest rules. */
+  #deny(client: Client, found: FoundCommand, args: readonly string[]): boolean {
+    if (this.#catchUp.holdsRefusal(client)) return false;
+    return this.#reject(client, args, client.access.refusalOf(found, args, true)!);
   }
 
   /** Refuses what is no proper call, or not for this client now. If that is EXEC, its transaction is over. */

@@ -361,12 +361,12 @@ export class Server implements ServerPort, ClientHost {
   /** `request` came from a client of another node: if it was slow, that node stands for the client. */
   executedFor(nodeId: number, request: Request): void {
     if (this.#isResting) this.#endRest();
-    const { command, args, tookMs, longWait } = request;
+    const { command, tookMs, longWait } = request;
     const { slowCommands } = this.statistics;
     const isSlow = tookMs >= slowCommands.thresholdMs;
     const sender = { address: isSlow || longWait !== null ? this.#addressOf(nodeId) : "", name: "" };
     if (command.runsOthers === true) this.innerCalls.outerEnded(sender);
-    if (longWait !== null) slowCommands.noteWait(sender, args, longWait);
+    if (longWait !== null) slowCommands.noteWait(sender, request, longWait);
     if (isSlow) this.statistics.noteSlow(sender, request);
   }
 

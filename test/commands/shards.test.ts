@@ -3,6 +3,12 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { ArrivedKeys, pieceOf } from "../../src/commands/shards/key-copies.ts";
+import { redis8Level } from "../../src/base/version.ts";
+import { needsOneShard } from "../../src/commands/shards/ownership.ts";
+import type { DataCommand } from "../../src/commands/command.ts";
+import { CommandTable } from "../../src/commands/table.ts";
+import { shardErrors } from "../../src/resp/shard-errors.ts";
+import { eventsOf } from "../../src/server/messaging/key-events.ts";
 import { Shard } from "../../src/shards/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
@@ -111,4 +117,47 @@ test("words of unions that are not meant for what has become of a shard are void
   expect(run("leave", "two")).toContain("owns slots");
   expect(run("part", "two", "one")).toBe("OK");
   expect(run("what", "two")).toContain("syntax");
+});
+
+test("SORT refuses patterns that may form keys of other slots, as Redis 8 does", () => {
+  const harness = shardWithout();
+  harness.run("RPUSH {a}l 1 2");
+  harness.run("MSET {a}w1 9 {a}w2 8");
+  harness.keyspace.level = redis8Level;
+  const sort = new CommandTable().find("sort") as DataCommand;
+  const check = (options: string, error: string | null): void => {
+    for (const line of [`SORT {a}l ${options}`, `SORT_RO {a}l ${options}`]) {
+      if (error === null) expect(harness.run(line)).not.toStartWith("(error)");
+      else expect(harness.run(line)).toBe(`(error) ${error}`);
+    }
+    expect(
+      needsOneShard(new CommandTable(), { command: sort, args: `SORT {a}l ${options}`.split(" ") }),
+    ).toBe(error !== null);
+  };
+  for (const pattern of ["w*", "{a*}", "{b}*", "*{a}", "{}{a}*"])
+    check(`BY ${pattern}`, shardErrors.sortByOtherSlots);
+  for (const pattern of ["x", "x* BOGUS", "?{a}*"]) check(`GET ${pattern}`, shardErrors.sortGetOtherSlots);
+  for (const options of ["BY nosort", "BY #", "GET #", "GET {a}x", "GET {a}*->f", "GET {a}?*"])
+    check(options, null);
+  expect(harness.run("SORT {a}l BY {a}w*")).toBe('1) "2"\n2) "1"');
+  harness.keyspace.level = redis8Level - 1;
+  expect(harness.run("SORT {a}l BY w*")).toBe('1) "1"\n2) "2"');
+});
+
+test("a key that arrives with its slot causes the keyspace events that it does in Redis Cluster", () => {
+  const [source, target] = [new CommandHarness(), new CommandHarness()];
+  source.run("SET k v EX 100");
+  const events: string[] = [];
+  target.keyspace.observer = {
+    commandBegins: () => undefined,
+    databaseChanged: () => undefined,
+    keyMissed: () => undefined,
+    keyChanged: (change, _db, _key, name) =>
+      eventsOf(change, name, { name: "raft.move", group: "raft" }, (_class, event) => events.push(event)),
+  };
+  target.keyspace.beginEntry(target.nowMs);
+  const arrived = new ArrivedKeys();
+  arrived.follow([pieceOf(source.keyspace, [{ dbIndex: 0, key: "k" }]).texts]);
+  arrived.moveTo(target.keyspace);
+  expect(events).toEqual(["new", "restore"]);
 });

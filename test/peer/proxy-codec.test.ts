@@ -136,7 +136,7 @@ describe("responses", () => {
       expect(decodeResponses([responses.length], body.subarray(0, length))).toBeString();
     }
     const unknown = Buffer.from(encodeResponses([{ kind: "notExecuted", requestId: 1 }]));
-    unknown[0] = 4;
+    unknown[0] = 5;
     expect(decodeResponses([1], unknown)).toBe("a response of unknown kind");
     const withBytes = Buffer.from(
       encodeResponses([{ kind: "reply", requestId: 1, bytes: Buffer.from("+OK\r\n") }]),

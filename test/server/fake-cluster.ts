@@ -201,6 +201,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     );
   }
 
+  catchUp(): boolean {
+    return false;
+  }
+
   askLeader(args: readonly string[], done: (error: string | null) => void): void {
     this.#take(`leader: ${args.join(" ")}`, done);
   }

@@ -75,7 +75,7 @@ describe("ClientTracking", () => {
     const world = new World();
     const { client, tracked } = world.client();
     const request = read("k");
-    tracked.began(request, []);
+    tracked.began(request);
     tracked.answered(request, true);
     world.change("other");
     world.change("k");
@@ -88,8 +88,8 @@ describe("ClientTracking", () => {
     for (const wish of [{}, { isBroadcast: true }]) {
       const { client, tracked } = world.client(wish);
       const [changed, same] = [read("k"), read("same")];
-      tracked.began(changed, []);
-      tracked.began(same, []);
+      tracked.began(changed);
+      tracked.began(same);
       world.change("k");
       world.tracking.broadcast();
       client.received.length = 0;
@@ -103,7 +103,7 @@ describe("ClientTracking", () => {
     const world = new World();
     const { client, tracked } = world.client();
     const request = read("foreign");
-    tracked.began(request, []);
+    tracked.began(request);
     tracked.answered(request, false);
     expect(client.received).toEqual([["invalidate", ["foreign"]]]);
   });
@@ -113,10 +113,10 @@ describe("ClientTracking", () => {
     const { client, tracked } = world.client({ optIn: true });
     tracked.isCachingGiven = true;
     const first = read("k");
-    tracked.began(first, []);
+    tracked.began(first);
     tracked.cameBack(first);
     const second = read("k");
-    tracked.began(second, []);
+    tracked.began(second);
     tracked.answered(second, true);
     world.change("k");
     expect(client.received).toEqual([["invalidate", ["k"]]]);

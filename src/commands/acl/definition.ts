@@ -30,6 +30,7 @@ const setUser: DataCommand = {
   ],
   scope: "data",
   isLogged: true,
+  isAwaitedHere: true,
   level: sessionsLevel,
   beforeLogging: withHashedPasswords,
   run({ reply, keyspace, commands }, args) {
@@ -65,6 +66,7 @@ const delUser: DataCommand = {
   arguments: [{ name: "username", type: "string", multiple: true }],
   scope: "data",
   isLogged: true,
+  isAwaitedHere: true,
   level: sessionsLevel,
   run({ reply, keyspace }, args) {
     const names = args.slice(2);

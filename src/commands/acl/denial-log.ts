@@ -50,7 +50,7 @@ export class DenialLog {
     this.#entries = [];
   }
 
-  add(given: DeniedAttempt, nowMs: number): void {
+  add(given: DeniedAttempt, nowMs: number, count = 1): void {
     const attempt = {
       ...given,
       object: shortened(given.object, nameBytesMax),
@@ -60,7 +60,7 @@ export class DenialLog {
     const known = this.#entries[at];
     if (known !== undefined) {
       this.#entries.splice(at, 1);
-      known.count++;
+      known.count += count;
       known.client = attempt.client;
       known.updatedAtMs = nowMs;
       this.#entries.unshift(known);
@@ -71,7 +71,7 @@ export class DenialLog {
       id: this.#nextId++,
       createdAtMs: nowMs,
       updatedAtMs: nowMs,
-      count: 1,
+      count,
     });
     this.#entries.length = Math.min(this.#entries.length, this.#entriesMax());
   }

@@ -1,5 +1,5 @@
 // Looking at users and at what they may do: ACL GETUSER, LIST, USERS, WHOAMI, CAT and DRYRUN. All tell what this node goes by now,
-// its requirepass included; what another node has just acknowledged may take it a moment.
+// its requirepass included.
 
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor } from "../../resp/errors.ts";
@@ -11,8 +11,10 @@ import { aclAdminFacts, aclFacts } from "./facts.ts";
 import { denialFor } from "./permission.ts";
 import type { Selector } from "./selector.ts";
 
+const userFacts = { ...aclAdminFacts, readsReplicated: (): boolean => true } as const;
+
 const getUser: LocalCommand = {
-  ...aclAdminFacts,
+  ...userFacts,
   name: "getuser",
   summary: "Lists the ACL rules of a user.",
   since: "6.0.0",
@@ -56,7 +58,7 @@ function writeSelector(reply: Reply, selector: Selector): void {
 }
 
 const list: LocalCommand = {
-  ...aclAdminFacts,
+  ...userFacts,
   name: "list",
   summary: "Dumps the effective rules in ACL file format.",
   since: "6.0.0",
@@ -72,7 +74,7 @@ const list: LocalCommand = {
 };
 
 const users: LocalCommand = {
-  ...aclAdminFacts,
+  ...userFacts,
   name: "users",
   summary: "Lists all ACL users.",
   since: "6.0.0",
@@ -137,7 +139,7 @@ function commandsIn({ commands }: LocalContext, category: string): readonly stri
 }
 
 const dryRun: LocalCommand = {
-  ...aclAdminFacts,
+  ...userFacts,
   name: "dryrun",
   summary: "Simulates the execution of a command by a user, without executing the command.",
   since: "7.0.0",

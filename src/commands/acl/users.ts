@@ -4,8 +4,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { DataContext } from "../context.ts";
-import type { CommandTable, FoundCommand } from "../table.ts";
-import { denialFor } from "./permission.ts";
+import type { CommandTable } from "../table.ts";
 import { defaultUserName, User } from "./user.ts";
 
 /** Built users that nobody has asked for since they were deleted; more than so many are forgotten. */
@@ -88,15 +87,4 @@ export function restrictedUser(name: string, users: Users): User | null {
   if (name === "") return null;
   const user = users.get(name) ?? new User(name);
   return user.isUnrestricted ? null : user;
-}
-
-/** Why the user of this name may not run a command, as an error reply; null when it may. */
-export function refusalFor(
-  users: Users,
-  name: string,
-  found: FoundCommand,
-  args: readonly string[],
-): string | null {
-  const user = restrictedUser(name, users);
-  return user === null ? null : (denialFor(user, found, args)?.text ?? null);
 }

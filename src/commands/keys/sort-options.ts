@@ -13,6 +13,8 @@ import type { Database } from "../../keyspace/database.ts";
 import { stringOf } from "../../keyspace/string-value.ts";
 import { isString } from "../../keyspace/value.ts";
 import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { staysInSlotOf } from "./sort-slots.ts";
 
 export type SortPattern =
   | { readonly kind: "element" }
@@ -24,6 +26,9 @@ export type SortPattern =
       /** null: the key holds a string. */
       readonly field: string | null;
     };
+
+/** Where the keys that patterns form are read. */
+export type PatternKeys = Pick<Database, "read">;
 
 export interface SortOptions {
   /** null: the elements themselves. */
@@ -39,8 +44,13 @@ export interface SortOptions {
   destination: string | null;
 }
 
-/** The options from `args[2]` on; or the text of the error to answer. */
-export function readSortOptions(args: readonly string[], takesStore: boolean): SortOptions | string {
+/** The options from `args[2]` on; or the text of the error to answer. With `isSharded`, patterns must stay in the key's slot. */
+export function readSortOptions(
+  args: readonly string[],
+  takesStore: boolean,
+  isSharded = false,
+): SortOptions | string {
+  const leavesSlot = (at: number): boolean => isSharded && !staysInSlotOf(args[1] ?? "", args[at] ?? "");
   const options: SortOptions = {
     by: null,
     keepsOrder: false,
@@ -67,8 +77,11 @@ export function readSortOptions(args: readonly string[], takesStore: boolean): S
     } else if (word === "by" && left >= 1) {
       options.by = parsePattern(args[++at] ?? "");
       if (options.by.kind !== "key") options.keepsOrder = true;
+      else if (leavesSlot(at)) return shardErrors.sortByOtherSlots;
     } else if (word === "get" && left >= 1) {
-      options.get.push(parsePattern(args[++at] ?? ""));
+      const pattern = parsePattern(args[++at] ?? "");
+      if (pattern.kind !== "element" && leavesSlot(at)) return shardErrors.sortGetOtherSlots;
+      options.get.push(pattern);
     } else if (word === "store" && left >= 1 && takesStore) {
       options.destination = args[++at] ?? "";
     } else return errors.syntax;
@@ -103,7 +116,7 @@ function parsePattern(pattern: string): SortPattern {
 }
 
 /** What `pattern` stands for with `element`; undefined when there is no such value. */
-export function valueFor(db: Database, pattern: SortPattern, element: string): string | undefined {
+export function valueFor(db: PatternKeys, pattern: SortPattern, element: string): string | undefined {
   if (pattern.kind === "element") return element;
   if (pattern.kind === "nothing") return undefined;
   const value = db.read(pattern.before + element + pattern.after)?.value;

@@ -8,8 +8,7 @@ import { sortedRange } from "../../base/sorted-range.ts";
 import { ListValue } from "../../keyspace/collections/list-value.ts";
 import { SetValue } from "../../keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
-import type { Database } from "../../keyspace/database.ts";
-import { type SortOptions, valueFor } from "./sort-options.ts";
+import { type PatternKeys, type SortOptions, valueFor } from "./sort-options.ts";
 
 export type Sortable = ListValue | SetValue | SortedSetValue;
 
@@ -23,7 +22,7 @@ interface Weighed {
 
 /** The elements to return, to a script or not; null when one of all should be sorted by a text that is no number. */
 export function sortedElements(
-  db: Database,
+  db: PatternKeys,
   value: Sortable,
   options: SortOptions,
   isForScript: boolean,

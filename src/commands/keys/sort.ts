@@ -1,17 +1,25 @@
 // SORT and SORT_RO: the elements of a list, a set or a sorted set in order, or what other keys hold for them.
 
-import { collectionsLevel } from "../../base/version.ts";
+import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import { ListValue } from "../../keyspace/collections/list-value.ts";
 import { SetValue } from "../../keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import type { Value } from "../../keyspace/value.ts";
 import { errors } from "../../resp/errors.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { storeCollection } from "../typed-entry.ts";
 import { sortsElements } from "../costs/sorting.ts";
-import { readSortOptions, type SortOptions, storePosition, valueFor } from "./sort-options.ts";
+import {
+  type PatternKeys,
+  readSortOptions,
+  type SortOptions,
+  storePosition,
+  valueFor,
+} from "./sort-options.ts";
 import { type Sortable, sortedElements } from "./sort-order.ts";
 
 const patternKeys: KeySpec = {
@@ -80,8 +88,9 @@ const sort = {
     ...sortArguments,
     { name: "destination", type: "key", token: "STORE", optional: true, keySpecIndex: 2 },
   ],
+  needsOneShard,
   run(context, args) {
-    runSort(context, args, readSortOptions(args, true));
+    runSort(context, args, readSortOptions(args, true, isSharded(context)), context.db);
   },
 } as const satisfies DataCommand;
 
@@ -98,21 +107,47 @@ const sortRo = {
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [oneKey(1, "RO", "access"), patternKeys],
   arguments: sortArguments,
+  needsOneShard,
   run(context, args) {
-    runSort(context, args, readSortOptions(args, false));
+    const keys = context.isTracked ? trackedKeys(context) : context.db;
+    runSort(context, args, readSortOptions(args, false, isSharded(context)), keys);
   },
 } as const satisfies DataCommand;
 
 export const sortCommands: readonly Command[] = [sort, sortRo];
 
-function runSort(context: DataContext, args: readonly string[], options: SortOptions | string): void {
+/** Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
+function isSharded({ keyspace, isLogged }: DataContext): boolean {
+  return keyspace.shard !== null && (!isLogged || keyspace.level >= redis8Level);
+}
+
+function needsOneShard(args: readonly string[]): boolean {
+  const options = readSortOptions(args, true, true);
+  return options === shardErrors.sortByOtherSlots || options === shardErrors.sortGetOtherSlots;
+}
+
+function trackedKeys(context: DataContext): PatternKeys {
+  return {
+    read(key) {
+      context.tracked(key);
+      return context.db.read(key);
+    },
+  };
+}
+
+function runSort(
+  context: DataContext,
+  args: readonly string[],
+  options: SortOptions | string,
+  keys: PatternKeys,
+): void {
   const { reply, db } = context;
   if (typeof options === "string") return reply.error(options);
   const value = db.read(args[1] ?? "")?.value;
   if (value !== undefined && !isSortable(value)) return reply.error(errors.wrongType);
-  const elements = value === undefined ? [] : sortedElements(db, value, options, context.isForScript);
+  const elements = value === undefined ? [] : sortedElements(keys, value, options, context.isForScript);
   if (elements === null) return reply.error(errors.sortScoreInvalid);
-  if (options.destination === null) answerSorted(context, elements, options);
+  if (options.destination === null) answerSorted(reply, keys, elements, options);
   else storeSorted(context, elements, options, options.destination);
 }
 
@@ -120,7 +155,12 @@ function isSortable(value: Value): value is Sortable {
   return value instanceof ListValue || value instanceof SetValue || value instanceof SortedSetValue;
 }
 
-function answerSorted({ reply, db }: DataContext, elements: readonly string[], { get }: SortOptions): void {
+function answerSorted(
+  reply: Reply,
+  db: PatternKeys,
+  elements: readonly string[],
+  { get }: SortOptions,
+): void {
   reply.array(elements.length * Math.max(1, get.length));
   for (const element of elements) {
     if (get.length === 0) reply.bulk(element);

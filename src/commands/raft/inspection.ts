@@ -4,7 +4,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
-import { forwardedReset, forwardedSet, runReset, runSet } from "../server/settings.ts";
+import { forwardedReset, forwardedSet, matchesShared, runReset, runSet } from "../server/settings.ts";
 import { isWord } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 
@@ -47,6 +47,8 @@ const config: LocalCommand = {
       ],
     },
   ],
+  readsReplicated: (context, args) =>
+    isWord(args[1] as string, "get") && matchesShared(context, args.slice(2)),
   forward(context, args) {
     const word = args[1] as string;
     if (isWord(word, "set") && args.length === 4) return forwardedSet(context, args.slice(2));

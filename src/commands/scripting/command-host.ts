@@ -162,7 +162,10 @@ export class CommandHost implements ScriptHost {
   #refusal(found: FoundCommand, args: readonly string[]): string | null {
     if (found !== this.#allowed && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
     const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args);
-    if (denial !== null) return errorFor.scriptNotPermitted(denial.text);
+    if (denial !== null) {
+      this.#context?.denied({ context: "lua", denial, found, args });
+      return errorFor.scriptNotPermitted(denial.text);
+    }
     if (this.#rights.isReadOnly && found.isWrite) return errors.scriptReadOnly;
     if (
       this.#context?.caller.noMemory === true &&

@@ -3,7 +3,7 @@
 
 import type { Command, LocalCommand } from "../command.ts";
 import { helpSubcommand } from "../help.ts";
-import { forwardedSet, runSet } from "./settings.ts";
+import { forwardedSet, matchesShared, runSet } from "./settings.ts";
 
 const get: LocalCommand = {
   name: "get",
@@ -17,6 +17,7 @@ const get: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "parameter", type: "string", multiple: true }],
   scope: "local",
+  readsReplicated: (context, args) => matchesShared(context, args.slice(2)),
   run({ reply, config }, args) {
     const found = config.getMatching(args.slice(2));
     reply.map(found.length);
@@ -66,6 +67,7 @@ const rewrite: LocalCommand = {
   arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   scope: "local",
+  readsReplicated: () => true,
   run({ reply, server }) {
     const error = server.rewriteConfig();
     if (error === null) reply.ok();

@@ -115,6 +115,11 @@ export function runReset({ reply, client, cluster }: LocalContext, name: string)
   );
 }
 
+/** Whether one of the patterns of CONFIG GET matches an option of the cluster. */
+export function matchesShared({ config }: LocalContext, patterns: readonly string[]): boolean {
+  return config.getMatching(patterns).some(([name]) => sharedOption(name) !== undefined);
+}
+
 function sharedOption(name: string): NamedRow | undefined {
   const row = findOption(name);
   return row?.scope === "cluster" ? row : undefined;

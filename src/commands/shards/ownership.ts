@@ -50,7 +50,12 @@ function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallS
 
 /** Whether a call that a cluster of one shard has carried out would be refused by one of several, wherever its keys are. */
 export function needsOneShard(commands: CommandTable, call: SlottedCall): boolean {
-  return call.command.isForOneShard === true || slotOfCall(commands, call) === "several";
+  const { command, args } = call;
+  return (
+    command.isForOneShard === true ||
+    command.needsOneShard?.(args) === true ||
+    slotOfCall(commands, call) === "several"
+  );
 }
 
 /** How a client is told of other nodes. */

@@ -102,8 +102,10 @@ function execute(context: DataContext, args: readonly string[]): void {
     const denial = restricted === null ? null : denialFor(restricted, found, call.args);
     if (command.scope !== "data" || isForNodes || (isWrite && !mayWrite)) {
       reply.error(errorFor.unknownCommand(call.args));
-    } else if (denial !== null) reply.error(errorFor.permissionLost(denial.reason));
-    else budget.execute({ command, args: call.args }, call.dbIndex, reply);
+    } else if (denial !== null) {
+      context.denied({ context: "multi", denial, found, args: call.args });
+      reply.error(errorFor.permissionLost(denial.reason));
+    } else budget.execute({ command, args: call.args }, call.dbIndex, reply);
   }
 }
 

@@ -170,6 +170,11 @@ export class FollowerReads {
     this.#takeBack(null);
   }
 
+  /** The reads here were permitted by older rules: they are dispatched again. */
+  usersChanged(): void {
+    this.#takeBack(null);
+  }
+
   /** The link to `id` is lost, with the question or its answer. */
   linkLost(id: NodeId): void {
     if (id === this.#leaderId) this.#takeBack(null);

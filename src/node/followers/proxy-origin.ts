@@ -23,6 +23,7 @@ import type { PassedWrites, StateMachine } from "../replica/state-machine.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
 import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/waiting-call.ts";
 import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
+import { decodeReport } from "./report-codec.ts";
 
 export interface ProxyOriginOptions {
   readonly node: NodeId;
@@ -32,6 +33,8 @@ export interface ProxyOriginOptions {
   readonly term: () => Term;
   /** False when the request surely was not and will not be sent. */
   readonly send: (to: NodeId, request: ProxyRequest) => boolean;
+  /** Whether node `to` understands a request for a report. */
+  readonly sendsReports: (to: NodeId) => boolean;
   /** Tells the leader that a client number is used no more. */
   readonly closeClient: (to: NodeId, clientId: number) => void;
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
@@ -126,6 +129,7 @@ export class ProxyOrigin implements PassedWrites {
       dbIndex: request.dbIndex,
       protocol: requester.reply.protocol,
       noTouch: requester.noTouch,
+      report: this.#reportWanted(request, leader),
       user: requester.user,
       args: request.args,
     });
@@ -163,6 +167,11 @@ export class ProxyOrigin implements PassedWrites {
       this.#keepReturned(request);
     }
     return true;
+  }
+
+  #reportWanted({ report }: Request, leader: NodeId): ProxyRequest["report"] {
+    if (!this.#options.sendsReports(leader)) return undefined;
+    return report?.wantsReads === true ? "reads" : "denials";
   }
 
   #newRequestId(): number {
@@ -226,6 +235,7 @@ export class ProxyOrigin implements PassedWrites {
       if (response.kind === "notExecuted") this.#returned(client, response.requestId);
       else if (response.kind === "waits")
         this.#adopt(client, response.requestId, readWaitingCall(response.bytes));
+      else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
       else this.#answer(client, response);
     }
   }
@@ -407,6 +417,7 @@ export class ProxyOrigin implements PassedWrites {
     waiting.waiterId = call.waiterId;
     const answered = (encoded: Uint8Array): void => {
       if (this.#clientByRequest.get(requestId) !== client) return;
+      request.report ??= adopted.report;
       if (client.outstanding[0] === waiting)
         this.#answer(client, { kind: "reply", requestId, bytes: encoded });
       else waiting.reply = encoded;
@@ -417,7 +428,8 @@ export class ProxyOrigin implements PassedWrites {
     };
     const stand = new AdoptedWait(client.requester.reply.protocol, answered, dropped);
     const { command, args, dbIndex, isWrite } = request;
-    this.#options.waiting.add(call.waiterId, new Request(stand, command, args, dbIndex, isWrite));
+    const adopted = new Request(stand, command, args, dbIndex, isWrite);
+    this.#options.waiting.add(call.waiterId, adopted);
   }
 
   #returned(client: OriginClient, requestId: number): void {
@@ -512,6 +524,11 @@ export class ProxyOrigin implements PassedWrites {
   #announceClosed(client: OriginClient): void {
     if (client.leader !== noNode) this.#options.closeClient(client.leader, client.clientId);
   }
+}
+
+function takeReport({ outstanding }: OriginClient, requestId: number, bytes: Uint8Array): void {
+  const reported = outstanding.find((each) => each.requestId === requestId);
+  if (reported !== undefined) reported.request.report = decodeReport(bytes);
 }
 
 /** Whether this node has to run the command before it passes on the leader's answer. An error means that nobody runs it. */

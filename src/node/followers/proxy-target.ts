@@ -4,7 +4,9 @@
 // this node leads but cannot serve for the moment, commands are held here as those of its own clients are: sent back, they
 // would return at once.
 
-import { refusalFor, type Users } from "../../commands/acl/users.ts";
+import { denialFor } from "../../commands/acl/permission.ts";
+import { restrictedUser, type Users } from "../../commands/acl/users.ts";
+import { CallReport, reportDenial } from "../../commands/call-report.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { isUnblocking, type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import type { ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";
@@ -17,6 +19,7 @@ import { Request, type Requester } from "../requests/request.ts";
 import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts";
 import { callerOf } from "../requests/write-admission.ts";
 import { pendingHere } from "../requests/pending-work.ts";
+import { encodeReport } from "./report-codec.ts";
 
 /** What the stand-ins need of the node. */
 export interface ProxyTargetOptions {
@@ -152,6 +155,8 @@ class ProxiedClient implements Requester {
   #waitingSinceMs = Infinity;
   /** It waits for another shard. */
   #isHeld = false;
+  /** Its node asks for reports. */
+  #takesReports = false;
   #refusing = false;
   #closed = false;
 
@@ -182,8 +187,16 @@ class ProxiedClient implements Requester {
     const requestId = this.#requestIds.get(request);
     this.#requestIds.delete(request);
     const bytes = this.reply.takeAll();
-    if (requestId !== undefined && !this.#closed) this.#respond({ kind: "reply", requestId, bytes });
+    if (requestId !== undefined && !this.#closed) {
+      this.#sendReport(requestId, request);
+      this.#respond({ kind: "reply", requestId, bytes });
+    }
     if (this.#waiting.length > 0) this.pump();
+  }
+
+  #sendReport(requestId: number, { report }: Request): void {
+    if (report !== null && this.#takesReports)
+      this.#respond({ kind: "report", requestId, bytes: encodeReport(report) });
   }
 
   /** Tells the follower what it takes to answer its client itself, should this node not be there to do it. */
@@ -262,15 +275,23 @@ class ProxiedClient implements Requester {
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
     const { users, writeRefusal } = this.#options;
     // The follower has asked as well, but may not have heard of the newest rules.
-    const denied = found.isForNodes ? null : refusalFor(users(), item.user, found, item.args);
+    const isOfClient = !found.isForNodes || found.command.runsOthers === true;
+    if (isOfClient && users().get(item.user)?.isEnabled === false)
+      return this.#answerError(item, errors.noAuth);
+    const user = found.isForNodes ? null : restrictedUser(item.user, users());
+    const denied = user === null ? null : denialFor(user, found, item.args);
     const request = new Request(this, found.command, item.args, item.dbIndex, found.isWrite);
+    this.#takesReports = item.report !== undefined;
+    if (item.report === "reads") request.report = new CallReport(true);
     if (found.command.runsOthers === true) request.caller = callerOf(item.user, request);
     this.#isHeld = denied === null && this.#options.holds(request);
     if (this.#isHeld) return false;
     if (denied === null && this.#redirectionOf(request) !== null) return this.#sendBack(item);
     this.user = item.user;
-    const refusal = denied ?? (found.isWrite ? writeRefusal(request) : null);
-    if (refusal !== null) return this.#answerError(item, refusal);
+    if (denied !== null)
+      reportDenial(request, { context: "toplevel", denial: denied, found, args: item.args });
+    const refusal = denied?.text ?? (found.isWrite ? writeRefusal(request) : null);
+    if (refusal !== null) return this.#answerError(item, refusal, request);
     this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
     if (item.term !== 0 && found.isWrite)
@@ -299,8 +320,9 @@ class ProxiedClient implements Requester {
   }
 
   /** False when answers to what went before are still open. */
-  #answerError(item: ProxyRequest, error: string): boolean {
+  #answerError(item: ProxyRequest, error: string, refused?: Request): boolean {
     if (pendingHere(this) > 0) return false;
+    if (refused !== undefined) this.#sendReport(item.requestId, refused);
     this.reply.error(error);
     this.#respond({ kind: "reply", requestId: item.requestId, bytes: this.reply.takeAll() });
     return true;

@@ -230,8 +230,8 @@ export class Reads {
 
   /** Executes a read here and now; `nowMs` is the wall clock. Returns its number as a waiter when its answer is yet to come, else 0. */
   run(request: Request, nowMs: number): number {
-    const { reply, noTouch } = request.requester;
-    return this.#stateMachine.read(request, reply, { nowMs, noTouch });
+    const { reply, noTouch, user } = request.requester;
+    return this.#stateMachine.read(request, reply, { nowMs, noTouch, user });
   }
 
   /** This node leads no more: all reads go back to where they came from, and rounds count anew. */

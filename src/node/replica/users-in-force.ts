@@ -39,16 +39,17 @@ export class UsersInForce {
     usersChanged(this.#definitions);
   }
 
-  /** The state has moved on. */
-  follow({ appliedIndex, definitions }: AppliedDefinitions): void {
+  /** The state has moved on. True if the users may have changed. */
+  follow({ appliedIndex, definitions }: AppliedDefinitions): boolean {
     const revision = definitions.revision("user");
-    if (definitions === this.#definitions && revision === this.#revision) return;
+    if (definitions === this.#definitions && revision === this.#revision) return false;
     const { users, usersChanged } = this.#options;
-    if (appliedIndex < users.found.index) return;
+    if (appliedIndex < users.found.index) return false;
     this.#definitions = definitions;
     this.#revision = revision;
     usersChanged(definitions);
     this.#note(appliedIndex);
+    return true;
   }
 
   #note(index: LogIndex): void {

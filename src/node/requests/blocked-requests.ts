@@ -2,6 +2,7 @@
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
 import type { Clock } from "../../base/clock.ts";
+import { type DeniedCall, reportDenial } from "../../commands/call-report.ts";
 import type { WaitingAnswers } from "../../commands/execution.ts";
 import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import { errors } from "../../resp/errors.ts";
@@ -135,6 +136,11 @@ export class BlockedRequests implements WaitingAnswers {
     if (request === undefined) return noReply;
     this.#unheardReply = this.unheard.isUnheard(request) ? new ReplyBuffer() : null;
     return this.#unheardReply ?? request.requester.reply;
+  }
+
+  denied(waiterId: number, call: DeniedCall): void {
+    const request = this.#requests.get(waiterId);
+    if (request !== undefined) reportDenial(request, call);
   }
 
   resolved(waiterId: number): void {

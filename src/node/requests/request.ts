@@ -1,5 +1,6 @@
 // One command of one client on its way through the node, and the little that the node needs to know of who asked.
 
+import type { CallReport } from "../../commands/call-report.ts";
 import type { DataCommand } from "../../commands/command.ts";
 import { type Call, nobody } from "../../commands/execution.ts";
 import type { CallSlot } from "../../commands/shards/ownership.ts";
@@ -60,6 +61,7 @@ export class Request implements Call {
   /** Whether the command goes into the log. */
   readonly isWrite: boolean;
   slot: CallSlot | null = null;
+  report: CallReport | null = null;
   /** Milliseconds that executing it took; set before it is answered by this node. */
   tookMs = 0;
   /** What the write waited for before that, if it was for long. */

@@ -5,6 +5,7 @@
 // Where a slot is this node knows from its own log, as old as that may be. Whoever is asked in vain says where to go (MOVED), and that counts until the log
 // tells something new.
 
+import { redis8Level } from "../../base/version.ts";
 import { slotOfCall, type SlottedCall } from "../../commands/shards/ownership.ts";
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
@@ -95,6 +96,7 @@ export class NeighbourProxy {
       clock: options.clock,
       term: () => 0,
       send: (to, request) => this.links.send(to, request),
+      sendsReports: (to) => this.links.levelOf(to) >= redis8Level,
       closeClient: (to, clientId) => this.links.closeClient(to, clientId),
       unheard: options.unheard,
     });

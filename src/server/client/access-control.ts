@@ -37,6 +37,12 @@ export interface ClientIdentity {
   readonly isNode: boolean;
 }
 
+interface NotedDenial extends Pick<DeniedAttempt, "kind" | "object" | "user"> {
+  /** By the state of the client when left out. */
+  readonly context?: DeniedAttempt["context"] | undefined;
+  readonly count?: number;
+}
+
 /** What nodes ask of each other. */
 const nodeCommands: ReadonlySet<string> = new Set([
   "raft.bootstrap",
@@ -124,6 +130,10 @@ export class AccessControl implements AccessPort {
       : usersOf(this.#definitions, this.#options.commands).get(name);
   }
 
+  isDefined(name: string): boolean {
+    return this.#definitions.get("user", name) !== undefined;
+  }
+
   /** The first of these who may log in. */
   userAmong(names: readonly string[]): string | undefined {
     return names.find((name) => this.user(name)?.isEnabled === true);
@@ -137,7 +147,7 @@ export class AccessControl implements AccessPort {
   /** Who logs in so; null when that is nobody. */
   identify({ user, password }: Login): ClientIdentity | null {
     const isUser = this.user(user)?.takesPassword(password) === true;
-    const isNode = this.#isClusterLogin(user, password);
+    const isNode = this.isClusterLogin(user, password);
     return isUser || isNode ? { user, isUser, isNode } : null;
   }
 
@@ -171,11 +181,11 @@ export class AccessControl implements AccessPort {
   }
 
   /** Notes for ACL LOG that a client was refused something. */
-  noteDenial(client: ClientPort, attempt: Pick<DeniedAttempt, "kind" | "object" | "user">): void {
+  noteDenial(client: ClientPort, { kind, object, user, context, count = 1 }: NotedDenial): void {
     const { statistics, wallMs } = this.#options;
-    statistics.denied[attempt.kind]++;
-    const context = client.transaction.isOpen ? "multi" : "toplevel";
-    this.denials.add({ ...attempt, context, client: client.describe() }, wallMs());
+    statistics.denied[kind] += count;
+    context ??= client.transaction.isOpen ? "multi" : "toplevel";
+    this.denials.add({ kind, object, user, context, client: client.describe() }, wallMs(), count);
   }
 
   #findDefault(): User {
@@ -185,7 +195,7 @@ export class AccessControl implements AccessPort {
     return user;
   }
 
-  #isClusterLogin(user: string, password: string): boolean {
+  isClusterLogin(user: string, password: string): boolean {
     const { config } = this.#options;
     const known = config.get("cluster-password");
     // Digests have equal lengths, so neither the length nor the content shows in the time that this takes.

@@ -42,7 +42,7 @@ export class Account {
       const failed = this.#out.countErrors() && !this.#host.innerCalls.hasRun;
       return this.ranInstead(sentExec, request, { isFromHere: true, failed });
     }
-    if (longWait !== null) this.#host.statistics.slowCommands.noteWait(this.#client, args, longWait);
+    if (longWait !== null) this.#host.statistics.slowCommands.noteWait(this.#client, request, longWait);
     this.ran(command, args, tookMs);
   }
 

@@ -1,7 +1,8 @@
 // The answers of several commands as one client gets them, such as those of a transaction: some come encoded from the leader,
 // others are written by commands that run here, and may take their time.
 
-import type { PlacedCommand } from "../../commands/context.ts";
+import type { LaterReply, PlacedCommand } from "../../commands/context.ts";
+import { needsCatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
 
 /**
@@ -17,9 +18,14 @@ export function answerInOrder(
   const count = locals.length + encoded.length;
   let at = 0;
   let localsRun = 0;
+  let hasCaughtUp = false;
   const goOn = (): void => {
     while (at < count) {
       const local = locals[localsRun];
+      if (local?.at === at && !hasCaughtUp && needsCatchUp(client.context, local.command, local.args)) {
+        hasCaughtUp = true;
+        if (waitsForCatchUp(client) && client.afterAnswer(goOn)) return;
+      }
       if (local?.at === at) {
         localsRun++;
         runPlaced(client, local);
@@ -30,6 +36,14 @@ export function answerInOrder(
     done();
   };
   goOn();
+}
+
+/** The transaction itself may have changed users, on the leader. */
+function waitsForCatchUp(client: Client): boolean {
+  let later: LaterReply | null = null;
+  const isWaiting = client.context.cluster.catchUp(() => later?.answer(() => undefined));
+  if (isWaiting) later = client.answerLater();
+  return isWaiting;
 }
 
 /** What its client may do can have changed since the command was queued. */

@@ -3,6 +3,7 @@
 
 import type { Denial } from "../../commands/acl/permission.ts";
 import { defaultUserName } from "../../commands/acl/user.ts";
+import type { ReportedDenial } from "../../commands/call-report.ts";
 import type { ClientAccessPort, ClientPort, Login } from "../../commands/context.ts";
 import type { FoundCommand } from "../../commands/table.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -67,14 +68,19 @@ export class ClientAccess implements ClientAccessPort {
   refusalAtExec(found: FoundCommand, args: readonly string[]): string | null {
     const denial = this.#access.denialFor(this.#identity, found, args);
     if (denial === null) return null;
-    this.#note(denial, found, args);
+    this.#note(denial, found, args, "multi");
     return errorFor.permissionLost(denial.reason);
   }
 
-  #note({ reason, position }: Denial, found: FoundCommand, args: readonly string[]): void {
+  /** Notes for ACL LOG what was denied where a command of this client ran. */
+  noteReported(denials: readonly ReportedDenial[]): void {
+    for (const denial of denials) this.#access.noteDenial(this.#client, { ...denial, user: this.user });
+  }
+
+  #note({ reason, position }: Denial, found: FoundCommand, args: readonly string[], context?: "multi"): void {
     if (reason === "pattern") return;
     const object = reason === "command" ? found.fullName : (args[position] as string);
-    this.#access.noteDenial(this.#client, { kind: reason, object, user: this.user });
+    this.#access.noteDenial(this.#client, { kind: reason, object, user: this.user, context });
   }
 
   /** Users have changed: goes by that from now on. False when its own is gone or disabled, and the connection with it. */

@@ -17,7 +17,7 @@ export class ClientWait {
   isForwarding = false;
   /** Has found nothing, and waits for somebody to bring it. */
   isForKeys = false;
-  /** The request that may wait for a key. */
+  /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
   #hasGone = false;
   /** What goes on when the answer is there that is waited for. */
@@ -47,7 +47,8 @@ export class ClientWait {
 
   /** The node has taken `request`. */
   began(request: Request): void {
-    if (request.command.waits?.(request.args) === true) this.#request = request;
+    const { command, args } = request;
+    if (command.isAwaitedHere === true || command.waits?.(args) === true) this.#request = request;
   }
 
   /** The request waits for a key. */

@@ -123,13 +123,14 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** A request of the client is on its way. */
   began(request: Request): void {
-    if (this.tracking !== null) this.tracking.began(request, this.#client.transaction.queued);
+    if (this.tracking !== null) this.tracking.began(request);
   }
 
   /** Its answer has been written; `isFromHere`: from this node's own state, as it is now. */
   answered(request: Request, isFromHere: boolean): void {
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
+    if (request.report !== null) this.#client.access.noteReported(request.report.denials);
   }
 
   /** Another node has run the client's transaction: those who watch are to see of it what is known here. */

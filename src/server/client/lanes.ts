@@ -12,6 +12,7 @@
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
+import { CallReport } from "../../commands/call-report.ts";
 import type { SlottedCall } from "../../commands/shards/ownership.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -212,6 +213,7 @@ export class Lanes {
     const lane = this.#laneTo(way?.shardId ?? "");
     const sent = new Request(lane, command, args, dbIndex, isWrite);
     sent.caller = caller;
+    if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
     sent.slot = place.call.slot ?? null;
     // The answer may be there before this returns.
     place.sent = sent;
@@ -256,6 +258,7 @@ export class Lanes {
       proxiedEnded(this.client);
       request.tookMs = sent?.tookMs ?? 0;
       request.longWait = sent?.longWait ?? null;
+      request.report = sent?.report ?? null;
       if (asker instanceof ForwardedCall || !isFromHere) asker.answeredByLeader(request, encoded);
       else {
         asker.pass(encoded);

@@ -3,25 +3,14 @@
 // A read may be answered by the leader while this node lags behind it, or is ahead of the answer's way here: a change that the
 // answer has yet to show may have been applied, and told of, before the answer arrives. So a read notes when it began, and
 // what has changed since is told of once more, behind the answer. So are all keys of other shards, which nobody may keep.
+// What scripts, transactions and SORT_RO have read is in their reports; without one the client has to empty its cache.
 
-import type { RunnableCommand } from "../../commands/command.ts";
+import { CallReport, readsIndirectly, type ReportedReads } from "../../commands/call-report.ts";
+import type { DataCommand } from "../../commands/command.ts";
 import type { TrackingPort, TrackingWish } from "../../commands/context.ts";
 import { keysOf } from "../../commands/keys-of.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Tracking, TrackingClient } from "./tracking.ts";
-
-interface Read {
-  readonly keys: readonly string[];
-  /** Those that the same transaction may change after it has read them. */
-  readonly rewritten: ReadonlySet<string>;
-  readonly beganAt: number;
-}
-
-/** A command with its arguments. */
-interface CalledCommand {
-  readonly command: RunnableCommand;
-  readonly args: readonly string[];
-}
 
 /** Exists while tracking is on for the client. */
 export class ClientTracking implements TrackingPort {
@@ -36,8 +25,8 @@ export class ClientTracking implements TrackingPort {
   isCachingGiven = false;
   readonly #client: TrackingClient;
   readonly #tracking: Tracking;
-  /** Each read under way that the client may keep the answer of. */
-  readonly #reads = new Map<Request, Read>();
+  /** Each read under way that the client may keep the answer of, and when it began. */
+  readonly #reads = new Map<Request, number>();
   /** Reads that came back unexecuted and begin again: CLIENT CACHING may have been meant for them. */
   #returned = 0;
 
@@ -60,33 +49,43 @@ export class ClientTracking implements TrackingPort {
     this.prefixes = [...this.prefixes, ...added].sort();
   }
 
-  /** The client's request is on its way, perhaps to another node; `queued` is what it runs if it is a transaction. */
-  began(request: Request, queued: readonly CalledCommand[]): void {
-    if (!this.#mayKeepNext()) return;
-    const calls = request.command.runsOthers === true ? [request, ...queued] : [request];
-    const keys = calls.flatMap(keysRead);
-    if (keys.length === 0) return;
-    const rewritten = calls.length > 1 ? keysRewritten(queued) : none;
-    this.#reads.set(request, { keys, rewritten, beganAt: this.#tracking.recent.now });
+  /** The client's request is about to be handed on: asks for a report if its arguments do not tell what it reads. */
+  prepare(request: Request): void {
+    if (readsIndirectly(request.command)) request.report = new CallReport(true);
+  }
+
+  /** The client's request is on its way, perhaps to another node. */
+  began(request: Request): void {
+    if (this.#mayKeepNext() && isRead(request.command)) this.#reads.set(request, this.#tracking.recent.now);
   }
 
   /** The answer has been written; `isFromHere`: from this node's own state, as it is now. */
   answered(request: Request, isFromHere: boolean): void {
-    const read = this.#reads.get(request);
-    if (read === undefined) return;
+    const beganAt = this.#reads.get(request);
+    if (beganAt === undefined) return;
     this.#reads.delete(request);
-    const changed: string[] = [];
-    for (const key of new Set(read.keys)) {
-      const isOwn = read.rewritten.has(key) && !this.isBroadcast;
-      if (this.#tracking.isForeign(key)) changed.push(key);
-      else if ((isOwn || !isFromHere) && this.#tracking.recent.hasChangedSince(read.beganAt, key)) {
-        if (!(isOwn && this.noLoop)) changed.push(key);
-      } else if (!this.isBroadcast) this.#tracking.remember(this.#client, key);
+    const reads = readsOf(request);
+    // This node hears of every change in its own shard, and such a client is told of them whatever it has read.
+    if (this.isBroadcast && isFromHere) return;
+    if (reads === null) this.#tracking.tell(this.#client, null);
+    else {
+      const stale = this.#keep(reads, isFromHere ? null : beganAt);
+      if (stale.length === 0) return;
+      this.#tracking.tell(this.#client, stale);
     }
-    const told = this.isBroadcast ? changed.filter((key) => this.#coversKey(key)) : changed;
-    if (told.length === 0) return;
-    this.#tracking.tell(this.#client, told);
     this.#tracking.send();
+  }
+
+  /** Remembers the keys that the client may keep, and returns the others. `beganAt` is null for an answer from this node. */
+  #keep({ current, rewritten }: ReportedReads, beganAt: number | null): string[] {
+    const tracking = this.#tracking;
+    const stale = new Set(this.noLoop || this.isBroadcast ? [] : rewritten);
+    for (const key of current) {
+      if (tracking.isForeign(key) || (beganAt !== null && tracking.recent.hasChangedSince(beganAt, key)))
+        stale.add(key);
+      else if (!this.isBroadcast) tracking.remember(this.#client, key);
+    }
+    return [...stale].filter((key) => !this.isBroadcast || this.#coversKey(key));
   }
 
   /** The request was not executed, and is about to begin anew. */
@@ -109,29 +108,12 @@ export class ClientTracking implements TrackingPort {
   }
 }
 
-const none: ReadonlySet<string> = new Set();
-
-/** The keys that one of `calls` reads and a later one may change. */
-function keysRewritten(calls: readonly CalledCommand[]): ReadonlySet<string> {
-  const read = new Set<string>();
-  const rewritten = new Set<string>();
-  for (const call of calls) {
-    if (call.command.flags.includes("write")) {
-      for (const at of keysOf(call.command, call.args)) {
-        const key = call.args[at] as string;
-        if (read.has(key)) rewritten.add(key);
-      }
-    }
-    for (const key of keysRead(call)) read.add(key);
-  }
-  return rewritten;
+function isRead(command: DataCommand): boolean {
+  return command.runsOthers === true || command.flags.includes("readonly");
 }
 
-/** The keys that a command reads, or may read: those of a script are known by what it is given. */
-function keysRead({ command, args }: CalledCommand): string[] {
-  // WATCH keeps nothing.
-  if (command.group === "raft") return [];
-  const isRead =
-    command.flags.includes("readonly") || (command.scope === "data" && command.runsOthers === true);
-  return isRead ? keysOf(command, args).map((at) => args[at] as string) : [];
+/** Null when they are unknown: there were too many, or the node that answered has sent no report. */
+function readsOf({ command, args, report }: Request): ReportedReads | null {
+  if (readsIndirectly(command)) return report?.reads ?? null;
+  return { current: keysOf(command, args).map((at) => args[at] as string), rewritten: [] };
 }

@@ -150,8 +150,8 @@ export class Tracking {
     this.#options.outbox.send();
   }
 
-  /** Has `client`, or the one that hears for it, forget `keys`. */
-  tell(client: TrackingClient, keys: readonly string[]): void {
+  /** Has `client`, or the one that hears for it, forget `keys`; null for all. */
+  tell(client: TrackingClient, keys: readonly string[] | null): void {
     this.#send(client, invalidation(keys));
   }
 

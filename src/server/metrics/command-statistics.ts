@@ -1,7 +1,7 @@
 // What each command has been called for, what it cost and how often it failed: INFO's Commandstats, Latencystats and
 // Errorstats.
 
-import type { Command } from "../../commands/command.ts";
+import { type Command, isBetweenNodes } from "../../commands/command.ts";
 import { hasOneKeyAtMost } from "../../commands/keys-of.ts";
 import { needsOneShard, type SlottedCall } from "../../commands/shards/ownership.ts";
 import type { CommandDurations } from "../../commands/diagnosis/ports.ts";
@@ -152,6 +152,6 @@ export class CommandLedger {
       command.scope === "data" && (command.isForOneShard === true || !hasOneKeyAtMost(command));
     const statistics = new CommandStatistics(name, mayNeedOneShard);
     this.#byCommand.set(command, statistics);
-    this.#byName.set(name, statistics);
+    if (!isBetweenNodes(command)) this.#byName.set(name, statistics);
   }
 }

@@ -1,7 +1,8 @@
 // Which commands took long enough to be remembered. Every command passes here, and all that the quick ones cost is one
 // comparison with `thresholdMs`, the least duration that SLOWLOG or LATENCY wants to know of.
 
-import type { RunnableCommand } from "../../commands/command.ts";
+import { isBetweenNodes, type RunnableCommand } from "../../commands/command.ts";
+import type { Invocation } from "../../commands/call-refusal.ts";
 import type { Config } from "../../config/config.ts";
 import type { LongWait } from "../../node/requests/long-waits.ts";
 import { LatencyMonitor } from "./latency-monitor.ts";
@@ -37,14 +38,14 @@ export class SlowCommands {
 
   /** A command has been executed that took `tookMs`, at least `thresholdMs`. */
   note(caller: Sender, command: RunnableCommand, args: readonly string[], tookMs: number): void {
-    if (tookMs >= this.#loggedMs && !command.flags.includes("skip_slowlog")) {
+    if (tookMs >= this.#loggedMs && !command.flags.includes("skip_slowlog") && !isBetweenNodes(command)) {
       this.log.add({ caller, args, tookMs, atSeconds: Math.floor(this.#wallMs() / 1000) });
     }
     this.latency.note(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
   }
 
   /** A write has been executed that had to wait for long before. */
-  noteWait(caller: Sender, args: readonly string[], wait: LongWait): void {
+  noteWait(caller: Sender, { command, args }: Invocation, wait: LongWait): void {
     const node = this.#addressOf(wait.nodeId);
     this.latency.note("write-waits-disk", wait.diskMs, node);
     this.latency.note("write-waits-network", wait.networkMs, node);
@@ -52,8 +53,11 @@ export class SlowCommands {
     const atSeconds = Math.floor(this.#wallMs() / 1000);
     // When all writes wait, they must not take the place of commands that are slow themselves.
     if (wait.totalMs < this.#loggedWaitMs || atSeconds === this.#waitLoggedAt) return;
+    // Of the commands between nodes, only the one that stands for EXEC is a client's.
+    if (isBetweenNodes(command) && command.runsOthers !== true) return;
     this.#waitLoggedAt = atSeconds;
-    this.log.add({ caller, args, tookMs: wait.totalMs, atSeconds, remark: waitInWords(wait, node) });
+    const shown = isBetweenNodes(command) ? ["EXEC"] : args;
+    this.log.add({ caller, args: shown, tookMs: wait.totalMs, atSeconds, remark: waitInWords(wait, node) });
   }
 
   #adopt(config: Config): void {

@@ -69,6 +69,7 @@ class Node {
     return {
       ...noEvents,
       waiting: {
+        ...noEvents.waiting,
         replyTo: (id) => {
           const reply = new ReplyRecorder(2);
           this.#replies.set(id, reply);

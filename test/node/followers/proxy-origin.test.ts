@@ -55,6 +55,7 @@ class Origin {
       return isSent;
     },
     closeClient: (_to, clientId) => void this.closed.push(clientId),
+    sendsReports: () => true,
     node: 3,
     firstId: 1000,
     term: () => this.term,

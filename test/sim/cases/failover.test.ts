@@ -127,8 +127,8 @@ describe("while there is no leader", () => {
     const leader = leaderOf(world);
     const [follower = ""] = othersThan(world, leader);
     world.machine(leader).kill();
-    // By now the follower knows; an election takes a little longer.
-    world.run(3);
+    // An election takes a little longer.
+    world.runUntil("the follower knows", () => world.machine(follower).process?.node.disposition === "wait");
     const answers = sendAll(world, follower, "APPEND k a", "GET k", "PING", "APPEND k b", "GET k");
     world.run(1);
     expect(answers).toEqual([]);

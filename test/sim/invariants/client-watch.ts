@@ -136,7 +136,7 @@ export class ClientWatch implements ClientTap {
     const node = kind === "other" ? null : this.#options.nodeOn(host);
     const raft = node?.member.raft ?? null;
     return {
-      args,
+      args: (isData ? found.beforeLogging?.(args) : null) ?? args,
       kind,
       node,
       committedIndex: node?.cluster.invariants.committedIndex ?? 0,

@@ -15,6 +15,8 @@ const connectTimeoutMs = 1000;
 export class VirtualClient {
   /** The machine it is connected to. */
   readonly target: string;
+  /** What came unasked in RESP3. */
+  readonly pushes: ReplyValue[] = [];
   readonly #parser = new ReplyParser();
   #connection: Connection | null = null;
   #unsent: Buffer = Buffer.alloc(0);
@@ -76,6 +78,10 @@ export class VirtualClient {
     if (this.#isOver) return;
     this.#parser.push(Uint8Array.from(chunk));
     for (let reply = this.#parser.next(); reply !== null && !this.#isOver; reply = this.#parser.next()) {
+      if (reply.kind === "push") {
+        this.pushes.push(reply);
+        continue;
+      }
       const answer = this.#waiting.shift();
       if (answer === undefined) throw new Error(`a reply that nobody asked for: ${JSON.stringify(reply)}`);
       answer(reply);

@@ -1,0 +1,117 @@
+// What the node of a client has to know of a call and cannot tell from its arguments or its reply: the keys that it has read, for
+// CLIENT TRACKING, and what its user was denied, for ACL LOG. The node that runs the call fills the report, and sends it along with
+// the reply if the client is connected to another node. Nothing in it may influence replicated state.
+
+import { shortened } from "../base/byte-strings.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
+import type { DeniedAttempt } from "./acl/denial-log.ts";
+import type { Denial } from "./acl/permission.ts";
+import type { DataCommand } from "./command.ts";
+import { hasHiddenKeys } from "./keys-of.ts";
+import type { FoundCommand } from "./table.ts";
+
+/** The same denial, `count` times in a row. */
+export interface ReportedDenial extends Pick<DeniedAttempt, "context" | "kind" | "object"> {
+  count: number;
+}
+
+export interface ReportedReads {
+  /** Keys that have not changed since the call read them last. */
+  readonly current: readonly string[];
+  /** Keys that the call has read and then changed. */
+  readonly rewritten: readonly string[];
+}
+
+/** A call that a report can be attached to. */
+export interface ReportedCall {
+  /** Null or missing while there is nothing to report, and nobody wants to know the reads. */
+  report?: CallReport | null;
+}
+
+/** Limits of one report. A key counts as its length plus `keyOverheadBytes`. */
+const keyBytesMax = 4 * 1024 * 1024;
+const keyOverheadBytes = 32;
+const denialsMax = 128;
+const objectBytesMax = 512;
+
+interface ReadVersion {
+  readonly dbIndex: number;
+  readonly version: number;
+}
+
+/** The report of one run of one call. Its size is limited. */
+export class CallReport {
+  readonly wantsReads: boolean;
+  /** Null until the call has ended, and if it has read more keys than a report holds. */
+  reads: ReportedReads | null = null;
+  readonly denials: ReportedDenial[] = [];
+  readonly #versions = new Map<string, ReadVersion>();
+  readonly #rewritten = new Set<string>();
+  #keyBytes = 0;
+
+  constructor(wantsReads: boolean) {
+    this.wantsReads = wantsReads;
+  }
+
+  /** The call is about to read `key`. */
+  noteRead(keyspace: Keyspace, dbIndex: number, key: string): void {
+    if (this.#keyBytes > keyBytesMax) return;
+    const known = this.#versions.get(key);
+    if (known === undefined) this.#keyBytes += key.length + keyOverheadBytes;
+    else if (hasChanged(keyspace, key, known)) this.#rewritten.add(key);
+    this.#versions.set(key, { dbIndex, version: versionOf(keyspace, dbIndex, key) });
+  }
+
+  /** The call has ended, and no other has run yet. */
+  endReads(keyspace: Keyspace): void {
+    const current: string[] = [];
+    for (const [key, known] of this.#versions) {
+      if (hasChanged(keyspace, key, known)) this.#rewritten.add(key);
+      else current.push(key);
+    }
+    this.reads = this.#keyBytes > keyBytesMax ? null : { current, rewritten: [...this.#rewritten] };
+  }
+
+  /** Blocked clients were served before the call's reply leaves: the reads count as unknown if that has changed one of the keys. */
+  checkReads(keyspace: Keyspace): void {
+    if (this.reads?.current.some((key) => hasChanged(keyspace, key, this.#versions.get(key)!)) === true)
+      this.reads = null;
+  }
+
+  addDenial(denial: ReportedDenial): void {
+    const last = this.denials.at(-1);
+    if (last?.kind === denial.kind && last.context === denial.context && last.object === denial.object)
+      last.count += denial.count;
+    else if (this.denials.length < denialsMax) this.denials.push(denial);
+  }
+}
+
+/** Whether the keys that a call of `command` reads, in the sense of CLIENT TRACKING, are known only when it has run. */
+export function readsIndirectly(command: DataCommand): boolean {
+  return command.runsOthers === true || (command.flags.includes("readonly") && hasHiddenKeys(command));
+}
+
+/** A command that was denied, and where it stood. */
+export interface DeniedCall {
+  readonly context: DeniedAttempt["context"];
+  readonly denial: Denial;
+  readonly found: FoundCommand;
+  readonly args: readonly string[];
+}
+
+/** Adds a denial to the report of `call`, which gets one if it has none. */
+export function reportDenial(call: ReportedCall, { context, denial, found, args }: DeniedCall): void {
+  const { reason, position } = denial;
+  // Redis does not log these.
+  if (reason === "pattern") return;
+  const object = reason === "command" ? found.fullName : shortened(args[position] ?? "", objectBytesMax);
+  (call.report ??= new CallReport(false)).addDenial({ kind: reason, context, object, count: 1 });
+}
+
+function hasChanged(keyspace: Keyspace, key: string, { dbIndex, version }: ReadVersion): boolean {
+  return versionOf(keyspace, dbIndex, key) !== version;
+}
+
+function versionOf(keyspace: Keyspace, dbIndex: number, key: string): number {
+  return keyspace.db(dbIndex).peek(key, true)?.version ?? 0;
+}

@@ -1,0 +1,51 @@
+// A call's report (commands/call-report.ts) on its way to the node of the client: a RESP array of the words
+//
+//   denials { kind context object count } …   current rewritten   key …
+//
+// where `denials`, `current` and `rewritten` are counts, and the last two are missing when the reads are unknown.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { CallReport } from "../../commands/call-report.ts";
+import { ReplyParser } from "../../resp/reply-parser.ts";
+import { encodeRequest } from "../../resp/request-encoder.ts";
+
+const kinds = ["command", "key", "channel"] as const;
+const contexts = ["toplevel", "multi", "lua"] as const;
+const wordsPerDenial = 4;
+
+/** The bytes of a `report` response. */
+export function encodeReport({ denials, reads }: CallReport): Uint8Array {
+  const words = [
+    String(denials.length),
+    ...denials.flatMap(({ kind, context, object, count }) => [kind, context, object, String(count)]),
+  ];
+  if (reads === null) return encodeRequest(words);
+  const { current, rewritten } = reads;
+  return encodeRequest(words.concat(String(current.length), String(rewritten.length), current, rewritten));
+}
+
+/** Null for bytes that `encodeReport` has not made. */
+export function decodeReport(bytes: Uint8Array): CallReport | null {
+  const parser = new ReplyParser();
+  parser.push(Uint8Array.from(bytes));
+  const value = parser.next();
+  if (value?.kind !== "array") return null;
+  const words = value.items.map((item) => (item.kind === "bulk" ? item.text : ""));
+  const countAt = (at: number): number => parseSafeInteger(words[at] ?? "") ?? -1;
+  const readsAt = 1 + countAt(0) * wordsPerDenial;
+  if (readsAt < 1 || readsAt > words.length) return null;
+  const report = new CallReport(false);
+  for (let at = 1; at < readsAt; at += wordsPerDenial) {
+    const kind = kinds.find((each) => each === words[at]);
+    const context = contexts.find((each) => each === words[at + 1]);
+    const count = countAt(at + 3);
+    if (kind === undefined || context === undefined || count < 1) return null;
+    report.addDenial({ kind, context, object: words[at + 2] ?? "", count });
+  }
+  if (readsAt === words.length) return report;
+  const keys = words.slice(readsAt + 2);
+  const [currentCount, rewrittenCount] = [countAt(readsAt), countAt(readsAt + 1)];
+  if (currentCount < 0 || rewrittenCount < 0 || currentCount + rewrittenCount !== keys.length) return null;
+  report.reads = { current: keys.slice(0, currentCount), rewritten: keys.slice(currentCount) };
+  return report;
+}

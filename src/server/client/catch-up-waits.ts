@@ -1,0 +1,63 @@
+// Holds a command until this node has the newest users and cluster-wide settings, where this node alone decides by them:
+//
+//   - logins, and commands that show users or such settings (`LocalCommand.readsReplicated`)
+//   - on a follower, a command that it would refuse for lack of permission, and the local commands of a user that ACL SETUSER has defined
+//
+// Data commands that a follower permits need none of this: the leader checks those that are passed on, and reads that wait for a read
+// index are checked again when the users change.
+
+import type { LocalCommand } from "../../commands/command.ts";
+import type { ClusterPort, LocalContext } from "../../commands/context.ts";
+import type { Client } from "./client.ts";
+
+/** The clients of one node that wait for it to catch up. */
+export class CatchUpWaits {
+  readonly #cluster: Pick<ClusterPort, "catchUp" | "leading">;
+  readonly #waiting = new Set<Client>();
+  /** The client whose wait has just ended, while its input is processed. */
+  #released: Client | null = null;
+  /** All of that input had arrived when the wait began; otherwise the wait counts for the first command only. */
+  #isForAllInput = false;
+
+  constructor(cluster: Pick<ClusterPort, "catchUp" | "leading">) {
+    this.#cluster = cluster;
+  }
+
+  /** Whether a local command has to wait; the client is resumed when it may run. */
+  holds(client: Client, command: LocalCommand, args: readonly string[]): boolean {
+    return needsCatchUp(client.context, command, args) && this.#hold(client);
+  }
+
+  /** The same for a command that is about to be refused for lack of permission. */
+  holdsRefusal(client: Client): boolean {
+    return !this.#cluster.leading && this.#hold(client);
+  }
+
+  #hold(client: Client): boolean {
+    if (client === this.#released) {
+      if (!this.#isForAllInput) this.#released = null;
+      return false;
+    }
+    if (this.#waiting.has(client)) return true;
+    const { lastActiveAtMs } = client;
+    const isWaiting = this.#cluster.catchUp(() => {
+      this.#waiting.delete(client);
+      this.#released = client;
+      this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
+      client.resume();
+      this.#released = null;
+    });
+    if (isWaiting) this.#waiting.add(client);
+    return isWaiting;
+  }
+}
+
+/** Whether this node has to catch up with the leader before it runs a local command. */
+export function needsCatchUp(context: LocalContext, command: LocalCommand, args: readonly string[]): boolean {
+  if (command.readsReplicated?.(context, args) === true) return true;
+  const { client, cluster, server } = context;
+  // Nodes and operators need RAFT.* in every state, and the commands of a transaction are checked when they run.
+  const isExempt =
+    command.group === "raft" || command.group === "transactions" || command.flags.includes("no_auth");
+  return !isExempt && !cluster.leading && server.access.isDefined(client.user);
+}

@@ -1,0 +1,145 @@
+// Changes of users and cluster-wide settings count on every node once they are acknowledged, also on a follower that lags.
+
+import { expect, test } from "bun:test";
+import { redis8Level } from "../../../src/base/version.ts";
+import { errors } from "../../../src/resp/errors.ts";
+import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
+
+const [leader, follower] = ["n1", "n2"];
+const noKey = `-${errors.noPermissionForKey}`;
+const wrongPass = `-${errors.wrongPass}`;
+
+function worldOf(level = redis8Level, more = {}): VirtualWorld {
+  const settings = { "follower-mode": "proxy", ...more };
+  const world = new VirtualWorld({ seed: 5, machines: 3, settings });
+  for (const machine of world.machines) machine.featureLevel = level;
+  world.formCluster();
+  new Talk(world, leader).ask("ACL SETUSER u on >p ~* &* +@all");
+  world.settle();
+  return world;
+}
+
+/** The replies to `lines`, which reach the follower after `change` was acknowledged and before the follower hears of it. */
+function afterChange(world: VirtualWorld, change: string, talk: Talk, ...lines: readonly string[]): string[] {
+  const heal = world.network.cut(leader, follower);
+  expect(new Talk(world, leader).ask(change)[0]).not.toStartWith("-");
+  talk.send(...lines);
+  world.run(30);
+  heal();
+  const replies = talk.ask();
+  world.settle();
+  return replies;
+}
+
+test("logins and commands that show users or settings wait for the newest ones", () => {
+  const world = worldOf();
+  const ask = (change: string, line: string): string =>
+    afterChange(world, change, new Talk(world, follower, "PING"), line).join();
+  expect(ask("ACL SETUSER u >q", "AUTH u q")).toBe("OK");
+  expect(ask("ACL SETUSER u <q", "AUTH u q")).toBe(wrongPass);
+  expect(ask("ACL SETUSER u <p", "HELLO 3 AUTH u p")).toBe(wrongPass);
+  expect(ask("ACL SETUSER v", "ACL USERS")).toBe("[default, u, v]");
+  expect(ask("ACL SETUSER v ~a", "ACL LIST")).toContain("~a");
+  expect(ask("ACL SETUSER v ~b", "ACL GETUSER v")).toContain("~b");
+  expect(ask("ACL SETUSER v +get", "ACL DRYRUN v GET b")).toBe("OK");
+  expect(ask("CONFIG SET maxmemory 5gb", "CONFIG GET maxmem*ry")).toBe("[maxmemory, 5368709120]");
+});
+
+test("a client sees its own change at once, in a pipeline and in a transaction", () => {
+  const world = worldOf();
+  for (const node of [leader, follower]) {
+    const talk = new Talk(world, node);
+    const own = talk.ask(
+      `ACL SETUSER ${node} on >p ~* +@all`,
+      `AUTH ${node} p`,
+      `ACL SETUSER ${node} resetkeys`,
+      "SET k 1",
+    );
+    expect(own).toEqual(["OK", "OK", "OK", noKey]);
+    expect(talk.ask("MULTI", `ACL SETUSER ${node}x`, "ACL USERS", "EXEC").at(-1)).toContain(`${node}x`);
+  }
+});
+
+test("the next command of a user goes by the new rules, whichever node answers it", () => {
+  const world = worldOf();
+  const talk = new Talk(world, follower, "AUTH u p");
+  for (const line of ["GET k", "SET k 1"]) {
+    expect(afterChange(world, "ACL SETUSER u resetkeys", talk, line)).toEqual([noKey]);
+    expect(afterChange(world, "ACL SETUSER u allkeys", talk, line)[0]).not.toStartWith("-");
+  }
+  expect(afterChange(world, "ACL SETUSER u -config", talk, "CONFIG SET timeout 5")[0]).toStartWith("-NOPERM");
+  expect(talk.ask("ACL LOG 2")[0]).toContain("count, 2, reason, key, context, toplevel, object, k");
+  expect(afterChange(world, "ACL SETUSER u off", talk, "SET k 2")[0]).toMatch(/^(lost|-NOAUTH)/);
+  expect(new Talk(world, leader).ask("GET k")).toEqual(["1"]);
+});
+
+test("a node that is cut off lets nodes in at once, and operators after half an election timeout at most", () => {
+  const world = worldOf(redis8Level, {
+    "election-timeout": "1000",
+    "cluster-user": "node",
+    "cluster-password": "secret",
+  });
+  const tookMs = (line: string): number => {
+    const startMs = world.time.nowMs;
+    expect(new Talk(world, follower).ask(line)).toEqual(["OK"]);
+    return world.time.nowMs - startMs;
+  };
+  for (const other of [leader, "n3"]) world.network.cut(other, follower);
+  expect(tookMs("AUTH node secret")).toBeLessThan(50);
+  expect(tookMs("AUTH u p")).toBeWithin(500, 600);
+  world.run(4000);
+  expect(tookMs("AUTH u p")).toBeLessThan(50);
+});
+
+test("a blocked client that has lost its permission gets NOPERM, and the element stays for the next", () => {
+  const world = worldOf();
+  const admin = new Talk(world, leader);
+  const blocked = [leader, follower].flatMap((node) =>
+    ["BLPOP q 0", "XREAD BLOCK 0 STREAMS s $"].map((line) => {
+      const talk = new Talk(world, node, "AUTH u p");
+      talk.send(line);
+      return talk;
+    }),
+  );
+  world.run(100);
+  const next = new Talk(world, follower);
+  next.send("BLPOP q 0");
+  world.run(100);
+  admin.ask("ACL SETUSER u resetkeys", "RPUSH q a b", "XADD s * f v");
+  expect(blocked.flatMap((talk) => talk.ask())).toEqual([noKey, noKey, noKey, noKey]);
+  expect(next.ask()).toEqual(["[q, a]"]);
+  for (const node of [leader, follower])
+    expect(new Talk(world, node).ask("ACL LOG")[0]).toMatch(/object, s, username, u.*object, q, username, u/);
+  // The log does not name the default user.
+  next.send("BLPOP other 0");
+  world.run(100);
+  admin.ask("ACL SETUSER default -blpop", "RPUSH other a");
+  expect(next.ask()[0]).toStartWith("-NOPERM User default");
+  world.settle();
+  expect(new Set(world.machines.map(({ process }) => process?.node.digest().digest)).size).toBe(1);
+});
+
+test("below feature level 10 a blocked client is served as older builds serve it", () => {
+  const world = worldOf(redis8Level - 1);
+  const blocked = new Talk(world, follower, "AUTH u p");
+  blocked.send("BLPOP q 0");
+  world.run(100);
+  new Talk(world, leader).ask("ACL SETUSER u resetkeys", "RPUSH q a");
+  expect(blocked.ask()).toEqual(["[q, a]"]);
+});
+
+test("denials in scripts are in the ACL LOG of the client's node, and of no other", () => {
+  const world = worldOf();
+  new Talk(world, leader).ask("ACL SETUSER u resetkeys");
+  const script = `"for i=1,3 do redis.pcall('get', ARGV[1]) end"`;
+  for (const node of [leader, follower])
+    new Talk(world, node).ask("AUTH u p", `EVAL ${script} 0 w-${node}`, `EVAL_RO ${script} 0 r-${node}`);
+  for (const { name } of world.machines) {
+    const [log = ""] = new Talk(world, name).ask("ACL LOG");
+    const logged = [...log.matchAll(/count, 3, reason, key, context, lua, object, (\S+),/g)].map(
+      ([, key]) => key,
+    );
+    expect(logged).toEqual(name === "n3" ? [] : [`r-${name}`, `w-${name}`]);
+  }
+});

@@ -1,0 +1,38 @@
+// A connection to a node of a virtual world, for cases that send commands as lines and compare the replies as text.
+
+import { splitArguments } from "../../../src/base/split-arguments.ts";
+import { textOf, type VirtualClient } from "../world/virtual-client.ts";
+import type { VirtualWorld } from "../world/virtual-world.ts";
+
+export class Talk {
+  readonly #world: VirtualWorld;
+  readonly #client: VirtualClient;
+  readonly #answers: string[] = [];
+
+  /** Connects, and runs `first`. */
+  constructor(world: VirtualWorld, target: string, ...first: readonly string[]) {
+    this.#world = world;
+    this.#client = world.connect(target);
+    this.ask(...first);
+  }
+
+  /** Push messages since the last call. */
+  takePushes(): string[] {
+    return this.#client.pushes.splice(0).map(textOf);
+  }
+
+  /** Sends a pipeline without waiting for the replies. */
+  send(...lines: readonly string[]): void {
+    for (const line of lines)
+      this.#client.send(splitArguments(line) ?? [], (reply) => {
+        this.#answers.push(reply === null ? "lost" : textOf(reply));
+      });
+  }
+
+  /** Sends a pipeline, and returns all replies that were open. */
+  ask(...lines: readonly string[]): string[] {
+    this.send(...lines);
+    this.#world.runUntil("all replies", () => this.#client.openCount === 0);
+    return this.#answers.splice(0);
+  }
+}

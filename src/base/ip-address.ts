@@ -8,10 +8,16 @@ const ipv6Zone = /^%[0-9a-z.:-]+$/i;
 
 /** Whether `text` is an address of IPv4 or IPv6, with a zone or without. */
 export function isIpAddress(text: string): boolean {
-  return ipv4.test(text) || isIpv6(text);
+  return isIpv4(text) || isIpv6(text);
 }
 
-function isIpv6(text: string): boolean {
+/** Whether `text` is an IPv4 address in dotted notation. */
+export function isIpv4(text: string): boolean {
+  return ipv4.test(text);
+}
+
+/** Whether `text` is an IPv6 address, with a zone or without. */
+export function isIpv6(text: string): boolean {
   const zoneAt = text.indexOf("%");
   if (zoneAt !== -1 && !ipv6Zone.test(text.slice(zoneAt))) return false;
   const address = zoneAt === -1 ? text : text.slice(0, zoneAt);

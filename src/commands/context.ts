@@ -10,6 +10,7 @@ import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Caller, Wait } from "../keyspace/waiters.ts";
 import type { Reply } from "../resp/reply.ts";
+import type { Announced, ClientLink } from "../shards/client-address.ts";
 import type { ShardNews } from "../shards/neighbour.ts";
 import type { SlotRange } from "../shards/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
@@ -175,6 +176,8 @@ export interface ClientPort {
   readonly localAddress: string;
   /** Null for a connection that is not encrypted. */
   readonly encryption: Encryption | null;
+  /** Decides which addresses of nodes it is shown. */
+  readonly link: ClientLink;
   /** Empty when the client has set none; so are the library's. */
   name: string;
   libraryName: string;
@@ -261,7 +264,7 @@ export interface ServerPort {
   pauseClients(milliseconds: number, which: "write" | "all"): void;
   resumeClients(): void;
   /** Text of INFO for the named sections, in any case; none means the default set. */
-  info(sections: readonly string[]): string;
+  info(sections: readonly string[], link?: ClientLink): string;
   /** Text of RAFT.INFO: the same numbers under the short names of 2020 (`node_id`, not `raft_node_id`). */
   raftInfo(): string;
   resetStatistics(): void;
@@ -369,7 +372,7 @@ export interface ClusterPort {
   readonly isLoading: boolean;
   /** `NOCLUSTER …` or `LOADING …` while this node can take no part in the cluster's work, else null. */
   stateError(): string | null;
-  /** `CLUSTERDOWN …` or `MOVED 0 host:port` unless this node leads, else null. With `isEncrypted` it is a port for TLS. */
+  /** `CLUSTERDOWN …` or `MOVED 0 host:port` unless this node leads, else null. It is the address for nodes; with `isEncrypted` the port for TLS. */
   leaderError(isEncrypted?: boolean): string | null;
   /** The names that a cluster founded by this node would have; null once it belongs to one, or is about to. */
   readonly prospect: { readonly clusterId: string; readonly nodeId: number } | null;
@@ -500,9 +503,9 @@ export interface ClusterPort {
   writeTrace(): readonly string[];
   /**
    * All members. The leader comes first; while none is known, the one that led last if it is there, or else this node: a
-   * cluster client that is shown no node at all gives up.
+   * cluster client that is shown no node at all gives up. The addresses are those for `link`, or without it the nodes' own.
    */
-  slots(isEncrypted?: boolean): readonly ClusterNodeView[];
+  slots(link?: ClientLink): readonly ClusterNodeView[];
 }
 
 /** A snapshot that a client may read. */
@@ -523,6 +526,9 @@ export interface ClusterNodeView {
   readonly port: number;
   /** 0 when there is none, or none is known. */
   readonly tlsPort: number;
+  /** Where other nodes reach it. */
+  readonly peerPort: number;
+  readonly announced: Announced;
   readonly leader: boolean;
   readonly myself: boolean;
   readonly connected: boolean;

@@ -39,6 +39,8 @@ export interface Call extends SlottedCall, ReportedCall {
 /** The caller of what the node does by itself, and of commands that run no others: all is allowed. */
 export const nobody: Caller = { user: "", noMemory: false, mayRunLong: false };
 
+const ownLink = {};
+
 /** The way from commands that wait to those who asked for them. Most are connected to other nodes: nothing is known here then. */
 export interface WaitingAnswers {
   /** Where the answer to the waiting command `waiterId` goes. */
@@ -392,8 +394,9 @@ export class Execution implements DataContext {
 
   /** Whose the slots are is decided here, at the command's place in the log, and not where it came in. */
   #shardRefusal(call: Call): string | null {
-    const { shard } = this.keyspace;
-    return shard === null ? null : refusalByShard(shard, slotOfCall(this.commands, call), this.reply);
+    const { keyspace } = this;
+    if (keyspace.shard === null) return null;
+    return refusalByShard(keyspace, slotOfCall(this.commands, call), this.reply.link ?? ownLink);
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */

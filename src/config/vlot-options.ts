@@ -2,6 +2,7 @@
 // reach this node.
 
 import { type OptionRow, intMax } from "./option.ts";
+import { isIpv4, isIpv6 } from "../base/ip-address.ts";
 
 const hostnameLengthMax = 255;
 
@@ -102,6 +103,45 @@ export const vlotOptions = [
     default: "0",
     when: "init",
     help: "Port under which this node is reached, when another than port. 0: port.",
+  },
+  {
+    name: "cluster-announce-client-ipv4",
+    group: "clients",
+    type: "string",
+    check: (text: string) => (text === "" || isIpv4(text) ? null : "Invalid IPv4 address"),
+    default: "",
+    when: "runtime",
+    help: "Address of this node in redirections and node lists for clients that are connected by IPv4, when they cannot use the one that other nodes use.",
+  },
+  {
+    name: "cluster-announce-client-ipv6",
+    group: "clients",
+    type: "string",
+    check: (text: string) =>
+      text === "" || (isIpv6(text) && !text.includes("%")) ? null : "Invalid IPv6 address",
+    default: "",
+    when: "runtime",
+    help: "The same for clients that are connected by IPv6.",
+  },
+  {
+    name: "cluster-announce-client-port",
+    group: "clients",
+    type: "integer",
+    min: 0,
+    max: 65535,
+    default: "0",
+    when: "runtime",
+    help: "Port of this node in redirections and node lists for clients without TLS. 0: the one that other nodes use.",
+  },
+  {
+    name: "cluster-announce-client-tls-port",
+    group: "clients",
+    type: "integer",
+    min: 0,
+    max: 65535,
+    default: "0",
+    when: "runtime",
+    help: "The same for clients that use TLS. 0: cluster-announce-tls-port, or else tls-port.",
   },
   {
     name: "cluster-enabled",

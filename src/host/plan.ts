@@ -26,6 +26,8 @@ const portOptions = [
   "metrics-port",
   "cluster-announce-port",
   "cluster-announce-tls-port",
+  "cluster-announce-client-port",
+  "cluster-announce-client-tls-port",
 ] as const satisfies readonly OptionName[];
 const listeningOptions = ["port", "tls-port", "metrics-port"] as const;
 const portMax = 65_535;

@@ -43,6 +43,7 @@ import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
+import { OwnSettings } from "./own-settings.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
 import { ProxyOrigin } from "./followers/proxy-origin.ts";
 import { ProxyTarget } from "./followers/proxy-target.ts";
@@ -98,6 +99,7 @@ export class ClusterMember {
   readonly ticks: Ticks;
   readonly stoppedScripts: StoppedScripts;
   readonly haltRecovery: HaltRecovery;
+  readonly ownSettings: OwnSettings;
   readonly #limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
@@ -153,6 +155,7 @@ export class ClusterMember {
     });
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: this.replica });
     this.#limits = new LeaderLimits({ ...options, member: this });
+    this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
     const doorOpened = (): void => this.#doorOpened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, doorOpened });
@@ -465,6 +468,7 @@ export class ClusterMember {
     this.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
     this.administration.tick();
     this.haltRecovery.look();
+    this.ownSettings.look();
     this.compactor.tick();
     this.lending.tick();
     this.checkpoint.look();

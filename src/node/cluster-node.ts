@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import { sharedSettingsLevel } from "../base/version.ts";
+import { viewFor } from "../commands/cluster/members.ts";
 import type { DataCommand } from "../commands/command.ts";
 import type {
   ClusterNodeView,
@@ -18,6 +19,7 @@ import { refusals } from "../peer/hello.ts";
 import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
+import { addressFor, announcedIn, type ClientLink } from "../shards/client-address.ts";
 import type { ShardNews } from "../shards/neighbour.ts";
 import { Shard } from "../shards/shard.ts";
 import type { SlotRange } from "../shards/slots.ts";
@@ -177,12 +179,12 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   /** The error reply to a data command while `disposition` is `redirect` or `refuse`. */
-  refusal(command: DataCommand, args: readonly string[], isEncrypted: boolean): string {
+  refusal(command: DataCommand, args: readonly string[], link: ClientLink): string {
     const leader = this.#member?.whereToGo ?? this.#life.replacingLeader;
     if (leader === null) return this.#noClusterError() ?? errors.clusterDown;
-    const elsewhere = this.shardRefusal({ command, args }, isEncrypted);
+    const elsewhere = this.shardRefusal({ command, args }, link);
     if (elsewhere !== null) return elsewhere;
-    return redirection(command, args, this.#seenFrom(leader, isEncrypted), this.#options.config);
+    return redirection(command, args, this.#seenFrom(leader, link), this.#options.config);
   }
 
   /** Only when `disposition` is `serve`. The error reply to a write that must not enter the log; null for others. */
@@ -191,9 +193,9 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   /** The error reply to a command for another shard; null for others. */
-  shardRefusal(request: SlottedCall, isEncrypted: boolean): string | null {
-    const shard = this.keyspace?.shard ?? null;
-    return shard === null ? null : refusalAtDoor(shard, request, this.#options, isEncrypted);
+  shardRefusal(request: SlottedCall, link: ClientLink): string | null {
+    const { keyspace } = this;
+    return keyspace === null ? null : refusalAtDoor(keyspace, request, this.#options, link);
   }
 
   /** Passes commands on to other shards; null while there are none. */
@@ -214,10 +216,13 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member?.waitRefusal ?? this.stateError() ?? errors.clusterDown;
   }
 
-  /** A member's address for clients that come by TLS, or without. */
-  #seenFrom<Listed extends Address>(listed: Listed, isEncrypted: boolean): Listed {
-    const tlsPort = isEncrypted && "id" in listed ? (this.#member?.tlsPortOf(Number(listed.id)) ?? 0) : 0;
-    return tlsPort === 0 ? listed : { ...listed, port: tlsPort };
+  /** A member's address for a client that is connected by `link`. */
+  #seenFrom(listed: Address | Member, link: ClientLink): Address {
+    const member = this.#member;
+    if (member === null || !("id" in listed)) return listed;
+    const { settings } = member.replica.stateMachine.keyspace;
+    const own = { host: listed.host, port: listed.port, tlsPort: member.tlsPortOf(listed.id) };
+    return addressFor(link, own, announcedIn(settings, this.clusterId, listed.id));
   }
 
   // ── What commands see and ask ───────────────────────────────────────────────────────────────────────────────────
@@ -274,13 +279,21 @@ export class ClusterNode implements ClusterPort, StatusSource {
     const leader = member?.leader;
     if (member === null || leader === undefined) return errors.clusterDown;
     if (leader.id !== member.id)
-      return errorFor.moved(0, leader.host, this.#seenFrom(leader, isEncrypted).port);
+      return errorFor.moved(0, leader.host, this.#seenFrom(leader, { isEncrypted }).port);
     return member.raft.canServe ? null : errors.clusterDown;
   }
 
-  slots(isEncrypted = false): readonly ClusterNodeView[] {
-    const views = clusterNodeViews(this.#member, this.#options);
-    return isEncrypted ? views.map((view) => ({ ...view, port: view.tlsPort || view.port })) : views;
+  slots(link: ClientLink = {}): readonly ClusterNodeView[] {
+    const { clock, config, advertised } = this.#options;
+    const settings = this.keyspace?.settings ?? new Map<string, string>();
+    const views = clusterNodeViews(this.#member, {
+      clock,
+      config,
+      advertised,
+      clusterId: this.clusterId,
+      settings,
+    });
+    return views.map((view) => viewFor(link, view));
   }
 
   levelError(level: number): string | null {

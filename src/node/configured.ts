@@ -7,6 +7,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";
 import type { RaftTuning } from "../raft/options.ts";
 import type { Raft } from "../raft/raft.ts";
+import type { Announced } from "../shards/client-address.ts";
 import { rangesOf, slotCount, type SlotRange, slotsOf } from "../shards/slots.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { segmentSizeBytesMin } from "../storage/log/segment.ts";
@@ -41,6 +42,23 @@ export function transportOptionsOf(config: Config, advertisedAddress: string | n
 export function tlsPortOf(config: Config): number {
   const port = config.get("tls-port");
   return port === 0 ? 0 : config.get("cluster-announce-tls-port") || port;
+}
+
+export const announcingOptions = [
+  "cluster-announce-client-ipv4",
+  "cluster-announce-client-ipv6",
+  "cluster-announce-client-port",
+  "cluster-announce-client-tls-port",
+] as const;
+
+/** What this node announces to clients. */
+export function announcedOf(config: Config): Announced {
+  return {
+    ipv4: config.get("cluster-announce-client-ipv4"),
+    ipv6: config.get("cluster-announce-client-ipv6"),
+    port: config.get("cluster-announce-client-port"),
+    tlsPort: config.get("cluster-announce-client-tls-port"),
+  };
 }
 
 /** Size of the log's segments, which go as a whole when the log is compacted: at least two make up what it may grow to. */

@@ -119,6 +119,7 @@ function snapshotOf(member: ShownMember | null, nowMs: number): SnapshotStatus {
     isLastGood: compactor?.isLastGood ?? true,
     created: compactor?.created ?? 0,
     received: member?.exchange.received ?? 0,
+    isReceiving: (member?.transport.snapshotReceiver.status ?? null) !== null,
     inProgress:
       making === null
         ? null
@@ -133,11 +134,15 @@ function snapshotOf(member: ShownMember | null, nowMs: number): SnapshotStatus {
 function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
   const peers: PeerStatus[] = [];
   const full = new Set(member.raft.peers().flatMap((peer) => (peer.full ? [peer.id] : [])));
+  const heardAt = new Map(member.raft.peers().map(({ id, heardMs }) => [id, heardMs]));
+  heardAt.set(member.raft.leaderId, member.raft.leaderHeardMs);
   member.members.forEach(({ id, host, port, voting }, position) => {
     if (id === member.id) return;
     const link = member.transport.statistics(id);
     const connectedMs = link?.lastConnectedMs ?? null;
+    const heardMs = heardAt.get(id) ?? -Infinity;
     peers.push({
+      silentSeconds: heardMs === -Infinity ? -1 : Math.max(0, Math.floor((nowMs - heardMs) / 1000)),
       position,
       id,
       host,

@@ -26,6 +26,8 @@ export interface PeerStatus {
   readonly voting: boolean;
   /** Seconds since the link was last made, -1 when it never was. */
   readonly lastConnectedSeconds: number;
+  /** Seconds since the last Raft message between it and the leader, if this node is the other of the two; else -1. */
+  readonly silentSeconds: number;
   readonly connectErrors: number;
   readonly connects: number;
   /** Last log index known to be on its disk; only the leader knows, others say 0. */
@@ -111,6 +113,8 @@ export interface SnapshotStatus {
   readonly isLastGood: boolean;
   readonly created: number;
   readonly received: number;
+  /** One is arriving from the leader. */
+  readonly isReceiving: boolean;
   /** The one being made, null when none is. */
   readonly inProgress: {
     readonly lastIndex: LogIndex;

@@ -313,6 +313,11 @@ export class Raft {
     this.#state.isSparing = isSparing;
   }
 
+  /** When the leader was last heard, on the monotonic clock; -Infinity for never. */
+  get leaderHeardMs(): number {
+    return this.#state.leaderHeardMs;
+  }
+
   get sparesFollowers(): boolean {
     return this.#state.isSparing;
   }

@@ -59,7 +59,7 @@ const typeBigNumber = 0x28; // (
 export class ReplyBuffer implements Reply {
   /** May change between replies (HELLO, RESET); what is encoded stays as it is. */
   protocol: 2 | 3 = 2;
-  isEncrypted = false;
+  link: Reply["link"] = undefined;
   /** Errors ever written, and the text of the latest; for statistics. */
   errorCount = 0;
   lastError = "";

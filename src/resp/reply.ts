@@ -5,8 +5,8 @@
 export interface Reply {
   /** 2 or 3, as the client chose with HELLO. */
   readonly protocol: 2 | 3;
-  /** It goes to a client that has come by TLS, and is sent on to ports for TLS. */
-  readonly isEncrypted?: boolean;
+  /** How the client is connected, which decides the address in a redirection; missing for a node. */
+  readonly link?: { readonly isEncrypted?: boolean; readonly ipVersion?: 4 | 6 | undefined } | undefined;
   /** Errors written so far, those within arrays too, and the text of the last. */
   readonly errorCount: number;
   readonly lastError: string;

@@ -128,7 +128,7 @@ export class Router {
     if (command.scope === "data") {
       const request = new Request(client, command, args, client.dbIndex, isWrite);
       const disposition = this.#dispositionFor(client);
-      const isEncrypted = client.encryption !== null;
+      const isEncrypted = client.link;
       const isRefused = disposition === "redirect" || disposition === "refuse";
       if (isRefused && !takesOldData(client, command))
         return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, isEncrypted));
@@ -184,7 +184,7 @@ export class Router {
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
       if (client.pendingProxied > 0) return false;
-      const foreign = node.shardRefusal(request, client.encryption !== null);
+      const foreign = node.shardRefusal(request, client.link);
       if (foreign === null && node.holds(request))
         return this.#hold(client, sentArgs(requester, request), shardErrors.slotWaits);
       const refusal = foreign ?? (isWrite ? node.writeRefusal(request) : null);
@@ -222,7 +222,7 @@ export class Router {
     return this.#sendAway(
       client,
       sentArgs(requester, request),
-      node.refusal(command, request.args, client.encryption !== null),
+      node.refusal(command, request.args, client.link),
     );
   }
 

@@ -22,6 +22,7 @@ import type { Request } from "../node/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import { keepAlive } from "../peer/sockets/keep-alive.ts";
 import { errors } from "../resp/errors.ts";
+import type { ClientLink } from "../shards/client-address.ts";
 import type { Security } from "../tls/security.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
 import { AccessControl } from "./client/access-control.ts";
@@ -217,10 +218,13 @@ export class Server implements ServerPort, ClientHost {
     this.#options.pause.end();
   }
 
-  info(sections: readonly string[]): string {
+  info(sections: readonly string[], link?: ClientLink): string {
     const { statistics } = this;
-    const { status } = this.#options;
-    return infoText({ statistics, status, figures: () => this.#figures() }, sections);
+    const { cluster, status } = this.#options;
+    return infoText(
+      { statistics, status, figures: () => this.#figures(), nodes: () => cluster.slots(link) },
+      sections,
+    );
   }
 
   raftInfo(): string {

@@ -52,7 +52,7 @@ export class CommandHarness {
   /** For a command that may wait, and has no reply then. */
   send(args: readonly string[]): ReplyRecorder {
     const reply = new ReplyRecorder(this.protocol);
-    reply.isEncrypted = this.isEncrypted;
+    reply.link = { isEncrypted: this.isEncrypted };
     this.#execution.beginEntry(++this.#index, this.nowMs, 1);
     assert(table.find(args[0] ?? "") !== undefined, `a command that there is: ${args[0]}`);
     const found = table.lookup(args);

@@ -21,7 +21,7 @@ type Aggregate = Extract<RecordedReply, { readonly elements: unknown }>;
 
 export class ReplyRecorder implements Reply {
   readonly protocol: 2 | 3;
-  isEncrypted = false;
+  link: Reply["link"] = undefined;
   readonly replies: RecordedReply[] = [];
   /** Announced aggregates that still miss elements, outermost first. */
   readonly #open: Aggregate[] = [];

@@ -54,7 +54,7 @@ describe("INFO", () => {
       ["loading", "0"],
       ["cluster_enabled", "1"],
       ["connected_slaves", "1"],
-      ["slave0", "ip=127.0.0.1,port=6381,state=online,offset=11"],
+      ["slave0", "ip=127.0.0.1,port=6381,state=online,offset=11,lag=2"],
       ["master_repl_offset", "12"],
       ["db0", "keys=3,expires=1,avg_ttl=1500"],
       ["db5", "keys=1,expires=0,avg_ttl=0"],

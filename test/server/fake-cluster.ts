@@ -13,6 +13,7 @@ import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/st
 import type { Reply } from "../../src/resp/reply.ts";
 import { formatSlots, type SlotRange } from "../../src/shards/slots.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
+import { nothingAnnounced } from "../../src/shards/client-address.ts";
 
 export class FakeCluster implements ClusterPort, StatusSource {
   clusterId = "0123456789abcdef0123456789abcdef";
@@ -281,7 +282,19 @@ export function viewOf(
 ): ClusterNodeView {
   const { leader = false, myself = false, connected = true, voting = true } = how;
   const link = { connected, connectedForMs: 500, queuedBytes: 0 };
-  return { id, host: "127.0.0.1", port, tlsPort: 0, leader, myself, voting, ...link, matchIndex: 10 };
+  return {
+    id,
+    host: "127.0.0.1",
+    port,
+    tlsPort: 0,
+    peerPort: port,
+    announced: nothingAnnounced,
+    leader,
+    myself,
+    voting,
+    ...link,
+    matchIndex: 10,
+  };
 }
 
 function statusOf(cluster: FakeCluster): RaftStatus {
@@ -312,6 +325,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
         state: "connected",
         voting: true,
         lastConnectedSeconds: 3537,
+        silentSeconds: 2,
         connectErrors: 0,
         connects: 1,
         matchIndex: 11,
@@ -347,6 +361,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
       isLastGood: true,
       created: 0,
       received: 0,
+      isReceiving: false,
       inProgress: null,
     },
     proxy: { requests: 1, answeredReads: 5, failedRequests: 2, failedResponses: 3, outstanding: 4 },

@@ -9,7 +9,7 @@ function watching(): { cluster: FakeCluster; news: SentinelNews; heard: () => st
   const news = new SentinelNews({
     config: new Config(),
     cluster,
-    publish: (channel, message) => void messages.push(`${channel} ${message}`),
+    publish: (channel, messageFor) => void messages.push(`${channel} ${messageFor({})}`),
   });
   cluster.members = [viewOf(8, 6380, { leader: true }), viewOf(7, 6379, { myself: true }), viewOf(9, 6381)];
   news.look();

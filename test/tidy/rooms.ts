@@ -92,6 +92,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/connection.ts",
       "peer/sockets/keep-alive.ts",
       "peer/sockets/tcp-option.ts",
+      "shards/client-address.ts",
       "tls",
     ],
     // Only `bun:jsc` collects garbage without throwing away compiled code; only the system knows who has hung up, and what would wait.

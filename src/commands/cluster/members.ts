@@ -2,6 +2,7 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
+import { addressFor, type ClientLink } from "../../shards/client-address.ts";
 
 export const slotCount = 16384;
 const nodeIdHexDigits = 8;
@@ -38,10 +39,15 @@ export function nameIn(shardId: string, id: number): string {
   return shardId + id.toString(16).padStart(nodeIdHexDigits, "0");
 }
 
+/** `view`, which has the node's own address, with the address for a client that is connected by `link`. */
+export function viewFor(link: ClientLink, view: ClusterNodeView): ClusterNodeView {
+  return { ...view, ...addressFor(link, view, view.announced) };
+}
+
 /** The members, the one to show as master first; empty after an error reply when there is no cluster yet. */
 export function membersOf(context: LocalContext): readonly ClusterNodeView[] {
   const { client, cluster, reply } = context;
-  const members = cluster.clusterId === "" ? [] : cluster.slots(client.encryption !== null);
+  const members = cluster.clusterId === "" ? [] : cluster.slots(client.link);
   if (members.length === 0) reply.error(cluster.stateError() ?? errors.noCluster);
   return members;
 }

@@ -26,13 +26,13 @@ const nodes: LocalCommand = {
 function freshShard({ client, cluster }: LocalContext): readonly ShardView[] | null {
   const { prospect } = cluster;
   if (prospect === null) return null;
-  const nodes = cluster.slots(client.encryption !== null).map((node) => ({ ...node, id: prospect.nodeId }));
+  const nodes = cluster.slots(client.link).map((node) => ({ ...node, id: prospect.nodeId }));
   return [{ id: prospect.clusterId, nodes, slots: [] }];
 }
 
 /** A node's line, without line end. Slots stand on the master's only: clients take whoever has some for a master. */
 function describeNode({ currentTerm }: ClusterPort, shard: ShardView, member: ClusterNodeView): string {
-  const { id, host, port } = member;
+  const { id, host, port, peerPort } = member;
   const [master = member] = shard.nodes;
   const isMaster = member === master;
   const isReached = member.myself || member.connected;
@@ -41,8 +41,8 @@ function describeNode({ currentTerm }: ClusterPort, shard: ShardView, member: Cl
   // Not reached from here, which is no verdict of the cluster.
   if (!isReached) flags.push("fail?");
   if (!member.voting) flags.push("nofailover");
-  // Peers use the clients' port, so it stands for the cluster bus as well. Nobody keeps times of pings here.
-  const line = `${nameIn(shard.id, id)} ${host}:${port}@${port} ${flags.join(",")}`;
+  // The port for peers stands for the cluster bus. Nobody keeps times of pings here.
+  const line = `${nameIn(shard.id, id)} ${host}:${port}@${peerPort} ${flags.join(",")}`;
   const link = isReached ? "connected" : "disconnected";
   const ranges = isMaster ? shard.slots : [];
   const slots = ranges

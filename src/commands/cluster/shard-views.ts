@@ -1,10 +1,11 @@
 // The shards as cluster clients are shown them, whichever of their nodes is asked: this one as its members know it, the others by what
 // they have said of themselves.
 
+import { announcedIn, type ClientLink } from "../../shards/client-address.ts";
 import { addressParts } from "../../shards/neighbour.ts";
 import { slotCount, type SlotRange } from "../../shards/slots.ts";
 import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
-import { membersOf, nameIn } from "./members.ts";
+import { membersOf, nameIn, viewFor } from "./members.ts";
 
 export interface ShardView {
   /** 32 characters, of which the names of its nodes are made. */
@@ -17,19 +18,18 @@ export interface ShardView {
 /** All shards, this one first; empty after an error reply when there is no cluster yet. */
 export function shardsOf(context: LocalContext): readonly ShardView[] {
   const members = membersOf(context);
-  return members.length === 0
-    ? []
-    : shardsAround(context.cluster, members, context.client.encryption !== null);
+  return members.length === 0 ? [] : shardsAround(context.cluster, members, context.client.link);
 }
 
 /** The same, around the `members` of this shard. */
 export function shardsAround(
   cluster: ClusterPort,
   members: readonly ClusterNodeView[],
-  isEncrypted: boolean,
+  link: ClientLink,
 ): readonly ShardView[] {
-  const shard = cluster.keyspace?.shard ?? null;
-  if (shard === null)
+  const { keyspace } = cluster;
+  const shard = keyspace?.shard ?? null;
+  if (keyspace === null || shard === null)
     return [{ id: cluster.clusterId, nodes: members, slots: [{ first: 0, last: slotCount - 1 }] }];
   const slotsOf = (id: string): readonly SlotRange[] =>
     joined(shard.table.runs().filter(({ owner }) => owner === id));
@@ -37,14 +37,9 @@ export function shardsAround(
     id,
     nodes: nodes.map((node, at): ClusterNodeView => {
       const { host, port } = addressParts(node.address);
-      return {
-        ...strangerView,
-        id: node.id,
-        host,
-        port: isEncrypted && node.tlsPort !== 0 ? node.tlsPort : port,
-        tlsPort: node.tlsPort,
-        leader: at === 0,
-      };
+      const announced = announcedIn(keyspace.settings, id, node.id);
+      const own = { host, port, tlsPort: node.tlsPort, peerPort: port, announced };
+      return viewFor(link, { ...strangerView, ...own, id: node.id, leader: at === 0 });
     }),
     slots: slotsOf(id),
   }));
@@ -53,7 +48,7 @@ export function shardsAround(
 
 /** Name of the node that leads a shard, as far as is known; "" for an unknown shard. */
 export function leaderName(cluster: ClusterPort, shardId: string): string {
-  const shards = shardsAround(cluster, cluster.slots(), false);
+  const shards = shardsAround(cluster, cluster.slots(), {});
   const node = shards.find(({ id }) => id === shardId)?.nodes[0];
   return node === undefined ? "" : nameIn(shardId, node.id);
 }
@@ -61,7 +56,7 @@ export function leaderName(cluster: ClusterPort, shardId: string): string {
 /** Id of the shard that has a node of this name; undefined when none has. */
 export function shardWithNode(cluster: ClusterPort, name: string): string | undefined {
   const wanted = name.toLowerCase();
-  const shards = shardsAround(cluster, cluster.slots(), false);
+  const shards = shardsAround(cluster, cluster.slots(), {});
   return shards.find(({ id, nodes }) => nodes.some((node) => nameIn(id, node.id).toLowerCase() === wanted))
     ?.id;
 }

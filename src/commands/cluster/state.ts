@@ -14,7 +14,7 @@ const info: LocalCommand = {
   run(context) {
     const { cluster } = context;
     const members = cluster.clusterId === "" ? [] : cluster.slots();
-    const shards = members.length === 0 ? [] : shardsAround(cluster, members, false);
+    const shards = members.length === 0 ? [] : shardsAround(cluster, members, {});
     const assigned = shards.reduce(
       (sum, { slots }) => slots.reduce((ofShard, { first, last }) => ofShard + last - first + 1, sum),
       0,

@@ -128,11 +128,10 @@ export const subscribingCommands: readonly Command[] = [
 ];
 
 /** Why this shard does not have these channels; null when it does. */
-function refusalOf({ cluster, reply }: LocalContext, names: readonly string[]): string | null {
-  const shard = cluster.keyspace?.shard ?? null;
-  if (shard === null) return null;
+function refusalOf({ client, cluster: { keyspace } }: LocalContext, names: readonly string[]): string | null {
+  if (keyspace === null || keyspace.shard === null) return null;
   const [slot = "none", ...others] = new Set(names.map(keySlot));
-  return refusalByShard(shard, others.length > 0 ? "several" : slot, reply);
+  return refusalByShard(keyspace, others.length > 0 ? "several" : slot, client.link);
 }
 
 function listen({ client }: LocalContext, args: readonly string[], kind: SubscriptionKind): void {

@@ -48,7 +48,7 @@ function aboutMaster(
 function masterNamed({ client, cluster, config, server }: LocalContext, name: string): WatchedMaster | null {
   if (!isNameOfMaster(config, name)) return null;
   server.masterAskedFor(name);
-  return watchedMaster(cluster, client.encryption !== null);
+  return watchedMaster(cluster, client.link);
 }
 
 const address: LocalCommand = {
@@ -72,7 +72,7 @@ const masters: LocalCommand = {
   name: "masters",
   summary: "Returns the leader, as the only master.",
   run(context) {
-    const watched = watchedMaster(context.cluster, context.client.encryption !== null);
+    const watched = watchedMaster(context.cluster, context.client.link);
     context.reply.array(watched === null ? 0 : 1);
     if (watched !== null) writeMaster(context, masterName(context.config), watched);
   },

@@ -3,6 +3,7 @@
 
 import type { Config } from "../../config/config.ts";
 import type { ClusterNodeView, ClusterPort } from "../context.ts";
+import type { ClientLink } from "../../shards/client-address.ts";
 
 /** What most configurations of Sentinel call their only master, as the example that comes with Redis does. */
 const usualName = "mymaster";
@@ -18,12 +19,12 @@ export interface WatchedMaster {
 }
 
 /**
- * Null while this node belongs to no cluster, or has heard of no leader since it was started. With `isEncrypted` the ports are those for
- * TLS.
+ * Null while this node belongs to no cluster, or has heard of no leader since it was started. The addresses are those for
+ * `link`, or without it the nodes' own.
  */
-export function watchedMaster(cluster: ClusterPort, isEncrypted = false): WatchedMaster | null {
+export function watchedMaster(cluster: ClusterPort, link?: ClientLink): WatchedMaster | null {
   if (cluster.clusterId === "") return null;
-  const nodes = cluster.slots(isEncrypted);
+  const nodes = cluster.slots(link);
   const leader = nodes.find((node) => node.leader);
   const master = leader ?? nodes.find(({ id }) => id === cluster.lastLeaderId);
   if (master === undefined) return null;

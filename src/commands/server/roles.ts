@@ -18,7 +18,7 @@ const role: LocalCommand = {
   categories: ["admin", "dangerous"],
   arguments: [],
   run({ client, reply, cluster }) {
-    const nodes = cluster.slots(client.encryption !== null);
+    const nodes = cluster.slots(client.link);
     const offset = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;
     if (cluster.leading) {
       const replicas = nodes.filter(({ myself, connected }) => connected && !myself);
@@ -86,7 +86,7 @@ const replicaOf: LocalCommand = {
       if (cluster.leading) return reply.ok();
       return reply.error(cluster.stateError() ?? errors.promotionRefused);
     }
-    const master = cluster.leading ? undefined : masterOf(cluster.slots(client.encryption !== null));
+    const master = cluster.leading ? undefined : masterOf(cluster.slots(client.link));
     if (master !== undefined && master.host === host && String(master.port) === port) {
       return reply.simple("OK Already connected to specified master");
     }
@@ -173,7 +173,7 @@ function failoverTarget({ client, cluster }: LocalContext, { target }: FailoverO
   const stateError = cluster.stateError();
   if (stateError !== null) return stateError;
   if (!cluster.leading) return errors.failoverOfReplica;
-  const others = cluster.slots(client.encryption !== null).filter(({ myself }) => !myself);
+  const others = cluster.slots(client.link).filter(({ myself }) => !myself);
   if (!others.some(({ connected }) => connected)) return errors.failoverWithoutReplicas;
   if (target === null) return 0;
   const chosen = others.find(({ host, port }) => host === target.host && port === target.port);

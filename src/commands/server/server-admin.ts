@@ -18,11 +18,11 @@ const info: LocalCommand = {
   arguments: [{ name: "section", type: "string", optional: true, multiple: true }],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   scope: "local",
-  run({ cluster, reply, server }, args) {
+  run({ client, cluster, reply, server }, args) {
     const sections = args.slice(1);
     const isOnlyOfKeys = sections.length > 0 && sections.every((name) => name.toLowerCase() === "keyspace");
     if (isOnlyOfKeys && cluster.isLoading) reply.error(errors.loading);
-    else reply.verbatim("txt", server.info(sections));
+    else reply.verbatim("txt", server.info(sections, client.link));
   },
 };
 

@@ -13,7 +13,7 @@ import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 
 /** `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table. */
-const settingsCommand: DataCommand = {
+export const settingsCommand: DataCommand = {
   name: "raft.settings",
   scope: "data",
   summary: "Sets options on all nodes, or gives them back to each.",
@@ -71,7 +71,7 @@ export function forwardedSet({ cluster, config }: LocalContext, given: readonly 
   const planned = config.plan(given);
   if (typeof planned === "string" || planned.shared.length === 0) return null;
   return {
-    args: setArgs(planned.shared),
+    args: settingsArgs(planned.shared),
     answer({ client }, encoded) {
       if (isOk(encoded)) planned.setOwn();
       client.pass(encoded);
@@ -93,7 +93,7 @@ export function runSet(
   }
   // Among the commands of a transaction, which have their turns one after the other.
   const answer = outcomeLater(client);
-  cluster.write(setArgs(planned.shared), (error) => {
+  cluster.write(settingsArgs(planned.shared), (error) => {
     if (error === null) planned.setOwn();
     answer(error);
   });
@@ -126,7 +126,7 @@ function sharedOption(name: string): NamedRow | undefined {
 }
 
 /** The write that tells the cluster `settings`, names and texts in turn. */
-function setArgs(settings: readonly string[]): readonly string[] {
+export function settingsArgs(settings: readonly string[]): readonly string[] {
   return [settingsCommand.name, "SET", ...settings];
 }
 

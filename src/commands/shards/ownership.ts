@@ -2,8 +2,10 @@
 // Asked when a command is applied and when a read is answered, so the answer is that of a place in the log.
 
 import { keySlot } from "../../base/key-slot.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { addressFor, announcedIn, type ClientLink } from "../../shards/client-address.ts";
 import { addressParts } from "../../shards/neighbour.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { DataCommand } from "../command.ts";
@@ -58,30 +60,36 @@ export function needsOneShard(commands: CommandTable, call: SlottedCall): boolea
   );
 }
 
+/** The state that tells who owns a slot, and where clients reach it. */
+export type SlotOwners = Pick<Keyspace, "settings" | "shard">;
+
 /** How a client is told of other nodes. */
-export interface Sight {
-  /** It has come by TLS, and is sent to ports for that. */
-  readonly isEncrypted?: boolean;
+export interface Sight extends ClientLink {
   /** It is to go to the host that it knows. */
   readonly hidesHost?: boolean;
 }
 
 /** The error reply to a call with keys of `slot` that this shard does not answer as things are; null when it does. */
-export function refusalByShard(shard: Shard, slot: CallSlot, sight: Sight): string | null {
-  if (slot === "none") return null;
+export function refusalByShard(keyspace: SlotOwners, slot: CallSlot, sight: Sight): string | null {
+  const { shard } = keyspace;
+  if (shard === null || slot === "none") return null;
   if (slot === "several") return shardErrors.crossSlot;
   const standing = shard.standingOf(slot);
   if (standing === "served") return null;
-  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(shard, slot, sight);
+  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, sight);
 }
 
 /** Sends a client to the owner of a slot that is another shard's. */
-export function redirectionTo(shard: Shard, slot: number, { isEncrypted, hidesHost }: Sight): string {
-  const node = shard.nodeFor(slot);
-  if (node === undefined) return shardErrors.slotNotServed;
-  const { host, port } = addressParts(node.address);
-  const seenPort = isEncrypted === true && node.tlsPort !== 0 ? node.tlsPort : port;
-  return errorFor.moved(slot, hidesHost === true ? "" : host, seenPort);
+export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sight: Sight): string {
+  const node = shard?.nodeFor(slot);
+  if (shard === null || node === undefined) return shardErrors.slotNotServed;
+  const announced = announcedIn(settings, shard.table.ownerOf(slot), node.id);
+  const { host, port } = addressFor(
+    sight,
+    { ...addressParts(node.address), tlsPort: node.tlsPort },
+    announced,
+  );
+  return errorFor.moved(slot, sight.hidesHost === true ? "" : host, port);
 }
 
 /** Whether a command within another names a key that is not for this shard to touch. */

@@ -15,6 +15,8 @@ import { giveBackCommand } from "../waiting/give-back.ts";
 import { newsOf, shardCommand } from "./shard-entries.ts";
 import { spreadCommand } from "./spreading.ts";
 import { unionCommand } from "./union-entries.ts";
+import { isAnnouncement } from "../../shards/client-address.ts";
+import { settingsCommand } from "../server/settings.ts";
 
 /** `RAFT.RELAY shard [database] command argument …` */
 const relay: LocalCommand = {
@@ -38,6 +40,7 @@ const relay: LocalCommand = {
     // What is known would only fill the log.
     if (call[0] === unionCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? "")) return null;
     if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
+    if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
     if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
     const news = newsOf(call.slice(2));
     if (news === null || !isOfUnion(shard, call) || !shard.isNews(news)) return null;
@@ -65,13 +68,20 @@ function callIn(words: readonly string[]): {
 }
 
 /** Whether another shard may ask for that. */
-function isForOthers([name, word = ""]: readonly string[]): boolean {
+function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
+  if (name === settingsCommand.name)
+    return word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text));
   // Whoever is asked to move a slot of another shard has that begin, or give up.
   if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   // What was taken here before the slot went.
   if (name === spreadCommand.name || name === giveBackCommand.name) return true;
   if (name === unionCommand.name) return word === "part" || word === "leave";
   return (name === shardCommand.name || name === defineCommand.name) && word === "hear";
+}
+
+/** Whether `settings` have all these names and texts. */
+function isSet(settings: ReadonlyMap<string, string>, pairs: readonly string[]): boolean {
+  return pairs.every((name, at) => at % 2 === 1 || settings.get(name) === pairs[at + 1]);
 }
 
 /** Where news have the union of whoever tells them, behind all else; builds of level 7 do not say it. */

@@ -6,7 +6,8 @@ import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
-import { tlsPortOf } from "../configured.ts";
+import { announcedIn } from "../../shards/client-address.ts";
+import { announcedOf, tlsPortOf } from "../configured.ts";
 import type { Onlooker } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";
 
@@ -23,6 +24,8 @@ interface Surroundings {
   readonly clock: Clock;
   readonly config: Config;
   readonly advertised: Advertised;
+  readonly clusterId: string;
+  readonly settings: ReadonlyMap<string, string>;
 }
 
 /**
@@ -32,14 +35,17 @@ interface Surroundings {
  */
 export function clusterNodeViews(
   member: ViewedMember | null,
-  { clock, config, advertised }: Surroundings,
+  { clock, config, advertised, clusterId, settings }: Surroundings,
 ): readonly ClusterNodeView[] {
   if (member === null || member.members.length === 0) {
     const alone = { leader: true, myself: true, connected: true, voting: true };
+    const address = advertised(null);
     return [
       {
         id: member?.id ?? 0,
-        ...advertised(null),
+        ...address,
+        peerPort: address.port,
+        announced: announcedOf(config),
         tlsPort: tlsPortOf(config),
         ...alone,
         connectedForMs: 0,
@@ -57,6 +63,8 @@ export function clusterNodeViews(
       host,
       port,
       tlsPort: member.tlsPortOf(id),
+      peerPort: port,
+      announced: myself ? announcedOf(config) : announcedIn(settings, clusterId, id),
       leader: id === member.raft.leaderId,
       myself,
       connected: myself || link?.state === "connected",

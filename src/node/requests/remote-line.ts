@@ -23,6 +23,9 @@ export type RemoteAnswer =
 
 type Done = (answer: RemoteAnswer) => void;
 
+/** A connection of this name is shown the addresses that nodes use, and not those that they announce to clients. */
+export const toolClientName = "vlot-tool";
+
 const nothing = new Uint8Array(0);
 
 export class RemoteLine {
@@ -46,6 +49,11 @@ export class RemoteLine {
   call(args: readonly string[], timeoutMs: number, done: Done): void {
     this.#done = done;
     this.#unsent = encodeRequest(args);
+    if (args[0] === "CLUSTER" && args[1] === "SHARDS") {
+      // HELLO needs no permission.
+      this.#unsent = Buffer.concat([encodeRequest(["HELLO", "2", "SETNAME", toolClientName]), this.#unsent]);
+      this.#repliesToSkip++;
+    }
     if (this.#connection === null) this.#open(timeoutMs);
     else this.#send();
     // After that of the attempt to connect, which knows more of the reason.

@@ -1,11 +1,16 @@
 // What a node says at once to a command for another shard, by the slots that it knows of. That spares the log; whether a command is
 // answered here is decided where it is applied.
 
-import { redirectionTo, slotOfCall, type SlottedCall } from "../../commands/shards/ownership.ts";
+import {
+  redirectionTo,
+  slotOfCall,
+  type SlotOwners,
+  type SlottedCall,
+} from "../../commands/shards/ownership.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { Shard } from "../../shards/shard.ts";
+import type { ClientLink } from "../../shards/client-address.ts";
 
 /** Of the node. */
 export interface DoorOptions {
@@ -13,16 +18,22 @@ export interface DoorOptions {
   readonly config: Config;
 }
 
-/** The error reply to a call with keys of another shard's slot, or of several slots; null for any other. `isEncrypted`: the client has come by TLS. */
+/** The error reply to a call with keys of another shard's slot, or of several slots; null for any other. */
 export function refusalAtDoor(
-  shard: Shard,
+  keyspace: SlotOwners,
   call: SlottedCall,
   { commands, config }: DoorOptions,
-  isEncrypted: boolean,
+  link: ClientLink,
 ): string | null {
+  const { shard } = keyspace;
+  if (shard === null) return null;
   const slot = slotOfCall(commands, call);
   if (slot === "several") return shardErrors.crossSlot;
   if (slot === "none" || shard.standingOf(slot) !== "elsewhere") return null;
   const hidesHost = config.get("cluster-preferred-endpoint-type") === "unknown-endpoint";
-  return redirectionTo(shard, slot, { isEncrypted, hidesHost });
+  return redirectionTo(keyspace, slot, {
+    isEncrypted: link.isEncrypted === true,
+    ipVersion: link.ipVersion,
+    hidesHost,
+  });
 }

@@ -1,9 +1,11 @@
 // Tells the other shards where this one is and which slots it owns, and what it has heard of the rest, whenever that changes and this
 // node leads. They send clients by it, and moves. Who has not heard sends a client to an old owner, which sends it on.
 
+import { settingsArgs } from "../../commands/server/settings.ts";
 import { newsArgs, shardCommand } from "../../commands/shards/shard-entries.ts";
 import { unionCommand } from "../../commands/shards/union-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { announcementPrefix } from "../../shards/client-address.ts";
 import type { ShardNews } from "../../shards/neighbour.ts";
 import type { Shard } from "../../shards/shard.ts";
 import { noUnion } from "../../shards/union.ts";
@@ -60,7 +62,9 @@ export class ShardNewsTeller {
     if (member.disposition !== "serve" || currentTerm !== this.#term) this.#told.clear();
     this.#term = currentTerm;
     if (member.disposition !== "serve") return;
-    const state = `${membershipIndex} ${shard.revision} ${shard.table.revision}`;
+    const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
+    const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
+    const state = `${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.neighbours.keys()) {
       const told = this.#told.get(id) ?? { state: "", news: new Map(), isBusy: false, retryMs: retryMsMin };
       this.#told.set(id, told);
@@ -69,6 +73,13 @@ export class ShardNewsTeller {
       const news = [newsOfMember(shard, member), ...newsOfOthers(shard, id)].map((one) => wordOf(shard, one));
       for (const departed of shard.departed)
         news.push({ about: departed, content: "", args: [unionCommand.name, "part", id, departed] });
+      // Last, as a shard of an older build refuses it.
+      if (announced.length > 0)
+        news.push({
+          about: announcementPrefix(shard.id),
+          content: announced.join(" "),
+          args: settingsArgs(announced),
+        });
       const unheard = news.filter(({ about, content }) => told.news.get(about) !== content);
       this.#tell(id, told, unheard, (isTold) => {
         told.state = isTold ? state : "";
@@ -92,6 +103,13 @@ export class ShardNewsTeller {
       this.#tell(id, told, rest, done);
     });
   }
+}
+
+/** Names and texts of the settings in which the shard's nodes announce addresses to clients. */
+function announcementsOf(id: ShardId, settings: ReadonlyMap<string, string>): readonly string[] {
+  if (settings.size === 0) return [];
+  const prefix = announcementPrefix(id);
+  return [...settings].filter(([name]) => name.startsWith(prefix)).flat();
 }
 
 function wordOf({ unionId }: Shard, news: ShardNews): Word {

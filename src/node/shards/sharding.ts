@@ -127,7 +127,7 @@ export class Sharding {
   /** The error reply to a command that this shard would refuse once it is applied, by what has been applied so far; else null. */
   refusalOf(call: SlottedCall): string | null {
     const { commands, member } = this.#options;
-    const { shard } = member.replica.stateMachine.keyspace;
-    return shard === null ? null : refusalByShard(shard, slotOfCall(commands, call), ownSight);
+    const { keyspace } = member.replica.stateMachine;
+    return keyspace.shard === null ? null : refusalByShard(keyspace, slotOfCall(commands, call), ownSight);
   }
 }

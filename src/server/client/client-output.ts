@@ -6,6 +6,7 @@ import type { BufferLimits, ClientClass } from "../../config/option.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { ClientLink } from "../../shards/client-address.ts";
 import { OutputLimit } from "./output-limit.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import type { Statistics } from "../metrics/statistics.ts";
@@ -29,11 +30,11 @@ export class ClientOutput {
   #peakBytes = 0;
   #dropped = false;
 
-  constructor(socket: ClientSocket, statistics: Statistics, limits: () => BufferLimits) {
+  constructor(socket: ClientSocket, statistics: Statistics, limits: () => BufferLimits, link: ClientLink) {
     this.#socket = socket;
     this.#statistics = statistics;
     this.#limit = new OutputLimit(limits);
-    this.#buffer.isEncrypted = socket.encryption !== undefined;
+    this.#buffer.link = link;
   }
 
   get mode(): ReplyMode {

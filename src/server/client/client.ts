@@ -33,6 +33,7 @@ import { beginsHttpLine, isForGuests, plainAddress, repel } from "./admission.ts
 import { answerInOrder } from "./answer-in-order.ts";
 import { ClientAccess } from "./client-access.ts";
 import type { ClientHost } from "./client-host.ts";
+import { LinkOfClient } from "./client-link.ts";
 import { ClientOutput } from "./client-output.ts";
 import { ClientWait } from "./client-wait.ts";
 import { describeClient } from "./describe-client.ts";
@@ -61,6 +62,7 @@ export class Client implements ClientPort, Requester {
   readonly inbox: Inbox;
   readonly account: Account;
   readonly wait = new ClientWait();
+  readonly link = new LinkOfClient(this);
   /** When bytes last came from the client, or went to it. */
   lastActiveAtMs: number;
   /** Set by the server while the client is on one of its lists. */
@@ -123,7 +125,7 @@ export class Client implements ClientPort, Requester {
     this.#socket = socket;
     this.access = new ClientAccess(this, host.access);
     this.#parser = new RequestParser(host.requestLimits, this.access.isLoggedIn);
-    this.#out = new ClientOutput(socket, host.statistics, host.outputLimits);
+    this.#out = new ClientOutput(socket, host.statistics, host.outputLimits, this.link);
     this.#hold = new InputHold(socket);
     this.inbox = new Inbox(this, this.#out, host.messaging);
     this.account = new Account(this, host, this.#out);

@@ -36,7 +36,7 @@ export class ForwardedCall implements Requester {
     this.#sent = sent;
     this.#forwarded = forwarded;
     this.reply.protocol = client.protocol;
-    this.reply.isEncrypted = client.encryption !== null;
+    this.reply.link = client.link;
   }
 
   get args(): readonly string[] {

@@ -44,6 +44,10 @@ export class Inbox implements InboxPort, TrackingClient {
     return this.#client.id;
   }
 
+  get link(): Reply["link"] {
+    return this.#client.link;
+  }
+
   get protocol(): 2 | 3 {
     return this.#out.protocol;
   }

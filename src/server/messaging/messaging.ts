@@ -60,7 +60,7 @@ export class Messaging {
     this.#sentinelNews = new SentinelNews({
       ...options,
       // Not by way of the log, where messages of clients come from.
-      publish: (channel, message) => void this.subscriptions.publish(channel, message, false),
+      publish: (channel, messageFor) => this.subscriptions.publishToEach(channel, messageFor),
     });
     this.#shardChannels = new ShardChannels({
       ...options,

@@ -7,6 +7,7 @@ import type { Reply } from "../../resp/reply.ts";
 /** Whoever takes messages: a client's connection. */
 export interface MessageTarget {
   readonly protocol: 2 | 3;
+  readonly link?: Reply["link"];
   /** Adds a message behind the replies written so far. To be called between whole replies only. */
   send(message: PushMessage): void;
 }

@@ -8,7 +8,7 @@
 // the @. Every node says what it sees itself, and nothing of it goes through the log.
 
 import type { ClusterNodeView, ClusterPort } from "../../commands/context.ts";
-import { nodeName } from "../../commands/cluster/members.ts";
+import { nodeName, viewFor } from "../../commands/cluster/members.ts";
 import {
   isDown,
   masterName,
@@ -17,11 +17,13 @@ import {
 } from "../../commands/sentinel/watched-master.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { type ClientLink, formatAnnounced } from "../../shards/client-address.ts";
 
 export interface SentinelNewsOptions {
   readonly config: Config;
   readonly cluster: ClusterPort;
-  readonly publish: (channel: string, message: string) => void;
+  /** The message has the addresses for each subscriber's connection. */
+  readonly publish: (channel: string, messageFor: (link: ClientLink) => string) => void;
 }
 
 type Role = "slave" | "sentinel";
@@ -58,7 +60,7 @@ export class SentinelNews {
     if (seen === null) return;
     const before = this.#told;
     this.#told = seen;
-    const hasMoved = before === null || formatAddress(before.master) !== formatAddress(seen.master);
+    const hasMoved = before === null || addressesOf(before.master) !== addressesOf(seen.master);
     // Somebody may lead since before this process began, when clients had another leader: it is news to them.
     if (hasMoved) this.#tellOfSwitch(before?.master ?? seen.master, seen);
     const isLostNow = seen.isLost || isDown(seen.master);
@@ -78,19 +80,35 @@ export class SentinelNews {
   }
 
   #tellOfSwitch(from: ClusterNodeView, { master }: WatchedMaster): void {
-    const addresses = [from, master].map(({ host, port }) => `${host} ${port}`).join(" ");
-    for (const name of this.#names) this.#options.publish("+switch-master", `${name} ${addresses}`);
+    for (const name of this.#names)
+      this.#options.publish(
+        "+switch-master",
+        (link) => `${name} ${shown(link, from)} ${shown(link, master)}`,
+      );
   }
 
-  #tellOfMaster(channel: string, { host, port }: ClusterNodeView): void {
-    for (const name of this.#names) this.#options.publish(channel, `master ${name} ${host} ${port}`);
+  #tellOfMaster(channel: string, master: ClusterNodeView): void {
+    for (const name of this.#names)
+      this.#options.publish(channel, (link) => `master ${name} ${shown(link, master)}`);
   }
 
   #tellOfNode(channel: string, role: Role, node: ClusterNodeView): void {
     const master = this.#told?.master ?? node;
-    const ownName = role === "slave" ? formatAddress(node) : nodeName(this.#options.cluster, node.id);
-    const details = `${role} ${ownName} ${node.host} ${node.port}`;
+    const ownName = (link: ClientLink): string =>
+      role === "slave" ? formatAddress(viewFor(link, node)) : nodeName(this.#options.cluster, node.id);
     for (const name of this.#names)
-      this.#options.publish(channel, `${details} @ ${name} ${master.host} ${master.port}`);
+      this.#options.publish(
+        channel,
+        (link) => `${role} ${ownName(link)} ${shown(link, node)} @ ${name} ${shown(link, master)}`,
+      );
   }
+}
+
+function shown(link: ClientLink, node: ClusterNodeView): string {
+  const { host, port } = viewFor(link, node);
+  return `${host} ${port}`;
+}
+
+function addressesOf(node: ClusterNodeView): string {
+  return `${formatAddress(node)} ${formatAnnounced(node.announced)}`;
 }

@@ -3,6 +3,7 @@
 
 import { matchesGlob } from "../../base/glob.ts";
 import type { SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
+import type { ClientLink } from "../../shards/client-address.ts";
 import type { Outbox } from "./outbox.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 
@@ -62,6 +63,17 @@ export class Subscriptions implements SubscriptionsPort {
       count += matching.size;
     }
     return count;
+  }
+
+  /** As `publish`, for a message whose text depends on how the listener is connected. */
+  publishToEach(channel: string, messageFor: (link: ClientLink) => string): void {
+    const post = (head: readonly string[], listeners: Iterable<MessageTarget>): void => {
+      for (const target of listeners)
+        this.#outbox.post(messageOf([...head, channel, messageFor(target.link ?? {})]), [target]);
+    };
+    post(["message"], this.#listeners.channel.get(channel) ?? []);
+    for (const [pattern, matching] of this.#listeners.pattern)
+      if (matchesGlob(pattern, channel)) post(["pmessage", pattern], matching);
   }
 }
 

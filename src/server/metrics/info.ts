@@ -4,9 +4,11 @@
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { arch, release, totalmem, type as systemName } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
+import type { ClusterNodeView } from "../../commands/context.ts";
+import type { Address } from "../../config/option.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
-import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../node/status.ts";
+import type { KeyspaceStatus, PeerStatus, RaftStatus, StatusSource } from "../../node/status.ts";
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { raftSections } from "./info-raft.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
@@ -63,6 +65,8 @@ export interface InfoSources {
   readonly statistics: Statistics;
   readonly status: StatusSource;
   readonly figures: () => ServerFigures;
+  /** The members, with their addresses for the client that asks. */
+  readonly nodes: () => readonly ClusterNodeView[];
 }
 
 /** The text of INFO with these section names as arguments. */
@@ -91,7 +95,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     ]),
     section("Persistence", "default", () => persistence(raft(), figures())),
     section("Stats", "default", () => stats(statistics, keys(), figures())),
-    section("Replication", "default", () => replication(raft())),
+    section("Replication", "default", () => replication(raft(), sources.nodes())),
     section("CPU", "default", cpu),
     section("Modules", "default", () => []),
     section("Commandstats", "all", () => commandStats(statistics)),
@@ -328,7 +332,8 @@ function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigu
 }
 
 /** The cluster in the words of replication; an offset is a position in the Raft log. */
-function replication(raft: RaftStatus): readonly Field[] {
+function replication(raft: RaftStatus, nodes: readonly ClusterNodeView[]): readonly Field[] {
+  const addressOf = (peer: PeerStatus): Address => nodes.find(({ id }) => id === peer.id) ?? peer;
   const offset = raft.log.lastAppliedIndex;
   if (raft.role === "leader") {
     const connected = raft.peers.filter((peer) => peer.state === "connected");
@@ -337,20 +342,28 @@ function replication(raft: RaftStatus): readonly Field[] {
       ["connected_slaves", connected.length],
       ...connected.map((peer, at): Field => [
         `slave${at}`,
-        `ip=${peer.host},port=${peer.port},state=online,offset=${peer.matchIndex}`,
+        `ip=${addressOf(peer).host},port=${addressOf(peer).port},state=online,offset=${peer.matchIndex},lag=${Math.max(0, peer.silentSeconds)}`,
       ]),
       ["master_failover_state", "no-failover"],
       ...history(raft, offset),
     ];
   }
   const leader = raft.peers.find((peer) => peer.id === raft.leaderId);
+  const { host, port } = leader === undefined ? { host: "", port: 0 } : addressOf(leader);
+  const isUp = leader?.state === "connected";
   return [
     ["role", "slave"],
-    ["master_host", leader?.host ?? ""],
-    ["master_port", leader?.port ?? 0],
-    ["master_link_status", leader?.state === "connected" ? "up" : "down"],
+    ["master_host", host],
+    ["master_port", port],
+    ["master_link_status", isUp ? "up" : "down"],
+    ["master_last_io_seconds_ago", isUp ? leader.silentSeconds : -1],
+    ["master_sync_in_progress", Number(raft.snapshot.isReceiving)],
+    ["slave_read_repl_offset", raft.log.currentIndex],
     ["slave_repl_offset", offset],
+    // By 0 Redis says that a replica must not become master.
+    ["slave_priority", raft.voting === true ? 100 : 0],
     ["slave_read_only", 1],
+    ["replica_announced", 1],
     ["connected_slaves", 0],
     ["master_failover_state", "no-failover"],
     ...history(raft, offset),

@@ -1,0 +1,67 @@
+// What this node keeps in the replicated settings under a name of its own, because all nodes have to know it: the address that it
+// announces to clients. It writes a value whenever the applied state has another one, so the value is right again after a restart.
+// Builds from feature level 5 on store settings whose names they do not know, and ignore them.
+
+import { sharedSettingsLevel } from "../base/version.ts";
+import { settingsArgs } from "../commands/server/settings.ts";
+import { announcementPrefix, formatAnnounced } from "../shards/client-address.ts";
+import type { ClusterMember } from "./cluster-member.ts";
+import { announcedOf, announcingOptions } from "./configured.ts";
+import type { ClusterMemberOptions } from "./member-options.ts";
+import { ownClientOf, writeAs } from "./requests/own-call.ts";
+
+export interface OwnSettingsOptions extends Pick<
+  ClusterMemberOptions,
+  "clock" | "commands" | "config" | "files"
+> {
+  readonly member: ClusterMember;
+}
+
+/** After a write has failed. */
+const retryMs = 1000;
+
+export class OwnSettings {
+  readonly #options: OwnSettingsOptions;
+  /** By name; "" is the same as none. */
+  readonly #wanted = new Map<string, string>();
+  /** Infinity while a write is under way. */
+  #nextWriteMs = 0;
+
+  constructor(options: OwnSettingsOptions) {
+    const { clusterId, nodeId } = options.files.identity;
+    const announce = (): void =>
+      void this.#wanted.set(
+        announcementPrefix(clusterId) + nodeId,
+        formatAnnounced(announcedOf(options.config)),
+      );
+    this.#options = options;
+    announce();
+    for (const name of announcingOptions) {
+      options.config.onChange(name, () => {
+        announce();
+        this.look();
+      });
+    }
+  }
+
+  /** To be called now and then. */
+  look(): void {
+    const { clock, commands, member } = this.#options;
+    if (member.isStopped || member.isLoading || member.disposition === "wait") return;
+    if (member.level < sharedSettingsLevel || clock.monotonicMs() < this.#nextWriteMs) return;
+    const { settings } = member.replica.stateMachine.keyspace;
+    const differing = [...this.#wanted].filter(([name, text]) => (settings.get(name) ?? "") !== text);
+    if (differing.length === 0) return;
+    this.#nextWriteMs = Infinity;
+    member.wake();
+    const node = {
+      ...ownClientOf(member),
+      disposition: member.disposition,
+      submitProxied: member.followerReads.submit.bind(member.followerReads),
+    };
+    writeAs(node, commands, settingsArgs(differing.flat()), (error) => {
+      this.#nextWriteMs = error === null ? 0 : clock.monotonicMs() + retryMs;
+      clock.after(error === null ? 0 : retryMs, () => this.look());
+    });
+  }
+}

@@ -1,0 +1,24 @@
+// How a client is connected, which decides the addresses of nodes that it is shown.
+
+import { toolClientName } from "../../node/requests/remote-line.ts";
+import type { ClientLink } from "../../shards/client-address.ts";
+import type { Client } from "./client.ts";
+
+/** Follows the client's name, by which vlot's own tools ask for the addresses that nodes use. */
+export class LinkOfClient implements ClientLink {
+  readonly #client: Pick<Client, "address" | "encryption" | "name">;
+
+  constructor(client: Pick<Client, "address" | "encryption" | "name">) {
+    this.#client = client;
+  }
+
+  get isEncrypted(): boolean {
+    return this.#client.encryption !== null;
+  }
+
+  get ipVersion(): 4 | 6 | undefined {
+    const { address, name } = this.#client;
+    if (name === toolClientName) return undefined;
+    return address.startsWith("[") ? 6 : 4;
+  }
+}

@@ -90,6 +90,8 @@ function placeholder(row: OptionRow): string {
       return row.unit === undefined ? "<n>" : `<${row.unit}>`;
     case "memory":
       return "<bytes>";
+    case "memory-or-percent":
+      return "<bytes|percent%>";
     case "path":
       return "<path>";
     case "address":

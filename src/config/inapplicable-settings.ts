@@ -131,11 +131,6 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
     },
   },
   {
-    kind: "fixed",
-    why: "clients are not closed for what all of them take together, but each for its own: client-output-buffer-limit and client-query-buffer-limit",
-    settings: { "maxmemory-clients": "0" },
-  },
-  {
     kind: "ignored",
     why: "vlot's data structures and memory are its own",
     settings: {

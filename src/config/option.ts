@@ -48,7 +48,7 @@ interface RowBase {
   readonly default: string;
   /** Plain English, with the trade-off. Shown by `--help` and in docs/configuration.md. */
   readonly help: string;
-  /** RedisRaft's: also known as `raft.<name>`, and listed so. `shared`: Redis has an option of that name as well. */
+  /** RedisRaft's: also known as `raft.<name>`, and listed so. `shared`: listed without the prefix as well. */
   readonly raft?: true | "shared";
   /** Names of older versions, and of other servers, that are understood too. */
   readonly aliases?: readonly string[];
@@ -93,7 +93,14 @@ interface PathRow extends RowBase {
 
 interface PlainRow extends RowBase {
   readonly type:
-    "boolean" | "words" | "address" | "addresses" | "buffer-limits" | "percentiles" | "event-classes";
+    | "boolean"
+    | "words"
+    | "address"
+    | "addresses"
+    | "buffer-limits"
+    | "percentiles"
+    | "event-classes"
+    | "memory-or-percent";
 }
 
 /** One row of the table. */
@@ -103,6 +110,8 @@ interface ValueByType {
   readonly integer: number;
   /** Bytes. */
   readonly memory: number;
+  /** Bytes as digits, or digits and `%`. */
+  readonly "memory-or-percent": string;
   readonly boolean: boolean;
   readonly enum: string;
   /** A byte string, as everything that is compared with what clients send. */

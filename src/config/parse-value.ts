@@ -39,6 +39,8 @@ export function parseValue(row: OptionRow, text: string, current: string): Parse
     case "integer":
     case "memory":
       return parseNumber(row, text);
+    case "memory-or-percent":
+      return parseMemoryOrPercent(text);
     case "boolean":
       return parseBoolean(text);
     case "enum":
@@ -89,6 +91,15 @@ function parseNumber(row: Extract<OptionRow, { type: "integer" | "memory" }>, te
     return { error: `argument must be between ${row.min} and ${row.max} inclusive` };
   }
   return { text: value.toString(), value: Number(value) };
+}
+
+function parseMemoryOrPercent(text: string): Parsed {
+  const percent = /^(0|[1-9]\d*)%$/.test(text) ? Number.parseInt(text) : null;
+  if (percent !== null && percent > 100) return { error: "percentage argument must be less or equal to 100" };
+  const value = percent === null ? parseMemory(text)?.toString() : percent === 0 ? "0" : text;
+  return value === undefined
+    ? { error: "argument must be a memory or percent value" }
+    : { text: value, value };
 }
 
 function parseBoolean(text: string): Parsed {

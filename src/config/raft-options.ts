@@ -44,7 +44,7 @@ export const raftOptions = [
     type: "boolean",
     default: "no",
     when: "init",
-    raft: true,
+    raft: "shared",
     help: "Whether slot-config counts, as in RedisRaft. Several shards need no option: CLUSTER MEET makes them one cluster.",
   },
   {
@@ -54,7 +54,7 @@ export const raftOptions = [
     default: "0:16383",
     check: slotConfigProblem,
     when: "init",
-    raft: true,
+    raft: "shared",
     help: "With sharding yes, the slots of a cluster that this node founds: a:b, one slot, or several of these with commas between; empty for none. What nobody owns answers CLUSTERDOWN until CLUSTER ADDSLOTS gives it to a shard.",
   },
   {

@@ -303,6 +303,14 @@ export const redisOptions = [
     help: "Per class of clients: class, hard limit, soft limit, seconds. A client that does not read its replies is closed at once past the hard limit, and after that many seconds past the soft one; 0 is no limit. Classes not named stay as they are.",
   },
   {
+    name: "maxmemory-clients",
+    group: "clients",
+    type: "memory-or-percent",
+    default: "0",
+    when: "runtime",
+    help: "Limit on the buffers of all clients of this node together, in bytes or as a percentage of maxmemory such as 5%. Above it the largest clients are closed, except those with CLIENT NO-EVICT. 0: no limit.",
+  },
+  {
     name: "notify-keyspace-events",
     group: "clients",
     type: "event-classes",

@@ -402,12 +402,15 @@ export class Database {
     this.#lastSequence = lastSequence;
   }
 
-  /** Frees the key with the earliest deadline, or the field if one has an earlier one. */
-  dropEarliest(): void {
+  /** Frees the key with the earliest deadline, or the field if one has an earlier one; with `sparesKeys` only a due field. True for a field. */
+  dropEarliest(sparesKeys = false): boolean {
     const { deadlines } = this.#keys;
     const fields = this.#fieldDeadlines.first;
-    if (fields !== undefined && fields.rankMs < deadlines.firstMs) this.#dropField(fields);
-    else if (deadlines.size > 0) this.#drop(this.#entryOf(deadlines.rowAt(0)));
+    const isField =
+      (fields?.rankMs ?? Infinity) < (sparesKeys ? this.#timeline.dueMs + 1 : deadlines.firstMs);
+    if (isField) this.#dropField(fields!);
+    else if (!sparesKeys && deadlines.size > 0) this.#drop(this.#entryOf(deadlines.rowAt(0)));
+    return isField;
   }
 
   /** Whether the key or one of its fields has a deadline in (clock, nowMs], or one that has come but is not freed yet. */

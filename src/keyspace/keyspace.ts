@@ -25,6 +25,7 @@ import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shards/shard.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
+import { isExpiryPaused } from "./expiry-pause.ts";
 
 /** 1 to 3 ms of work, the latter with a million keys stored. */
 const freedKeysPerEntryMax = 1000;
@@ -293,10 +294,19 @@ export class Keyspace {
     for (let freed = 0; freed < countMax; freed++) {
       const database = this.#earliest();
       if (database === undefined || database.nextDeadlineMs > this.#timeline.dueMs) return false;
+      if (freed === 0 && isExpiryPaused(this, this.clockMs)) return this.#freeDueFields(countMax);
       database.dropEarliest();
       this.counters.expired++;
     }
     return true;
+  }
+
+  /** Fields of hashes are visible until they are freed, so no pause applies to them. Returns as `#freeDueKeys`. */
+  #freeDueFields(countMax: number): boolean {
+    let freed = 0;
+    for (const database of this.databases) while (freed < countMax && database.dropEarliest(true)) freed++;
+    this.counters.expired += freed;
+    return this.nextDeadlineMs <= this.dueMs;
   }
 
   /** The database with the earliest deadline; of equals the lowest. */

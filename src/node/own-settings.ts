@@ -1,9 +1,11 @@
 // What this node keeps in the replicated settings under a name of its own, because all nodes have to know it: the address that it
-// announces to clients. It writes a value whenever the applied state has another one, so the value is right again after a restart.
+// announces to clients, and the end of its CLIENT PAUSE.
+// It writes a value whenever the applied state has another one, so the value is right again after a restart.
 // Builds from feature level 5 on store settings whose names they do not know, and ignore them.
 
-import { sharedSettingsLevel } from "../base/version.ts";
+import { redis8Level, sharedSettingsLevel } from "../base/version.ts";
 import { settingsArgs } from "../commands/server/settings.ts";
+import { pauseSettingOf } from "../keyspace/expiry-pause.ts";
 import { announcementPrefix, formatAnnounced } from "../shards/client-address.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { announcedOf, announcingOptions } from "./configured.ts";
@@ -35,6 +37,7 @@ export class OwnSettings {
         formatAnnounced(announcedOf(options.config)),
       );
     this.#options = options;
+    this.#wanted.set(pauseSettingOf(nodeId), "");
     announce();
     for (const name of announcingOptions) {
       options.config.onChange(name, () => {
@@ -42,6 +45,14 @@ export class OwnSettings {
         this.look();
       });
     }
+  }
+
+  /** The clients of this node are paused until `untilMs`, in milliseconds since 1970; 0 when they are not. */
+  setPause(untilMs: number): void {
+    const { member } = this.#options;
+    const isKnown = untilMs > 0 && member.level >= redis8Level;
+    this.#wanted.set(pauseSettingOf(member.id), isKnown ? String(Math.ceil(untilMs)) : "");
+    this.look();
   }
 
   /** To be called now and then. */

@@ -6,7 +6,7 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
-import type { CommandTable, FoundCommand, LookupError } from "../commands/table.ts";
+import type { CommandTable, FoundCommand } from "../commands/table.ts";
 import { exec, multi } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
@@ -67,7 +67,7 @@ export class Router {
     this.#node = options.node;
     this.#config = options.config;
     this.#clock = options.clock;
-    this.pause = new Pause(options.clock);
+    this.pause = new Pause(options.clock, (untilMs) => options.node.member?.ownSettings.setPause(untilMs));
     this.#catchUp = new CatchUpWaits(options.node);
     this.#isClusterEnabled = options.config.get("cluster-enabled");
     this.#leftBehind = new LeftBehind(options.clock, this.#isClusterEnabled);
@@ -82,7 +82,6 @@ export class Router {
     if (client.isHeldUp) return false;
     const found = this.#commands.lookup(sent);
     client.lastCommand = found.fullName;
-    if (this.pause.isOn && this.pause.holds(client, mayWrite(client, found))) return false;
     const pending = pendingCount(client);
     if (found.kind === "error") return pending === 0 && this.#reject(client, sent, found.text);
     const mayRun = client.access.isUnrestricted && !found.isForNodes;
@@ -90,6 +89,11 @@ export class Router {
     if (refusal !== null) return pending === 0 && this.#deny(client, found, sent);
     const restriction = client.inbox.isRestricted ? restrictionOf(client, found) : null;
     if (restriction !== null) return pending === 0 && this.#reject(client, sent, restriction);
+    if (
+      this.pause.isOn &&
+      this.pause.holds(client, { command: found.command, args: sent }, this.#node.keyspace)
+    )
+      return false;
     const args = found.beforeLogging === null ? sent : found.beforeLogging(sent);
     if (client.transaction.isOpen && !transactionControl.has(found.command.name))
       return (pending === 0 || client.pipelined.canDefer) && this.#queue(client, found, args);
@@ -369,14 +373,6 @@ export class Router {
       if (!lanes.isStalled || lanes.client.isClosed) this.#stalledLanes.delete(lanes);
     }
   }
-}
-
-/** Whether the command, or the transaction that it ends, may write. */
-function mayWrite({ transaction }: Client, found: FoundCommand | LookupError): boolean {
-  if (found.kind === "error") return false;
-  if (found.command.name === "exec") return transaction.queued.some(({ isWrite }) => isWrite);
-  // MIGRATE writes, though not by itself.
-  return (found.isWrite || found.command.flags.includes("write")) && !transaction.isOpen;
 }
 
 /** Takes a MULTI while requests of the client are open; false when it has to wait for them. */

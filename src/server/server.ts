@@ -27,8 +27,10 @@ import type { Security } from "../tls/security.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
 import { AccessControl } from "./client/access-control.ts";
 import { guestMsMax, guestsFor, refusalOf } from "./client/admission.ts";
+import { blockingFiguresOf } from "./client/blocking-figures.ts";
 import { Client } from "./client/client.ts";
 import { figuresOf } from "./client/client-figures.ts";
+import { ClientMemory } from "./client/client-memory.ts";
 import type { ClientHost, Dispatcher } from "./client/client-host.ts";
 import { ReusedContext } from "./client/local-context.ts";
 import { TlsClientSocket } from "./client/tls-client-socket.ts";
@@ -72,7 +74,8 @@ export class Server implements ServerPort, ClientHost {
   readonly messaging: Messaging;
   readonly innerCalls: InnerCallLog;
   readonly #options: ServerOptions;
-  readonly #turn: Turn;
+  readonly #turn: Turn<Client>;
+  readonly #clientMemory: ClientMemory;
   readonly #clients = new Map<number, Client>();
   /** How many of them are guests. */
   #guests = 0;
@@ -114,7 +117,12 @@ export class Server implements ServerPort, ClientHost {
     this.outputLimits = config.watch("client-output-buffer-limit");
     const queryBufferLimit = config.watch("client-query-buffer-limit");
     this.queryBufferBytesMax = () => Math.min(queryBufferLimit(), commandBytesMax);
-    this.#turn = new Turn(options.clock);
+    this.#clientMemory = new ClientMemory({
+      ...options,
+      statistics: this.statistics,
+      clients: this.#clients,
+    });
+    this.#turn = new Turn(options.clock, (client) => this.#clientMemory.beforeFlush(client));
     this.messaging = new Messaging({ ...options, clients: this.#clients });
     this.innerCalls = new InnerCallLog(options.clock, this.statistics, this.messaging.monitors);
     this.#startedAtMs = options.clock.monotonicMs();
@@ -335,6 +343,7 @@ export class Server implements ServerPort, ClientHost {
 
   released(client: Client): void {
     this.#clients.delete(client.id);
+    this.#clientMemory.forget(client);
     if (client.isGuest) this.#guests--;
     client.inbox.close();
     this.#options.forget(client);
@@ -387,6 +396,7 @@ export class Server implements ServerPort, ClientHost {
       open: (socket) => this.#accept(socket, clientSocketOf(socket)),
       data: (socket, chunk) => {
         socket.data?.received(chunk);
+        if (socket.data != null) this.#clientMemory.check(socket.data);
         // Other nodes come to the same port, and send signs of life all the time.
         if (this.#isResting && this.statistics.readsProcessed !== this.#readsBeforeRest) this.#endRest();
       },
@@ -532,6 +542,7 @@ export class Server implements ServerPort, ClientHost {
     return {
       ...{ runId, configFile, supervisor },
       ...figuresOf(this.#clients.values()),
+      ...blockingFiguresOf(this.#clients.values()),
       port: this.port,
       tlsPort: this.tlsPort,
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,

@@ -227,8 +227,8 @@ test("settings without effect read as what is true here, and keep what tunes not
 test("set() takes what asks for no more than vlot always does, and CONFIG GET goes on saying what counts", () => {
   const config = new Config();
   expect(config.set(["save", "900 1", "appendonly", "no", "hash-max-listpack-entries", "8"])).toBeNull();
-  expect(config.set(["maxmemory-clients", "0mb", "maxmemory-policy", "NoEviction"])).toBeNull();
-  expect(config.set(["maxmemory-clients", "5%"])).toContain("client-output-buffer-limit");
+  expect(config.set(["external-sharding", "No", "maxmemory-policy", "NoEviction"])).toBeNull();
+  expect(config.set(["external-sharding", "yes"])).toContain("has no effect in vlot");
   expect(config.getMatching(["save", "appendonly", "hash-max-*-entries"])).toEqual([
     ["save", ""],
     ["appendonly", "yes"],

@@ -2,7 +2,7 @@
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
 import { logLevels } from "../../base/logger.ts";
-import { replicatedLimitsLevel } from "../../base/version.ts";
+import { redis8Level, replicatedLimitsLevel } from "../../base/version.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
@@ -20,8 +20,8 @@ import { permissionSteps } from "../costs/permissions.ts";
 import { argumentSteps, plain, replySteps } from "../costs/work.ts";
 import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
 
-/** Each node knows only of its own reads, and how much room its values take: what is written must not follow from that. */
-const answersOfOneNode: ReadonlySet<string> = new Set(["memory|usage", "object|freq", "object|idletime"]);
+/** Each node knows only of its own reads: what is written must not follow from that. */
+const answersOfOneNode: ReadonlySet<string> = new Set(["object|freq", "object|idletime"]);
 
 /** A command that costs less is run without a look at the budget: the script stops right after it. */
 const checkedStepsMin = 10_000;
@@ -181,7 +181,10 @@ export class CommandHost implements ScriptHost {
   #isNeverAllowed(found: FoundCommand): boolean {
     const { command, fullName } = found;
     if (!isForScripts(command)) return true;
-    if (!this.#rights.isReadOnly && answersOfOneNode.has(fullName)) return true;
+    const isOfOneNode =
+      answersOfOneNode.has(fullName) ||
+      (fullName === "memory|usage" && this.#context!.keyspace.level < redis8Level);
+    if (!this.#rights.isReadOnly && isOfOneNode) return true;
     this.#allowed = found;
     this.#takesEffort = takesEffort(found);
     return false;

@@ -126,7 +126,8 @@ function definedScript({ definitions, level }: Keyspace, sha: string): Script | 
     : (knownScript(name, level) ?? compiledScript(name, body, level));
 }
 
-function bodyOf(definitions: Definitions, sha: string): string | undefined {
+/** The text of the script `sha`; undefined if there is none. */
+export function bodyOf(definitions: Definitions, sha: string): string | undefined {
   const text = definitions.get("script", sha);
   return text?.startsWith(passingMark) === true ? text.slice(1) : text;
 }

@@ -18,6 +18,7 @@ import type { Request, Requester } from "../requests/request.ts";
 import { type ReadProof, type ReadProofOptions, readProofOf, requestRead } from "./read-proof.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { readEnded } from "../requests/pending-work.ts";
+import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 
 /** Longest stretch of answering reads before other work gets its turn, unless a single one takes longer. */
 const answerSliceMs = 10;
@@ -56,6 +57,8 @@ export class Reads {
   #confirmedRound = 0;
   /** Time was up before all were answered that could be. */
   isBehind = false;
+  /** The oldest cannot be answered until an entry has moved the clock. */
+  waitsForClock = false;
   /** Entries can be written, also those that move the clock. */
   #writable = true;
 
@@ -154,6 +157,7 @@ export class Reads {
   /** Answers what may be answered, keys that nobody can expire with `stillError`; true if that was anything. */
   answer(stillError: () => string): boolean {
     this.isBehind = false;
+    this.waitsForClock = false;
     if (this.#queue.isEmpty) return false;
     let answered = false;
     const untilMs = this.#clock.monotonicMs() + answerSliceMs;
@@ -165,6 +169,7 @@ export class Reads {
       const clockStands = batch.clockStands || !this.#writable;
       if (!clockStands && this.#cameAfterDeadline(batch)) {
         this.#queue.putBack(batch);
+        this.waitsForClock = true;
         return answered;
       }
       answered = true;
@@ -225,6 +230,8 @@ export class Reads {
    */
   #cameAfterDeadline({ arrivedMs, requests }: ReadBatch): boolean {
     if (!this.#anyDue(arrivedMs)) return false;
+    const { keyspace } = this.#stateMachine;
+    if (keyspace.clockMs >= Math.floor(arrivedMs) && isExpiryPaused(keyspace, keyspace.clockMs)) return false;
     return requests.some((request) => this.#readsExpiredKey(request, arrivedMs));
   }
 

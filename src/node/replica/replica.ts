@@ -40,6 +40,7 @@ import { RoundWatch } from "../requests/round-watch.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { SyncStatistics } from "./sync-statistics.ts";
+import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 
 /** Longest stretch of applying before other work gets its turn, but for one long command; the second while a leader waits for a sync. */
 const applySliceMs = 10;
@@ -370,7 +371,10 @@ export class Replica {
   #expireDueKeys(): boolean {
     if (!this.raft.canServe || this.pendingProposals > 0 || this.#fullness.refusesWrites) return false;
     if (!this.stateMachine.isLoaded || this.guard.halt !== null) return false;
-    const isDue = this.stateMachine.nextDeadlineMs <= this.#time.nowMs();
+    const { keyspace, nextDeadlineMs } = this.stateMachine;
+    const nowMs = this.#time.nowMs();
+    const isWanted = (): boolean => this.reads.waitsForClock || keyspace.waiters.nextDeadlineMs <= nowMs;
+    const isDue = nextDeadlineMs <= nowMs && (!isExpiryPaused(keyspace, nowMs) || isWanted());
     if (isDue) this.#intake.requestClock();
     return isDue;
   }

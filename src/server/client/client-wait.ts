@@ -17,6 +17,8 @@ export class ClientWait {
   isForwarding = false;
   /** Has found nothing, and waits for somebody to bring it. */
   isForKeys = false;
+  /** Its next command is held by CLIENT PAUSE. */
+  isForPause = false;
   /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
   #hasGone = false;
@@ -28,6 +30,11 @@ export class ClientWait {
   /** The client waits for something, of whichever kind. */
   get isForOthers(): boolean {
     return this.isForKeys || (this.isForLater && !this.isForwarding);
+  }
+
+  /** The request that waits for keys; null when none does. */
+  get blocked(): Request | null {
+    return this.isForKeys ? this.#request : null;
   }
 
   /** A request is under way that everything else of the client has to wait for. */

@@ -569,7 +569,7 @@ export class Client implements ClientPort, Requester {
 
   /** Waits for an answer that comes when something happens elsewhere. */
   get isBlocked(): boolean {
-    return this.wait.isForLater || this.wait.isForKeys;
+    return this.wait.isForLater || this.wait.isForKeys || this.wait.isForPause;
   }
 
   get isReading(): boolean {

@@ -1,6 +1,7 @@
 // A client's line in CLIENT LIST and CLIENT INFO: Redis 7.2's fields in Redis' order.
 
 import type { Client } from "./client.ts";
+import { totalBytesOf } from "./client-memory.ts";
 
 /** The line without its end; `nowMs` is monotonic. */
 export function describeClient(client: Client, nowMs: number): string {
@@ -31,7 +32,7 @@ export function describeClient(client: Client, nowMs: number): string {
     ["obl", outputBytes],
     ["oll", 0],
     ["omem", outputBytes],
-    ["tot-mem", inputBytes + argumentBytes + queuedBytes + Math.max(replyBuffer.bytes, outputBytes)],
+    ["tot-mem", totalBytesOf(client)],
     ["events", `${client.isReading ? "r" : ""}${outputBytes > 0 ? "w" : ""}`],
     ["cmd", client.lastCommand === "" ? "NULL" : client.lastCommand],
     ["user", client.user],

@@ -1,10 +1,16 @@
-// CLIENT PAUSE: for a while the clients of this node wait with their commands, those that write or all.
+// CLIENT PAUSE: for a while the clients of this node wait with their commands, those that write or all. They count as blocked.
 
 import type { Clock, Timer } from "../../base/clock.ts";
+import { callsNoWritesScript } from "../../commands/scripting/no-writes.ts";
+import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Client } from "./client.ts";
+
+type SentCall = Pick<QueuedCommand, "args" | "command">;
 
 export class Pause {
   readonly #clock: Clock;
+  readonly #changed: (untilMs: number) => void;
   /** Whose commands wait. */
   readonly #clients = new Set<Client>();
   /** Null while there is none. */
@@ -12,8 +18,10 @@ export class Pause {
   #untilMs = 0;
   #timer: Timer | null = null;
 
-  constructor(clock: Clock) {
+  /** `changed` is told until when the pause lasts, in milliseconds since 1970; 0 at its end. */
+  constructor(clock: Clock, changed: (untilMs: number) => void = () => undefined) {
     this.#clock = clock;
+    this.#changed = changed;
   }
 
   get isOn(): boolean {
@@ -28,6 +36,7 @@ export class Pause {
     this.#untilMs = untilMs;
     this.#timer?.cancel();
     this.#timer = this.#clock.after(milliseconds, () => this.end());
+    this.#changed(this.#clock.wallMs() + milliseconds);
   }
 
   end(): void {
@@ -35,15 +44,20 @@ export class Pause {
     this.#timer = null;
     this.#untilMs = 0;
     this.#which = null;
+    this.#changed(0);
     const clients = [...this.#clients];
     this.#clients.clear();
+    for (const client of clients) client.wait.isForPause = false;
     for (const client of clients) client.resume();
   }
 
   /** Whether the client's next command has to wait; it is told when it may go on. */
-  holds(client: Client, isWrite: boolean): boolean {
-    if (this.#which !== "all" && !(this.#which === "write" && isWrite)) return false;
+  holds(client: Client, call: SentCall, keyspace: Keyspace | null): boolean {
+    if (this.#which === null) return false;
+    const calls = call.command.name === "exec" ? client.transaction.queued : [call];
+    if (this.#which === "write" && !calls.some((each) => countsAsWrite(each, keyspace))) return false;
     this.#clients.add(client);
+    client.wait.isForPause = true;
     return true;
   }
 
@@ -51,4 +65,21 @@ export class Pause {
   forget(client: Client): void {
     this.#clients.delete(client);
   }
+}
+
+/** Commands without the flag `write` that Redis may send to its replicas. */
+const replicated: ReadonlySet<string> = new Set([
+  "eval",
+  "evalsha",
+  "fcall",
+  "pfcount",
+  "publish",
+  "spublish",
+]);
+
+/** By Redis' rule, and not by what enters the log here: SCRIPT LOAD and ACL SETUSER are no writes. */
+function countsAsWrite({ command, args }: SentCall, keyspace: Keyspace | null): boolean {
+  if (command.flags.includes("write")) return true;
+  if (command.scope !== "data" || !replicated.has(command.name)) return false;
+  return keyspace === null || !callsNoWritesScript({ command, args }, keyspace);
 }

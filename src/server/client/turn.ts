@@ -15,24 +15,26 @@ const flushMsMax = 10;
 /** After so many clients the clock is looked at. */
 const flushStride = 64;
 
-export class Turn {
+export class Turn<Taker extends TurnTaker = TurnTaker> {
   readonly #clock: Clock;
-  #toProcess: TurnTaker[] = [];
-  #toFlush: TurnTaker[] = [];
+  readonly #beforeFlush: (client: Taker) => void;
+  #toProcess: Taker[] = [];
+  #toFlush: Taker[] = [];
   #scheduled = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, beforeFlush: (client: Taker) => void = () => undefined) {
     this.#clock = clock;
+    this.#beforeFlush = beforeFlush;
   }
 
-  processLater(client: TurnTaker): void {
+  processLater(client: Taker): void {
     if (client.processScheduled) return;
     client.processScheduled = true;
     this.#toProcess.push(client);
     this.#schedule();
   }
 
-  flushLater(client: TurnTaker): void {
+  flushLater(client: Taker): void {
     if (client.flushScheduled) return;
     client.flushScheduled = true;
     this.#toFlush.push(client);
@@ -51,8 +53,9 @@ export class Turn {
         this.#schedule();
         return;
       }
-      const client = clients[i] as TurnTaker;
+      const client = clients[i] as Taker;
       client.flushScheduled = false;
+      this.#beforeFlush(client);
       client.flush();
     }
   }
@@ -68,7 +71,7 @@ export class Turn {
     const clients = this.#toProcess;
     this.#toProcess = [];
     for (let i = 0; i < clients.length; i++) {
-      const client = clients[i] as TurnTaker;
+      const client = clients[i] as Taker;
       client.processScheduled = false;
       client.process();
     }

@@ -42,6 +42,9 @@ export interface ServerFigures {
   readonly uptimeSeconds: number;
   readonly connectedClients: number;
   readonly blockedClients: number;
+  readonly timedClients: number;
+  readonly blockingKeys: number;
+  readonly blockingKeysOnNoKey: number;
   readonly messaging: Messaging;
   readonly peerConnections: number;
   readonly maxClients: number;
@@ -160,9 +163,9 @@ function clients(figures: ServerFigures): readonly Field[] {
     ["client_recent_max_output_buffer", figures.outputBytesMax],
     ["blocked_clients", figures.blockedClients],
     ["tracking_clients", figures.messaging.tracking.clientCount],
-    ["clients_in_timeout_table", 0],
-    ["total_blocking_keys", 0],
-    ["total_blocking_keys_on_nokey", 0],
+    ["clients_in_timeout_table", figures.timedClients],
+    ["total_blocking_keys", figures.blockingKeys],
+    ["total_blocking_keys_on_nokey", figures.blockingKeysOnNoKey],
   ];
 }
 
@@ -293,7 +296,7 @@ function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigu
     ["sync_partial_err", 0],
     ["expired_keys", keys.expiredKeys],
     ["evicted_keys", keys.evictedKeys],
-    ["evicted_clients", 0],
+    ["evicted_clients", statistics.evictedClients],
     ["total_eviction_exceeded_time", keys.shortMs],
     ["current_eviction_exceeded_time", keys.shortNowMs],
     ["keyspace_hits", keys.hits],

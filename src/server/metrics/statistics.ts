@@ -39,6 +39,8 @@ export class Statistics {
   /** Closed for client-query-buffer-limit and client-output-buffer-limit. */
   queryBufferDisconnections = 0;
   outputBufferDisconnections = 0;
+  /** Closed for maxmemory-clients. */
+  evictedClients = 0;
   /** Refused for want of permission, and wrong logins. */
   readonly denied: Record<DenialKind, number> = { auth: 0, command: 0, key: 0, channel: 0 };
   commandsProcessed = 0;
@@ -102,6 +104,7 @@ export class Statistics {
     this.connectionsRejected = 0;
     this.queryBufferDisconnections = 0;
     this.outputBufferDisconnections = 0;
+    this.evictedClients = 0;
     Object.assign(this.denied, { auth: 0, command: 0, key: 0, channel: 0 });
     this.commandsProcessed = 0;
     this.netInputBytes = 0;

@@ -1,0 +1,21 @@
+// Whether a call runs a script or function that has declared `no-writes`. After READONLY a follower runs such a call as a read.
+
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import type { Invocation } from "../call-refusal.ts";
+import { bodyOf } from "./evaluation.ts";
+import { readScriptText } from "./first-line.ts";
+import { functionNamed } from "./libraries.ts";
+
+/** False for other commands, and for a script or function that `keyspace` does not have. */
+export function callsNoWritesScript(
+  { command: { name }, args: [, called = ""] }: Invocation,
+  keyspace: Keyspace,
+): boolean {
+  if (name === "fcall")
+    return functionNamed(keyspace, called, false)?.registered.flags.has("no-writes") === true;
+  if (name !== "eval" && name !== "evalsha") return false;
+  const script = readScriptText(
+    name === "eval" ? called : (bodyOf(keyspace.definitions, called.toLowerCase()) ?? ""),
+  );
+  return typeof script !== "string" && script.flags?.has("no-writes") === true;
+}

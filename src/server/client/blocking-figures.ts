@@ -1,0 +1,37 @@
+// What INFO tells of the keys that clients of this node are blocked on.
+
+import { keyAccesses } from "../../commands/introspection/key-access.ts";
+import type { Request } from "../../node/requests/request.ts";
+import type { Client } from "./client.ts";
+
+export interface BlockingFigures {
+  readonly blockingKeys: number;
+  /** Those whose deletion ends a wait, too. */
+  readonly blockingKeysOnNoKey: number;
+  /** Blocked clients whose wait has a timeout. */
+  readonly timedClients: number;
+}
+
+/** Takes time for each client, and for each key that one waits for. */
+export function blockingFiguresOf(clients: Iterable<Client>): BlockingFigures {
+  const keys = new Set<string>();
+  const groupKeys = new Set<string>();
+  let timedClients = 0;
+  for (const { wait } of clients) {
+    const request = wait.blocked;
+    if (request === null) continue;
+    if (Number(timeoutOf(request)) > 0) timedClients++;
+    for (const { key, flags } of keyAccesses(request.command, request.args)) {
+      // The destination of BLMOVE.
+      if (flags.includes("insert")) continue;
+      keys.add(`${request.dbIndex} ${key}`);
+      if (request.command.name === "xreadgroup") groupKeys.add(`${request.dbIndex} ${key}`);
+    }
+  }
+  return { blockingKeys: keys.size, blockingKeysOnNoKey: groupKeys.size, timedClients };
+}
+
+function timeoutOf({ command: { group, name }, args }: Request): string | undefined {
+  if (group !== "stream") return name.endsWith("mpop") ? args[1] : args.at(-1);
+  return args.find((arg, at) => args[at - 1]?.toLowerCase() === "block" && /^\d+$/.test(arg));
+}

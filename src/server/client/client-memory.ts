@@ -1,0 +1,90 @@
+// Closes clients for the memory that they take: one whose unsent replies exceed client-output-buffer-limit, and the largest ones when all
+// together exceed maxmemory-clients. As in Redis, replies count before the socket has been offered them: the system would take megabytes.
+
+import type { Logger } from "../../base/logger.ts";
+import type { Config } from "../../config/config.ts";
+import type { Statistics } from "../metrics/statistics.ts";
+import type { Client } from "./client.ts";
+
+export interface ClientMemoryOptions {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly statistics: Statistics;
+  readonly clients: ReadonlyMap<number, Client>;
+}
+
+/** Redis does not count so much of a client's replies. */
+const uncountedReplyBytes = 16 * 1024;
+/** A lower maxmemory-clients would leave no connection with which to raise it. */
+const limitBytesMin = 128 * 1024;
+
+/** The memory of all clients of one node. */
+export class ClientMemory {
+  readonly #options: ClientMemoryOptions;
+  /** 0 for none; nothing is counted then. */
+  #limitBytes = 0;
+  /** What each client took when it was last checked, and the sum of that. */
+  readonly #counted = new Map<Client, number>();
+  #totalBytes = 0;
+
+  constructor(options: ClientMemoryOptions) {
+    this.#options = options;
+    this.#adoptLimit();
+    for (const name of ["maxmemory-clients", "maxmemory"] as const)
+      options.config.onChange(name, () => this.#adoptLimit());
+  }
+
+  /** To be called before the client's replies are sent. */
+  beforeFlush(client: Client): void {
+    // The parts of a snapshot are no replies to an application.
+    if (client.outputBytes > uncountedReplyBytes && client.lastCommand !== "raft.snapshot")
+      client.checkOutputLimit();
+    this.check(client);
+  }
+
+  /** The client may take more than before. O(1), and O(clients log clients) when the sum has reached the limit. */
+  check(client: Client): void {
+    if (this.#limitBytes === 0 || this.#options.clients.get(client.id) !== client) return;
+    this.#count(client);
+    if (this.#totalBytes > this.#limitBytes) this.#evict();
+  }
+
+  /** The client is gone. */
+  forget(client: Client): void {
+    this.#totalBytes -= this.#counted.get(client) ?? 0;
+    this.#counted.delete(client);
+  }
+
+  #adoptLimit(): void {
+    const { config, clients } = this.#options;
+    const text = config.get("maxmemory-clients");
+    const bytes = text.endsWith("%") ? (config.get("maxmemory") * Number.parseInt(text)) / 100 : Number(text);
+    this.#limitBytes = bytes === 0 ? 0 : Math.max(bytes, limitBytesMin);
+    if (this.#limitBytes > 0) for (const client of clients.values()) this.#count(client);
+  }
+
+  #count(client: Client): void {
+    const bytes = client.noEvict ? 0 : totalBytesOf(client);
+    this.#totalBytes += bytes - (this.#counted.get(client) ?? 0);
+    this.#counted.set(client, bytes);
+  }
+
+  #evict(): void {
+    const { logger, statistics } = this.#options;
+    // Replies may have left since.
+    for (const client of this.#counted.keys()) this.#count(client);
+    if (this.#totalBytes <= this.#limitBytes) return;
+    for (const [client] of [...this.#counted].sort(([, one], [, other]) => other - one)) {
+      if (this.#totalBytes <= this.#limitBytes) return;
+      logger.notice(`Evicting client: ${client.describe()}`);
+      statistics.evictedClients++;
+      client.close();
+    }
+  }
+}
+
+/** `tot-mem` of CLIENT LIST. */
+export function totalBytesOf(client: Client): number {
+  const { inputBytes, argumentBytes, outputBytes, replyBuffer, transaction } = client;
+  return inputBytes + argumentBytes + transaction.queuedBytes + Math.max(replyBuffer.bytes, outputBytes);
+}

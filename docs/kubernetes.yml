@@ -6,7 +6,7 @@ metadata:
   name: vlot
   labels: { app: vlot }
 spec:
-  # For clients. Any node will do: followers pass on what plain clients send.
+  # For clients. Any node will do: each presents itself as one standalone Redis.
   selector: { app: vlot }
   ports:
     - { name: redis, port: 6379 }
@@ -89,7 +89,7 @@ spec:
             - { name: VLOT_BOOTSTRAP_EXPECT, value: "3" }
             # To use four cores in each pod: nodes at the ports from 6379 to 6382, which share the data, and the memory.
             # - { name: VLOT_PROCESSES, value: "4" }
-            - { name: VLOT_FOLLOWER_MODE, value: auto }
+            - { name: VLOT_FOLLOWER_MODE, value: standalone }
             # Half of what the container may take.
             - { name: VLOT_MAXMEMORY, value: 1gb }
           resources:

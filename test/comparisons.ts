@@ -3,6 +3,7 @@
 import { realServers, type RealServer } from "./differential/targets/real-servers.ts";
 import { redisServerPath } from "./differential/targets/redis-server.ts";
 import { chromiumPath } from "./support/browser.ts";
+import { goWithRedis } from "./support/go-redis.ts";
 import { promtoolPath } from "./support/promtool.ts";
 import { redisCliPath } from "./support/redis-cli.ts";
 import { pythonWithRedis } from "./support/redis-py.ts";
@@ -35,6 +36,12 @@ export const otherPrograms: readonly OtherProgram[] = [
     path: pythonWithRedis,
     package: "python3-redis",
     comparisons: "Python's clients for one node and for clusters",
+  },
+  {
+    name: "go-redis",
+    path: goWithRedis,
+    package: "golang-go golang-gopkg-redis.v5-dev",
+    comparisons: "Go's cluster client",
   },
   {
     name: "promtool",

@@ -11,7 +11,7 @@ import { addressArgument, numberFlag, subcommandFlags } from "./flags.ts";
 const pauseMs = 100;
 
 /** Any read that every leader answers. */
-const question = ["DBSIZE"];
+const question = ["SCRIPT", "EXISTS", ""];
 
 /** Waits until the node knows a leader, and that one serves; exit status 0 then, 1 when time is up. */
 export async function wait(

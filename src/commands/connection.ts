@@ -93,6 +93,7 @@ function runHello(context: LocalContext, args: readonly string[]): void {
 
 function writeHello(context: LocalContext): void {
   const { reply, client } = context;
+  const isStandalone = context.config.get("follower-mode") === "standalone";
   reply.map(7);
   reply.bulk("server");
   reply.bulk("redis");
@@ -103,9 +104,9 @@ function writeHello(context: LocalContext): void {
   reply.bulk("id");
   reply.integer(client.id);
   reply.bulk("mode");
-  reply.bulk(context.config.get("cluster-enabled") ? "cluster" : "standalone");
+  reply.bulk(context.config.get("cluster-enabled") && !isStandalone ? "cluster" : "standalone");
   reply.bulk("role");
-  reply.bulk(context.cluster.leading ? "master" : "replica");
+  reply.bulk(context.cluster.leading || isStandalone ? "master" : "replica");
   reply.bulk("modules");
   reply.array(0);
 }

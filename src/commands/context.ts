@@ -154,6 +154,8 @@ export interface InboxPort {
   track(wish: TrackingWish | null): void;
   /** Shows the client all that the clients of this node send from now on. */
   monitor(): void;
+  /** Holds the client's replies until the replicated subscriber counts have its last change. */
+  confirmWhenReported(): void;
 }
 
 /** What the clients of this node listen to. */
@@ -190,9 +192,13 @@ export interface ClientPort {
   noTouch: boolean;
   /** READONLY was sent: the client accepts reads from a replica. */
   readOnly: boolean;
+  /** It has sent a command that only cluster clients send. */
+  readonly followsRedirects: boolean;
   /** REPLCONF has said that it is a Redis which replicates, and which wants all data but not what comes after. */
   isReplica: boolean;
   wantsDataOnce: boolean;
+  /** REPLCONF has asked for the functions alone, as `redis-cli --functions-rdb` does. */
+  wantsFunctionsOnly: boolean;
   /** What it has begun with MULTI or WATCH. */
   readonly transaction: Transaction;
   protocol: 2 | 3;

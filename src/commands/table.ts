@@ -47,6 +47,7 @@ import { memoryCommands } from "./server/memory.ts";
 import { monitorCommands } from "./server/monitor.ts";
 import { persistenceCommands } from "./server/persistence.ts";
 import { subscriptionInspectionCommands } from "./pubsub/inspection.ts";
+import { subscriberReportCommands } from "./pubsub/reporting.ts";
 import { publishingCommands } from "./pubsub/publishing.ts";
 import { subscribingCommands } from "./pubsub/subscribing.ts";
 import { replicationCommands } from "./server/replication.ts";
@@ -171,6 +172,7 @@ export const allCommands: readonly Command[] = [
   ...serializationCommands,
   ...subscribingCommands,
   ...publishingCommands,
+  ...subscriberReportCommands,
   ...subscriptionInspectionCommands,
   ...transactionCommands,
   ...transactionExecutionCommands,

@@ -245,7 +245,7 @@ export const raftOptions = [
     name: "follower-proxy",
     group: "log and reads",
     type: "enum",
-    values: ["no", "yes", "auto"],
+    values: ["no", "yes", "auto", "standalone"],
     sameAs: "follower-mode",
     default: "no",
     when: "runtime",

@@ -196,10 +196,10 @@ export const vlotOptions = [
     name: "follower-mode",
     group: "log and reads",
     type: "enum",
-    values: ["redirect", "proxy", "auto"],
+    values: ["redirect", "proxy", "auto", "standalone"],
     default: "redirect",
     when: "runtime",
-    help: "What a follower does with commands. redirect: it answers MOVED, by which cluster clients find the leader. proxy: it passes them on to the leader, so that plain clients can talk to any node; with several shards leaders do so as well, with commands whose keys another shard has. auto: it redirects connections on which a cluster client has shown itself (CLUSTER, READONLY, READWRITE or ASKING was sent) and passes on what others send.",
+    help: "What a follower does with commands. redirect: it answers MOVED, by which cluster clients find the leader. proxy: it passes them on to the leader, so that plain clients can talk to any node; with several shards leaders do so as well, with commands whose keys another shard has. auto: it redirects connections on which a cluster client has shown itself (CLUSTER, READONLY, READWRITE or ASKING was sent) and passes on what others send. standalone: as proxy, and the node presents itself as one standalone Redis master; recommended for applications.",
   },
   {
     name: "follower-read-max-age",

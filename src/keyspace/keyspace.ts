@@ -23,6 +23,7 @@ import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shards/shard.ts";
+import { SubscriberCounts } from "./subscriber-counts.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
 import { isExpiryPaused } from "./expiry-pause.ts";
@@ -58,6 +59,8 @@ export class Keyspace {
   limits: Limits = defaultLimits;
   /** Replicated; scripts that were stopped, by id, and until which time of the clock they are refused. */
   readonly refusedScripts = new Map<string, number>();
+  /** Replicated. */
+  readonly subscribers = new SubscriberCounts();
   readonly #timeline = new Timeline();
   #isBehind = false;
   /** A database was full when the entry begun last was. */

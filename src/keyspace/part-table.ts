@@ -82,4 +82,10 @@ export const stateParts: readonly StatePart[] = [
     write: writeRefusedScripts,
     read: readRefusedScripts,
   },
+  {
+    kind: "subscribers",
+    isPresent: ({ subscribers }) => !subscribers.isEmpty,
+    write: ({ subscribers }, writer) => subscribers.write(writer),
+    read: (reader, { subscribers }) => subscribers.read(reader),
+  },
 ];

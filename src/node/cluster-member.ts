@@ -37,6 +37,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import { HaltRecovery } from "./halt-recovery.ts";
 import { ApplyGuard } from "./replica/apply-guard.ts";
 import { LeaderLimits } from "./leader-limits.ts";
+import { LostSubscribers } from "./lost-subscribers.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
 import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
@@ -109,7 +110,7 @@ export class ClusterMember {
   #successorId: NodeId = noNode;
   readonly #options: ClusterMemberOptions;
   readonly #blocked: BlockedRequests;
-  readonly #followerMode: () => "redirect" | "proxy" | "auto";
+  readonly #followerMode: () => string;
   readonly #users: UsersInForce;
   readonly #relocation: Relocation;
   #members: readonly Member[] = [];
@@ -118,6 +119,7 @@ export class ClusterMember {
   #noted: Noted = { role: null, leaderId: noNode, currentTerm: 0, isFull: false, isTermDurable: true };
   readonly #dataLoading: DataLoading;
   readonly #slowDiskHandover: SlowDiskHandover;
+  readonly #lostSubscribers = new LostSubscribers(this);
   #stopped = false;
 
   constructor(options: ClusterMemberOptions) {
@@ -462,6 +464,7 @@ export class ClusterMember {
     this.#limits.look();
     this.sharding.look();
     this.#slowDiskHandover.tick();
+    this.#lostSubscribers.look();
     raiseLevel(this, this.#options);
     this.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
     this.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));

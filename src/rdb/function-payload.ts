@@ -25,6 +25,21 @@ export function libraryPayload(sources: readonly string[]): string {
   return payload;
 }
 
+/** The RDB file that holds the libraries of a `libraryPayload`, and no keys. */
+export function functionsFile(payload: string): string {
+  let file = "";
+  for (const chunk of fileChunksOf(payload)) file += chunk.latin1Slice();
+  return file;
+}
+
+function* fileChunksOf(payload: string): Chunks {
+  const output = new RdbOutput();
+  yield* output.text(`REDIS${String(version).padStart(4, "0")}`);
+  yield* output.text(payload.slice(0, -tailBytes));
+  yield* output.byte(opcode.end);
+  yield* output.end();
+}
+
 function* chunksOf(sources: readonly string[]): Chunks {
   const output = new RdbOutput();
   for (const source of sources) {

@@ -6,14 +6,18 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
+import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
+import { slotOfCall } from "../commands/shards/ownership.ts";
 import type { CommandTable, FoundCommand } from "../commands/table.ts";
-import { exec, multi } from "../commands/transactions/session.ts";
+import { exec, multi, versionsCommand } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
-import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
+import type { ClusterNode } from "../node/cluster-node.ts";
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
+import { withoutRedirection } from "../resp/standalone-errors.ts";
+import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
 import { CatchUpWaits } from "./client/catch-up-waits.ts";
 import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
@@ -53,8 +57,7 @@ export class Router {
   readonly pause: Pause;
   readonly #catchUp: CatchUpWaits;
   readonly #leftBehind: LeftBehind;
-  readonly #isClusterEnabled: boolean;
-  readonly #followerMode: () => "redirect" | "proxy" | "auto";
+  readonly #routing: ClientRouting;
   /** Clients whose next command waits for a leader, and since when. */
   readonly #held = new Map<Client, number>();
   #heldTimer: Timer | null = null;
@@ -69,9 +72,8 @@ export class Router {
     this.#clock = options.clock;
     this.pause = new Pause(options.clock, (untilMs) => options.node.member?.ownSettings.setPause(untilMs));
     this.#catchUp = new CatchUpWaits(options.node);
-    this.#isClusterEnabled = options.config.get("cluster-enabled");
-    this.#leftBehind = new LeftBehind(options.clock, this.#isClusterEnabled);
-    this.#followerMode = options.config.watch("follower-mode");
+    this.#leftBehind = new LeftBehind(options.clock, options.config.get("cluster-enabled"));
+    this.#routing = new ClientRouting(options.node, options.config);
   }
 
   /**
@@ -82,13 +84,19 @@ export class Router {
     if (client.isHeldUp) return false;
     const found = this.#commands.lookup(sent);
     client.lastCommand = found.fullName;
+    if (client.inbox.awaitsReport && !found.fullName.endsWith("subscribe")) return false;
     const pending = pendingCount(client);
+    const { isStandalone } = this.#routing;
+    if (isStandalone && isSentinelCommand(found, sent))
+      return pending === 0 && this.#reject(client, sent, errorFor.unknownCommand(sent));
     if (found.kind === "error") return pending === 0 && this.#reject(client, sent, found.text);
     const mayRun = client.access.isUnrestricted && !found.isForNodes;
     const refusal = mayRun ? null : client.access.refusalOf(found, sent, false);
     if (refusal !== null) return pending === 0 && this.#deny(client, found, sent);
     const restriction = client.inbox.isRestricted ? restrictionOf(client, found) : null;
     if (restriction !== null) return pending === 0 && this.#reject(client, sent, restriction);
+    const partial = isStandalone ? this.#routing.refusalOfPart(client, found) : null;
+    if (partial !== null) return pending === 0 && this.#reject(client, sent, partial);
     if (
       this.pause.isOn &&
       this.pause.holds(client, { command: found.command, args: sent }, this.#node.keyspace)
@@ -102,7 +110,7 @@ export class Router {
     if (found.command.scope === "local") {
       if (pending > 0) return found.command === multi && openBehindRequests(client, args);
       if (this.#catchUp.holds(client, found.command, args)) return false;
-      if (found.command.group === "cluster") client.followsRedirects = this.#isClusterEnabled;
+      if (found.command.group === "cluster") this.#routing.noteClusterCommand(client, found.command);
       const forwarded = found.command.forward?.(client.context, args) ?? null;
       if (forwarded !== null) return this.#forward(client, { command: found.command, args }, forwarded);
       client.runLocal(found.command, args);
@@ -116,14 +124,6 @@ export class Router {
     );
   }
 
-  /** What becomes of this client's data commands now. */
-  #dispositionFor(client: Client): Disposition {
-    const { disposition } = this.#node;
-    const isRedirected =
-      disposition === "proxy" && client.followsRedirects && this.#followerMode() === "auto";
-    return isRedirected ? "redirect" : disposition;
-  }
-
   /** Keeps a command for EXEC, unless it is clear already that it cannot be done. */
   #queue(client: Client, { command, isWrite }: FoundCommand, args: readonly string[]): boolean {
     const isIdle = pendingCount(client) === 0;
@@ -131,14 +131,14 @@ export class Router {
       return isIdle && this.#refuse(client, args, errors.notInTransaction);
     if (command.scope === "data") {
       const request = new Request(client, command, args, client.dbIndex, isWrite);
-      const disposition = this.#dispositionFor(client);
-      const isEncrypted = client.link;
-      const isRefused = disposition === "redirect" || disposition === "refuse";
+      const disposition = this.#routing.dispositionFor(client);
+      const isRefused =
+        disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
       if (isRefused && !takesOldData(client, command))
-        return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, isEncrypted));
-      const isElsewhere = this.#passesOn(client) && this.#node.neighbours?.wayFor(request) != null;
+        return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, client.link));
+      const isElsewhere = this.#routing.forwards(client) && this.#node.neighbours?.wayFor(request) != null;
       if (disposition === "serve" && !isElsewhere) {
-        const foreign = this.#node.shardRefusal(request, isEncrypted);
+        const foreign = this.#node.shardRefusal(request, client.link);
         const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
         if (refusal !== null) return isIdle && this.#refuse(client, args, refusal);
       }
@@ -180,7 +180,7 @@ export class Router {
   #route(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const node = this.#node;
     const { command, isWrite } = request;
-    const disposition = this.#dispositionFor(client);
+    const disposition = this.#routing.dispositionFor(client);
     const here = pendingHere(client);
     if (command.runsOthers === true) request.caller = callerOf(client.user, request);
     client.inbox.tracking?.prepare(request);
@@ -201,11 +201,12 @@ export class Router {
       requester.began(request);
       return true;
     }
-    if (takesOldData(client, command)) {
+    const staleRead = client.readOnly ? this.#staleReadOf(client, request) : null;
+    if (staleRead !== null) {
       if (pendingCount(client) > 0) return false;
-      if (this.#readHere(client, requester, request)) return true;
+      if (this.#readHere(client, requester, staleRead)) return true;
     }
-    if (disposition === "proxy" || (disposition === "redirect" && command.isForAnyNode === true)) {
+    if (disposition === "proxy" || (disposition === "redirect" && this.#isForAnyNode(client, request))) {
       // Those are from when this node led.
       if (client.pendingWrites > 0) return false;
       if (client.pendingProxied + client.pendingReads >= proxiedPerClientMax) return false;
@@ -230,11 +231,34 @@ export class Router {
     );
   }
 
+  /** Whether a follower that redirects has this command executed all the same. */
+  #isForAnyNode(client: Client, request: Request): boolean {
+    const { command, args, isWrite } = request;
+    if (command.isForAnyNode === true || slotOfCall(this.#commands, request) === "none") return true;
+    // After READONLY: the reads that cannot be answered from old data.
+    if (!client.readOnly || isWrite || this.#node.shardRefusal(request, client.link) !== null) return false;
+    return command === versionsCommand || client.transaction.isWatching || command.waits?.(args) === true;
+  }
+
+  /** The request as a read that a follower may answer from old data after READONLY; null if it is none. */
+  #staleReadOf(client: Client, request: Request): Request | null {
+    const { requester, command, args, dbIndex } = request;
+    // A watched key must not be read from a state older than its version: EXEC would not notice the change in between.
+    if (client.transaction.isWatching) return null;
+    if (takesOldData(client, command)) return request;
+    const { keyspace } = this.#node;
+    if (keyspace === null || !callsNoWritesScript(request, keyspace)) return null;
+    const read = new Request(requester, command, args, dbIndex, false);
+    read.caller = callerOf(client.user, read);
+    read.report = request.report;
+    return read;
+  }
+
   /** What becomes of a command for another shard, or behind one; null when it goes the way of all others. */
   #takeAlongLanes(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
     const known = this.#lanes.size === 0 ? undefined : this.#lanes.get(client);
     if (known?.isActive !== true) {
-      if (!this.#passesOn(client)) return null;
+      if (!this.#routing.forwards(client)) return null;
       if (this.#node.neighbours?.wayFor(request) == null) return null;
       if (pendingCount(client) > 0) return false;
     }
@@ -246,17 +270,12 @@ export class Router {
     return this.#hold(client, sentArgs(requester, request), shardErrors.slotNotServed);
   }
 
-  /** Whether commands of the client go on to the nodes that can answer them. */
-  #passesOn({ followsRedirects }: Client): boolean {
-    const mode = this.#followerMode();
-    return mode === "proxy" || (mode === "auto" && !followsRedirects);
-  }
-
   #newLanes(client: Client): Lanes {
     const lanes = new Lanes(client, {
       node: this.#node,
       monotonicMs: () => this.#clock.monotonicMs(),
       patienceMs: () => this.#config.get("leader-wait-timeout"),
+      hidesRedirects: () => this.#routing.isStandalone,
       stalled: (stalled, soon) => {
         this.#stalledLanes.add(stalled);
         this.#heldTimer ??= this.#clock.after(heldCheckIntervalMs, this.#checkHeld);
@@ -302,12 +321,14 @@ export class Router {
   /** Refuses what another node is to do. */
   #sendAway(client: Client, args: readonly string[], redirection: string): true {
     this.#refuse(client, args, redirection);
+    if (!client.followsRedirects && this.#routing.dispositionFor(client) === "redirect")
+      client.account.redirected();
     if (this.#leftBehind.isDeaf(client)) client.closeAfterReplies();
     return true;
   }
 
   #refuse(client: Client, args: readonly string[], error: string): true {
-    client.refuse(args, error);
+    client.refuse(args, this.#routing.isStandalone ? withoutRedirection(error) : error);
     this.#released(client);
     return true;
   }

@@ -46,6 +46,7 @@ import type { ClientSocket, PeerConnection } from "./client/peer-connection.ts";
 import { TlsEntrance } from "./tls-entrance.ts";
 import { SlowCommands } from "./metrics/slow-commands.ts";
 import { Messaging } from "./messaging/messaging.ts";
+import { PlainRedirects } from "./metrics/plain-redirects.ts";
 import { Statistics } from "./metrics/statistics.ts";
 import type { ServerOptions } from "./server-options.ts";
 import { Turn } from "./client/turn.ts";
@@ -64,6 +65,7 @@ const commandBytesMax = 1024 * 1024 * 1024;
 
 export class Server implements ServerPort, ClientHost {
   readonly statistics: Statistics;
+  readonly plainRedirects: PlainRedirects;
   readonly access: AccessControl;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -106,6 +108,7 @@ export class Server implements ServerPort, ClientHost {
       (node) => this.#addressOf(node),
     );
     this.statistics = new Statistics(options.commands, slowCommands);
+    this.plainRedirects = new PlainRedirects(options.clock, options.logger);
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
       limitBytes: config.watch("maxmemory"),
@@ -175,6 +178,7 @@ export class Server implements ServerPort, ClientHost {
     this.#housekeeping = null;
     this.#isResting = false;
     this.#listeners?.stop();
+    this.messaging.reports.stop();
     this.#turn.flush(Infinity);
     for (const client of [...this.#clients.values()]) client.close();
   }
@@ -547,6 +551,8 @@ export class Server implements ServerPort, ClientHost {
       tlsPort: this.tlsPort,
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,
       isClusterEnabled: config.get("cluster-enabled"),
+      isStandalone: config.get("follower-mode") === "standalone",
+      recentPlainRedirects: this.plainRedirects.recentCount,
       bind: config.get("bind"),
       unixSocket: config.get("unixsocket"),
       wallMicros: this.wallMicros(),

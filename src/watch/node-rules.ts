@@ -42,10 +42,26 @@ const rules: readonly NodeRule[] = [
   snapshotsFail,
   certificateExpires,
   wanderingLeader,
+  plainClientsRedirected,
   openToAll,
   fewOpenFiles,
   hugePages,
 ];
+
+/** More than somebody trying redis-cli causes. */
+const plainRedirectsMin = 20;
+
+function plainClientsRedirected({ node, number }: Subject): Finding | null {
+  const count = number("recent_plain_client_redirects") ?? 0;
+  if (count < plainRedirectsMin) return null;
+  return {
+    severity: "hint",
+    text: `${node.address} has redirected ${count} commands to the leader in the last two minutes. A plain client does not follow MOVED, and stays stuck on a follower.`,
+    advice:
+      "Unless these are cluster or Sentinel clients, set follower-mode standalone on all nodes, and in their configuration files.",
+    command: `redis-cli ${cliAddress(node)} CONFIG SET follower-mode standalone`,
+  };
+}
 
 function diskFull({ node }: Subject): Finding | null {
   if (!node.isDiskFull) return null;

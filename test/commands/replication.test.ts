@@ -23,7 +23,8 @@ describe("REPLCONF", () => {
     [["listening-port", "abc"], "-ERR value is not an integer or out of range"],
     [["rdb-only", "x"], "-ERR value is not an integer or out of range"],
     [["rdb-only", "2"], "-ERR value is out of range, value must between 0 and 1"],
-    [["rdb-filter-only", "functions"], "-ERR Unsupported rdb-filter-only option: functions"],
+    [["rdb-filter-only", "functions"], "OK"],
+    [["rdb-filter-only", "keys"], "-ERR Unsupported rdb-filter-only option: keys"],
   ])("%j", async (args, expected) => {
     expect(await ask("REPLCONF", ...(args as string[]))).toBe(expected);
   });
@@ -54,9 +55,7 @@ test("a Redis that wants to replicate is refused, until the connection is reset"
   expect(await fixture.bytes("SYNC", "$5\r\nREDIS")).toBe("$5\r\nREDIS");
 });
 
-test("only the leader has the data", async () => {
-  cluster.leaderErrorText = "MOVED 0 10.0.0.1:6379";
-  expect(await ask("SYNC")).toBe("-MOVED 0 10.0.0.1:6379");
+test("a node without a cluster has no data to send", async () => {
   cluster.stateErrorText = "NOCLUSTER No Raft Cluster";
   expect(await ask("SYNC")).toBe("-NOCLUSTER No Raft Cluster");
 });

@@ -50,6 +50,7 @@ class World {
       node: { neighbours } as ClusterNode,
       monotonicMs: () => this.nowMs,
       patienceMs: () => 1000,
+      hidesRedirects: () => false,
       stalled: () => undefined,
     });
   }

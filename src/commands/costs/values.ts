@@ -5,6 +5,7 @@ import { HashValue } from "../../keyspace/collections/hash-value.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import { databaseCount } from "../../keyspace/keyspace.ts";
 import { orderSteps, packedSearchSteps } from "./elements.ts";
+import { globCost, globSteps } from "./glob.ts";
 import type { WorkMeter } from "./meter.ts";
 import { copiedByte, plainWith, scannedByte } from "./work.ts";
 
@@ -25,8 +26,18 @@ export const changesKeys = plainWith({ perCall: 60, perArgument: 15 });
 export const emptiesDatabase = plainWith({ perCall: stepsPerEmptyDatabase });
 export const emptiesDatabases = plainWith({ perCall: databaseCount * stepsPerEmptyDatabase });
 
-/** PUBLISH. Its subscribers differ from node to node, so this is about what one subscriber costs. */
-export const publishesMessage = plainWith({ perCall: 100, perArgumentByte: 2 * copiedByte });
+/** PUBLISH: about what one subscriber costs, and the patterns of all nodes, of which there are none below feature level 10. */
+export const publishesMessage = plainWith({
+  perCall: 100,
+  perArgumentByte: 2 * copiedByte,
+  before({ args: [, channel = ""], context }) {
+    let steps = 0;
+    for (const pattern of context.keyspace.subscribers.names("pattern"))
+      steps += globSteps(globCost(pattern), channel.length);
+    return steps;
+  },
+  multiplies: true,
+});
 
 /** COPY, which copies blocks of bytes. */
 export const copiesValue = plainWith({

@@ -1,8 +1,12 @@
-// PUBSUB: who listens to what. As in a Redis cluster, each node tells of its own clients.
+// PUBSUB: who listens to what. A plain client is told of the clients of all nodes. A cluster client asks each node and adds
+// up, so it is told of that node's clients, as in Redis Cluster.
 
 import { matchesGlob } from "../../base/glob.ts";
+import { redis8Level } from "../../base/version.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
-import type { LocalContext, SubscriptionKind } from "../context.ts";
+import type { LocalContext, SubscriptionKind, SubscriptionsPort } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
 import { errorFor } from "../../resp/errors.ts";
 
@@ -19,6 +23,7 @@ const channels: LocalCommand = {
   keySpecs: [],
   arguments: [pattern],
   scope: "local",
+  readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "channel");
   },
@@ -35,8 +40,9 @@ const numsub: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "channel", type: "string", optional: true, multiple: true }],
   scope: "local",
+  readsReplicated: seesAllNodes,
   run(context, args) {
-    countListeners(context, args, "channel");
+    countListeners(context.reply, seenBy(context), args, "channel");
   },
 };
 
@@ -51,8 +57,9 @@ const numpat: LocalCommand = {
   keySpecs: [],
   arguments: [],
   scope: "local",
-  run({ reply, server }) {
-    reply.integer(server.subscriptions.count("pattern"));
+  readsReplicated: seesAllNodes,
+  run(context) {
+    context.reply.integer(seenBy(context).count("pattern"));
   },
 };
 
@@ -67,6 +74,7 @@ const shardchannels: LocalCommand = {
   keySpecs: [],
   arguments: [pattern],
   scope: "local",
+  readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "shard");
   },
@@ -83,8 +91,9 @@ const shardnumsub: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "shardchannel", type: "string", optional: true, multiple: true }],
   scope: "local",
+  readsReplicated: seesAllNodes,
   run(context, args) {
-    countListeners(context, args, "shard");
+    countListeners(context.reply, seenBy(context), args, "shard");
   },
 };
 
@@ -109,7 +118,7 @@ const help = helpSubcommand({
 export const subscriptionInspectionCommands: readonly Command[] = [
   {
     name: "pubsub",
-    summary: "Tells who is subscribed to what on this node.",
+    summary: "Tells who is subscribed to what.",
     since: "2.8.0",
     group: "pubsub",
     complexity: "Depends on subcommand.",
@@ -122,9 +131,37 @@ export const subscriptionInspectionCommands: readonly Command[] = [
   },
 ];
 
-function listNames({ reply, server }: LocalContext, args: readonly string[], kind: SubscriptionKind): void {
+/** Answers a script's PUBSUB call from the replicated counts; false for other commands, and where replicas would not agree. */
+export function answerFromCounts(
+  fullName: string,
+  args: readonly string[],
+  { level, subscribers }: Keyspace,
+  reply: Reply,
+): boolean {
+  if (level < redis8Level) return false;
+  if (fullName === "pubsub|numsub") countListeners(reply, subscribers, args, "channel");
+  else if (fullName === "pubsub|shardnumsub") countListeners(reply, subscribers, args, "shard");
+  else if (fullName === "pubsub|numpat") reply.integer(subscribers.count("pattern"));
+  else return false;
+  return true;
+}
+
+/** Whether the client is told of the subscribers of all nodes. */
+function seesAllNodes({ client, cluster, config }: LocalContext): boolean {
+  const isPlain =
+    !config.get("cluster-enabled") ||
+    (config.get("follower-mode") !== "redirect" && !client.followsRedirects);
+  return isPlain && (cluster.keyspace?.level ?? 0) >= redis8Level;
+}
+
+function seenBy(context: LocalContext): SubscriptionsPort {
+  return seesAllNodes(context) ? context.cluster.keyspace!.subscribers : context.server.subscriptions;
+}
+
+function listNames(context: LocalContext, args: readonly string[], kind: SubscriptionKind): void {
+  const { reply } = context;
   if (args.length > 3) return reply.error(errorFor.subcommandSyntax(args[0] as string, args[1] as string));
-  const names = [...server.subscriptions.names(kind)];
+  const names = [...seenBy(context).names(kind)];
   const wanted = args[2];
   const listed = wanted === undefined ? names : names.filter((name) => matchesGlob(wanted, name));
   reply.array(listed.length);
@@ -132,7 +169,8 @@ function listNames({ reply, server }: LocalContext, args: readonly string[], kin
 }
 
 function countListeners(
-  { reply, server }: LocalContext,
+  reply: Reply,
+  subscriptions: SubscriptionsPort,
   args: readonly string[],
   kind: SubscriptionKind,
 ): void {
@@ -140,6 +178,6 @@ function countListeners(
   for (let at = 2; at < args.length; at++) {
     const name = args[at] as string;
     reply.bulk(name);
-    reply.integer(server.subscriptions.listenerCount(kind, name));
+    reply.integer(subscriptions.listenerCount(kind, name));
   }
 }

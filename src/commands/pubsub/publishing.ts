@@ -1,9 +1,11 @@
 // Sending messages: PUBLISH and SPUBLISH. They change no key and yet go through the log: so every node hands on every
-// message, in one order for all channels, and none is lost that was acknowledged. The reply counts the receivers on the node
-// that executes the command for the client, which is the leader.
+// message, in one order for all channels, and none is lost that was acknowledged. The reply counts the receivers on all nodes
+// of the shard; below feature level 10, those on the leader.
 
-import { sessionsLevel } from "../../base/version.ts";
+import { redis8Level, sessionsLevel } from "../../base/version.ts";
+import { noReply } from "../../resp/no-reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
 import { publishesMessage } from "../costs/values.ts";
 
 const message: ArgumentSpec = { name: "message", type: "string" };
@@ -25,7 +27,7 @@ const publish = {
   keySpecs: [],
   arguments: [{ name: "channel", type: "string" }, message],
   run(context, args) {
-    context.reply.integer(context.publish(args[1] as string, args[2] as string, false));
+    send(context, args, false);
   },
 } as const satisfies DataCommand;
 
@@ -51,8 +53,19 @@ const spublish = {
   ],
   arguments: [{ name: "shardchannel", type: "string" }, message],
   run(context, args) {
-    context.reply.integer(context.publish(args[1] as string, args[2] as string, true));
+    send(context, args, true);
   },
 } as const satisfies DataCommand;
+
+function send(
+  context: DataContext,
+  [, channel = "", text = ""]: readonly string[],
+  isSharded: boolean,
+): void {
+  const { keyspace, reply } = context;
+  const countHere = context.publish(channel, text, isSharded);
+  if (keyspace.level < redis8Level) reply.integer(countHere);
+  else if (reply !== noReply) reply.integer(keyspace.subscribers.receiverCount(channel, isSharded));
+}
 
 export const publishingCommands: readonly Command[] = [publish, spublish];

@@ -1,9 +1,10 @@
-// Listening to channels: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their opposites. They concern this connection and this node
-// alone, so they work on every node in every state of the cluster, also while it has no leader. They answer with one
+// Listening to channels: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their opposites. They work on every node in every state of
+// the cluster, also while it has no leader. They answer with one
 // message a name, which the client gets whatever CLIENT REPLY says.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { errors } from "../../resp/errors.ts";
+import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { ArgumentSpec, Command, KeySpec, LocalCommand } from "../command.ts";
 import type { ClientPort, LocalContext, SubscriptionKind } from "../context.ts";
 import { refusalByShard } from "../shards/ownership.ts";
@@ -128,10 +129,15 @@ export const subscribingCommands: readonly Command[] = [
 ];
 
 /** Why this shard does not have these channels; null when it does. */
-function refusalOf({ client, cluster: { keyspace } }: LocalContext, names: readonly string[]): string | null {
+function refusalOf(
+  { client, cluster: { keyspace }, config }: LocalContext,
+  names: readonly string[],
+): string | null {
   if (keyspace === null || keyspace.shard === null) return null;
   const [slot = "none", ...others] = new Set(names.map(keySlot));
-  return refusalByShard(keyspace, others.length > 0 ? "several" : slot, client.link);
+  const refusal = refusalByShard(keyspace, others.length > 0 ? "several" : slot, client.link);
+  const isHidden = refusal?.startsWith("MOVED ") === true && config.get("follower-mode") === "standalone";
+  return isHidden ? standaloneErrors.otherShardChannel : refusal;
 }
 
 function listen({ client }: LocalContext, args: readonly string[], kind: SubscriptionKind): void {
@@ -140,6 +146,7 @@ function listen({ client }: LocalContext, args: readonly string[], kind: Subscri
     client.inbox.subscriber.add(kind, name);
     confirm(client, `${prefixes[kind]}subscribe`, name, kind);
   }
+  client.inbox.confirmWhenReported();
 }
 
 function stopListening({ client }: LocalContext, args: readonly string[], kind: SubscriptionKind): void {
@@ -148,6 +155,7 @@ function stopListening({ client }: LocalContext, args: readonly string[], kind: 
     client.inbox.subscriber.remove(kind, name);
     confirm(client, `${prefixes[kind]}unsubscribe`, name, kind);
   }
+  client.inbox.confirmWhenReported();
   // Who has nothing to end gets an answer all the same.
   if (names.length === 0) confirm(client, `${prefixes[kind]}unsubscribe`, null, kind);
 }

@@ -14,6 +14,7 @@ import type { User } from "../acl/user.ts";
 import { restrictedCaller } from "../acl/users.ts";
 import { type DataCommand, isForScripts } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { answerFromCounts } from "../pubsub/inspection.ts";
 import type { FoundCommand } from "../table.ts";
 import { WorkMeter } from "../costs/meter.ts";
 import { permissionSteps } from "../costs/permissions.ts";
@@ -122,8 +123,9 @@ export class CommandHost implements ScriptHost {
 
   #execute(command: DataCommand, args: readonly string[], reply: ValueWriter): void {
     const context = this.#context!;
-    if (command.group !== "pubsub") return context.execute(command, args, this.#dbIndex, reply);
-    // How many get the message differs from node to node, and what the script does must not follow from it.
+    if (command.group !== "pubsub" || context.keyspace.level >= redis8Level)
+      return context.execute(command, args, this.#dbIndex, reply);
+    // Below that level the count of receivers differs from node to node, and what the script does must not follow from it.
     context.execute(command, args, this.#dbIndex, noReply);
     reply.integer(0);
   }
@@ -219,7 +221,8 @@ export class CommandHost implements ScriptHost {
         return reply.ok();
       }
       default:
-        reply.error(errors.scriptCommandRefused);
+        if (!answerFromCounts(fullName, args, this.#context!.keyspace, reply))
+          reply.error(errors.scriptCommandRefused);
     }
   }
 }

@@ -102,7 +102,7 @@ function runBody(context: DataContext, args: readonly string[], isReadOnly: bool
   const sha = sha1Hex(body);
   const script = compiledScript(sha, body, keyspace.level, !context.caller.mayRunLong);
   if (typeof script === "string") return reply.error(script);
-  if (!isReadOnly) keepPassing(keyspace.definitions, sha, body);
+  if (!isReadOnly && context.isLogged) keepPassing(keyspace.definitions, sha, body);
   runScript(context, script, { args, keyCount, isReadOnly });
 }
 

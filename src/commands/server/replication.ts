@@ -2,8 +2,11 @@
 // reads a Redis that way. There is nothing to follow after that, so a Redis that wants to replicate is refused.
 //
 //   redis-cli --rdb    REPLCONF capa eof, REPLCONF rdb-only 1 (from 7.0 on), SYNC
+//   --functions-rdb    the same with REPLCONF rdb-filter-only functions
 //   a replica          REPLCONF listening-port …, REPLCONF capa …, PSYNC, and SYNC when that fails
 
+import { bytesOf } from "../../base/byte-strings.ts";
+import { functionsFile } from "../../rdb/function-payload.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, LocalCommand } from "../command.ts";
@@ -52,8 +55,9 @@ function note(client: ClientPort, option: string, value: string): string | null 
       client.wantsDataOnce = value === "1";
       return null;
     case "rdb-filter-only":
-      // There are no functions, and all data are not what was asked for.
-      return errorFor.unsupportedFilter(value);
+      if (value.toLowerCase() !== "functions") return errorFor.unsupportedFilter(value);
+      client.wantsFunctionsOnly = true;
+      return null;
     default:
       return errorFor.unrecognizedReplicaOption(option);
   }
@@ -70,7 +74,7 @@ const sync: LocalCommand = {
   arguments: [],
   run(context) {
     const error = refusalOf(context, context.client.isReplica && !context.client.wantsDataOnce);
-    if (error === null) context.client.sendRdb();
+    if (error === null) sendFile(context);
     else context.reply.error(error);
   },
 };
@@ -93,14 +97,30 @@ const partialSync: LocalCommand = {
     if (error !== null) return reply.error(error);
     // An id of 40 characters, and where the stream stands that never comes.
     reply.simple(`FULLRESYNC ${cluster.clusterId.padEnd(40, "0")} 0`);
-    client.sendRdb();
+    sendFile(context);
   },
 };
 
-function refusalOf({ client, cluster }: LocalContext, wantsStream: boolean): string | null {
-  return wantsStream
-    ? errors.noRedisReplicas
-    : (cluster.stateError() ?? cluster.leaderError(client.encryption !== null));
+function refusalOf({ cluster }: LocalContext, wantsStream: boolean): string | null {
+  return wantsStream ? errors.noRedisReplicas : cluster.stateError();
+}
+
+/** Sends the RDB file, and ends the connection. */
+function sendFile({ client, cluster }: LocalContext): void {
+  if (!client.wantsFunctionsOnly) return client.sendRdb();
+  const later = client.answerLater();
+  cluster.ask({ args: ["FUNCTION", "DUMP"], dbIndex: 0 }, (answer) =>
+    later.answer((reply) => {
+      if (answer.kind !== "bulk")
+        return reply.error(answer.kind === "error" ? answer.text : errors.snapshotFailed);
+      const file = functionsFile(answer.text);
+      client.pass(
+        bytesOf(`$${file.length}
+${file}`),
+      );
+      client.closeAfterReplies();
+    }),
+  );
 }
 
 export const replicationCommands: readonly Command[] = [partialSync, replicationConfiguration, sync];

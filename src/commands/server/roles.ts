@@ -17,11 +17,12 @@ const role: LocalCommand = {
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   arguments: [],
-  run({ client, reply, cluster }) {
+  run({ client, reply, cluster, config }) {
+    const isStandalone = config.get("follower-mode") === "standalone";
     const nodes = cluster.slots(client.link);
     const offset = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;
-    if (cluster.leading) {
-      const replicas = nodes.filter(({ myself, connected }) => connected && !myself);
+    if (cluster.leading || isStandalone) {
+      const replicas = isStandalone ? [] : nodes.filter(({ myself, connected }) => connected && !myself);
       reply.array(3);
       reply.bulk("master");
       reply.integer(offset);
@@ -80,10 +81,10 @@ const replicaOf: LocalCommand = {
   arity: 3,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   arguments: masterArguments,
-  run({ client, reply, cluster }, args) {
+  run({ client, reply, cluster, config }, args) {
     const [, host = "", port = ""] = args;
     if (/^no$/i.test(host) && /^one$/i.test(port)) {
-      if (cluster.leading) return reply.ok();
+      if (cluster.leading || config.get("follower-mode") === "standalone") return reply.ok();
       return reply.error(cluster.stateError() ?? errors.promotionRefused);
     }
     const master = cluster.leading ? undefined : masterOf(cluster.slots(client.link));

@@ -140,11 +140,8 @@ const unwatch: LocalCommand = {
   },
 };
 
-/**
- * What WATCH asks of the leader; also after READONLY, which is why it is no `readonly` command. A replica of Redis answers there
- * itself, and when a cluster client that has lost the leader lands on it, what it watches is not where its EXEC goes.
- */
-const versionsCommand: DataCommand = {
+/** What WATCH asks of the leader. It is no `readonly` command, as its answer has to be current also after READONLY. */
+export const versionsCommand: DataCommand = {
   name: "raft.versions",
   scope: "data",
   summary: "Returns for each key the number of its last change, 0 if there is none.",

@@ -27,7 +27,7 @@ export interface CatchUpOptions {
 interface Caller {
   /** On the monotonic clock. */
   readonly untilMs: number;
-  readonly done: () => void;
+  readonly done: (hasCaughtUp: boolean) => void;
 }
 
 /** A question to the leader, which may be this node. */
@@ -60,7 +60,7 @@ export class CatchUp {
   }
 
   /** Calls `done` at the end of a turn once this node has caught up, or the time is up. False, without a call, if there is nothing to wait for. */
-  wait(done: () => void): boolean {
+  wait(done: (hasCaughtUp: boolean) => void): boolean {
     const { clock, config, member } = this.#options;
     const isSoleVoter = member.disposition === "serve" && member.raft.leaseEndMs === Infinity;
     const canApply = member.replica.stateMachine.isLoaded && member.haltError === null;
@@ -110,7 +110,7 @@ export class CatchUp {
   stop(): void {
     this.#timer?.cancel();
     this.#question = null;
-    this.#release(this.#callers.length);
+    this.#release(this.#callers.length, false);
   }
 
   readonly #ask = (): void => {
@@ -134,19 +134,20 @@ export class CatchUp {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const lateCount = this.#callers.findLastIndex(({ untilMs }) => untilMs <= nowMs) + 1;
-    this.#release(lateCount);
+    this.#release(lateCount, false);
     if (this.#question !== null && (this.#question.callerCount -= lateCount) <= 0) this.#question = null;
     this.#timer = this.#callers.length === 0 ? null : clock.after(pollMs, this.#poll);
     this.#ask();
   };
 
   #caughtUp(): void {
-    this.#release(this.#question?.callerCount ?? 0);
+    this.#release(this.#question?.callerCount ?? 0, true);
     this.#question = null;
     if (this.#callers.length > 0) this.#options.clock.endOfTurn(this.#ask);
   }
 
-  #release(count: number): void {
-    for (const { done } of this.#callers.splice(0, count)) this.#options.clock.endOfTurn(done);
+  #release(count: number, hasCaughtUp: boolean): void {
+    for (const { done } of this.#callers.splice(0, count))
+      this.#options.clock.endOfTurn(() => done(hasCaughtUp));
   }
 }

@@ -2,7 +2,7 @@
 // has one made, gets an id, and reads the file under it piece by piece, at its own speed and over as many connections as it
 // needs. The file stays open here, so it does not matter if a newer snapshot takes its place meanwhile.
 //
-//   create ──► confirmed: this node leads ──► snapshot of all that is applied ──► lent, until it is given back
+//   create ──► confirmed: it is up to date ─► snapshot of all that is applied ──► lent, until it is given back
 //                                                   └─ as RDB: written from it by a process of its own ─┘    or idle for long
 //
 // Bounds: few are lent at once, and only one is being made; an RDB file has no name while it is lent, so nothing is left of
@@ -18,6 +18,7 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import type { SnapshotFile, StoredSnapshot } from "../../storage/snapshots/snapshot-store.ts";
+import type { CatchUp } from "../followers/catch-up.ts";
 import { confirmState } from "../replica/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Compactor } from "./compactor.ts";
@@ -31,6 +32,7 @@ export interface LendingMember {
   readonly waitRefusal: string;
   readonly replica: Replica;
   readonly compactor: Compactor;
+  readonly catchUp: Pick<CatchUp, "wait">;
 }
 
 export interface SnapshotLendingOptions {
@@ -57,6 +59,8 @@ const loansMax = 8;
 const idleMsMax = 60_000;
 /** How often an RDB file is begun anew because the snapshot that it is made from was replaced just then. */
 const attemptsMax = 3;
+/** Each takes half an election timeout at most. */
+const catchUpAttemptsMax = 20;
 
 export class SnapshotLending {
   readonly #options: SnapshotLendingOptions;
@@ -64,18 +68,20 @@ export class SnapshotLending {
   /** Those that are being made, or wait for it; the first one is at it. */
   readonly #orders: { readonly format: SnapshotFormat; readonly done: Done }[] = [];
   #job: SnapshotJob | null = null;
+  #isStopped = false;
 
   constructor(options: SnapshotLendingOptions) {
     this.#options = options;
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#job?.cancel();
     for (const { file } of this.#loans.values()) file.close();
     this.#loans.clear();
   }
 
-  /** Has a snapshot made that covers every write acknowledged before now, and lends it; leaders only. */
+  /** Has a snapshot made that covers every write acknowledged before now, and lends it. */
   create(format: SnapshotFormat, done: Done): void {
     if (this.#loans.size + this.#orders.length >= loansMax) return done({ error: errors.snapshotsLent });
     this.#orders.push({ format, done });
@@ -115,11 +121,24 @@ export class SnapshotLending {
 
   #begin(): void {
     const { member, commands } = this.#options;
-    if (member.disposition !== "serve") return this.#end({ error: member.waitRefusal });
-    confirmState(member.replica, commands, (isConfirmed) => {
-      if (!isConfirmed) return this.#end({ error: errors.clusterDown });
-      member.compactor.request((error) => (error === null ? this.#made() : this.#end({ error })));
-    });
+    if (member.disposition !== "serve") return this.#catchUp(1);
+    confirmState(member.replica, commands, (isConfirmed) =>
+      isConfirmed ? this.#make() : this.#end({ error: errors.clusterDown }),
+    );
+  }
+
+  /** A follower first applies all that the leader has committed. */
+  #catchUp(attempt: number): void {
+    if (this.#isStopped) return;
+    const { member } = this.#options;
+    const isWaiting =
+      attempt <= catchUpAttemptsMax &&
+      member.catchUp.wait((hasCaughtUp) => (hasCaughtUp ? this.#make() : this.#catchUp(attempt + 1)));
+    if (!isWaiting) this.#end({ error: member.waitRefusal });
+  }
+
+  #make(): void {
+    this.#options.member.compactor.request((error) => (error === null ? this.#made() : this.#end({ error })));
   }
 
   /** The snapshot in force covers what was asked for. */

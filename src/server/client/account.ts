@@ -15,12 +15,12 @@ const multiArgs: readonly string[] = [multi.name];
 /** Owned by its client. */
 export class Account {
   readonly #client: Client;
-  readonly #host: Pick<ClientHost, "statistics" | "messaging" | "innerCalls">;
+  readonly #host: Pick<ClientHost, "statistics" | "messaging" | "innerCalls" | "plainRedirects">;
   readonly #out: ClientOutput;
 
   constructor(
     client: Client,
-    host: Pick<ClientHost, "statistics" | "messaging" | "innerCalls">,
+    host: Pick<ClientHost, "statistics" | "messaging" | "innerCalls" | "plainRedirects">,
     out: ClientOutput,
   ) {
     this.#client = client;
@@ -100,6 +100,11 @@ export class Account {
   passPart(encoded: Uint8Array): void {
     this.#out.appendPart(encoded);
     this.#host.messaging.monitors.showNextInner(this.#client);
+  }
+
+  /** A client that is not known as a cluster client has been sent to the leader. */
+  redirected(): void {
+    this.#host.plainRedirects.note(this.#client.address);
   }
 
   /** A command has been refused, and told so. */

@@ -11,6 +11,7 @@ import type { Client } from "./client.ts";
 import type { Messaging } from "../messaging/messaging.ts";
 import type { PeerConnection } from "./peer-connection.ts";
 import type { InnerCallLog } from "../metrics/inner-call-log.ts";
+import type { PlainRedirects } from "../metrics/plain-redirects.ts";
 import type { Statistics } from "../metrics/statistics.ts";
 
 /** What becomes of a command; the router. */
@@ -23,6 +24,7 @@ export interface Dispatcher {
 export interface ClientHost {
   readonly dispatcher: Dispatcher;
   readonly statistics: Statistics;
+  readonly plainRedirects: PlainRedirects;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly requestLimits: RequestLimits;

@@ -82,6 +82,7 @@ export class Client implements ClientPort, Requester {
   followsRedirects = false;
   isReplica = false;
   wantsDataOnce = false;
+  wantsFunctionsOnly = false;
   readonly access: ClientAccess;
   readonly transaction = new Transaction();
   readonly pipelined = new PipelinedTransactions(this.transaction);
@@ -176,6 +177,7 @@ export class Client implements ClientPort, Requester {
     this.followsRedirects = false;
     this.isReplica = false;
     this.wantsDataOnce = false;
+    this.wantsFunctionsOnly = false;
     this.transaction.end();
     this.protocol = 2;
     this.inbox.close();
@@ -462,7 +464,7 @@ export class Client implements ClientPort, Requester {
 
   /** Sends what the socket takes of the replies. */
   flush(): void {
-    if (this.#closed || this.#takeover?.isDone === true) return;
+    if (this.#closed || this.#takeover?.isDone === true || this.inbox.awaitsReport) return;
     const wasFull = this.#out.isFull;
     const unsentBytes = this.#out.sizeBytes;
     const sent = this.#out.flush();

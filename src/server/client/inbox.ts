@@ -28,6 +28,9 @@ export class Inbox implements InboxPort, TrackingClient {
   readonly subscriber: Subscriber;
   tracking: ClientTracking | null = null;
   isMonitor = false;
+  /** Its subscriptions have changed, and the other nodes do not know yet: its replies and most of its commands wait. */
+  awaitsReport = false;
+  #reportsAwaited = 0;
   readonly #client: Client;
   #held: PushMessage[] = [];
   readonly #out: ClientOutput;
@@ -108,6 +111,16 @@ export class Inbox implements InboxPort, TrackingClient {
       this.tracking.configure(wish);
     }
     this.#messaging.trackingChanged(this);
+  }
+
+  confirmWhenReported(): void {
+    const isWaiting = this.#messaging.reports.afterReport(() => {
+      this.awaitsReport = --this.#reportsAwaited > 0;
+      if (this.awaitsReport) return;
+      this.#client.messageWritten();
+      this.#client.resume();
+    });
+    if (isWaiting) this.awaitsReport = ++this.#reportsAwaited > 0;
   }
 
   monitor(): void {

@@ -16,6 +16,7 @@ import { CallReport } from "../../commands/call-report.ts";
 import type { SlottedCall } from "../../commands/shards/ownership.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { Client } from "./client.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 
@@ -24,6 +25,8 @@ export interface LanesOptions {
   readonly monotonicMs: () => number;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
   readonly patienceMs: () => number;
+  /** The client must not get MOVED: `follower-mode standalone`. */
+  readonly hidesRedirects: () => boolean;
   /** Commands have to go anew: `retry` is to be called, at the end of the turn if it is `soon`, and then now and then. */
   readonly stalled: (lanes: Lanes, soon: boolean) => void;
 }
@@ -54,6 +57,7 @@ const detoursMax = 5;
 /** Their answers, however large, pile up while an earlier one is open. */
 const placesMax = 256;
 const onTheWayMark = `-${shardErrors.slotOnTheWay(0).split("0")[0]}`;
+const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 /** Begins an encoded error. */
 const errorMark = 0x2d;
 
@@ -254,7 +258,9 @@ export class Lanes {
   #deliver(): void {
     while (this.#places[0]?.answer != null) {
       const { asker, request, sent, answer, isFromHere } = this.#places.shift() as Place;
-      const encoded = answer as Uint8Array;
+      const isHidden =
+        answer![0] === errorMark && this.#options.hidesRedirects() && movedTo(answer!) !== null;
+      const encoded = isHidden ? notForwarded : answer!;
       proxiedEnded(this.client);
       request.tookMs = sent?.tookMs ?? 0;
       request.longWait = sent?.longWait ?? null;

@@ -11,6 +11,7 @@ import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
 import { SentinelNews } from "./sentinel-news.ts";
 import { ShardChannels } from "./shard-channels.ts";
+import { SubscriberReports } from "./subscriber-reports.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { Tracking, type TrackingClient } from "./tracking.ts";
 
@@ -30,7 +31,8 @@ export interface MessagingOptions {
 
 export class Messaging {
   readonly #outbox = new Outbox();
-  readonly subscriptions = new Subscriptions(this.#outbox);
+  readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) => this.reports.changed(kind, name));
+  readonly reports: SubscriberReports;
   readonly tracking: Tracking;
   readonly monitors: Monitors;
   readonly #options: MessagingOptions;
@@ -42,6 +44,7 @@ export class Messaging {
   constructor(options: MessagingOptions) {
     const { config, clock, clients } = options;
     this.#options = options;
+    this.reports = new SubscriberReports({ ...options, subscriptions: this.subscriptions });
     this.monitors = new Monitors(clock);
     this.tracking = new Tracking({
       outbox: this.#outbox,
@@ -86,6 +89,7 @@ export class Messaging {
   /** As `send`, for what no client here waits for, and what is told once a turn. */
   endTurn(): void {
     this.#shardChannels.look();
+    this.reports.look();
     this.send();
     this.tracking.broadcast();
   }

@@ -11,14 +11,17 @@ type Listeners = Map<string, Set<MessageTarget>>;
 
 export class Subscriptions implements SubscriptionsPort {
   readonly #outbox: Outbox;
+  /** Is told when the number of listeners to a name may have changed. */
+  readonly #changed: (kind: SubscriptionKind, name: string) => void;
   readonly #listeners: Readonly<Record<SubscriptionKind, Listeners>> = {
     channel: new Map(),
     pattern: new Map(),
     shard: new Map(),
   };
 
-  constructor(outbox: Outbox) {
+  constructor(outbox: Outbox, changed: (kind: SubscriptionKind, name: string) => void = () => undefined) {
     this.#outbox = outbox;
+    this.#changed = changed;
   }
 
   names(kind: SubscriptionKind): Iterable<string> {
@@ -37,11 +40,13 @@ export class Subscriptions implements SubscriptionsPort {
     const listeners = this.#listeners[kind].get(name);
     if (listeners === undefined) this.#listeners[kind].set(name, new Set([target]));
     else listeners.add(target);
+    this.#changed(kind, name);
   }
 
   remove(kind: SubscriptionKind, name: string, target: MessageTarget): void {
     const listeners = this.#listeners[kind].get(name);
     if (listeners?.delete(target) === true && listeners.size === 0) this.#listeners[kind].delete(name);
+    this.#changed(kind, name);
   }
 
   /**

@@ -30,6 +30,9 @@ export interface ServerFigures {
   /** Null without one. */
   readonly certificateExpiresInSeconds: number | null;
   readonly isClusterEnabled: boolean;
+  /** `follower-mode standalone`. */
+  readonly isStandalone: boolean;
+  readonly recentPlainRedirects: number;
   readonly bind: readonly string[];
   /** "" when there is none. */
   readonly unixSocket: string;
@@ -98,7 +101,9 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     ]),
     section("Persistence", "default", () => persistence(raft(), figures())),
     section("Stats", "default", () => stats(statistics, keys(), figures())),
-    section("Replication", "default", () => replication(raft(), sources.nodes())),
+    section("Replication", "default", () =>
+      replication(figures().isStandalone ? asOnlyNode(raft()) : raft(), sources.nodes()),
+    ),
     section("CPU", "default", cpu),
     section("Modules", "default", () => []),
     section("Commandstats", "all", () => commandStats(statistics)),
@@ -132,7 +137,7 @@ function server(figures: ServerFigures): readonly Field[] {
     ["redis_version", redisVersion],
     ["redis_git_sha1", "00000000"],
     ["redis_git_dirty", 0],
-    ["redis_mode", figures.isClusterEnabled ? "cluster" : "standalone"],
+    ["redis_mode", figures.isClusterEnabled && !figures.isStandalone ? "cluster" : "standalone"],
     ["vlot_version", vlotVersion],
     ["bun_version", Bun.version],
     ["os", `${systemName()} ${release()} ${arch() === "x64" ? "x86_64" : arch()}`],
@@ -331,7 +336,13 @@ function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigu
     ["acl_access_denied_key", statistics.denied.key],
     ["acl_access_denied_channel", statistics.denied.channel],
     ["lost_log_lines", figures.lostLogLines],
+    ["recent_plain_client_redirects", figures.recentPlainRedirects],
   ];
+}
+
+/** In `standalone` mode every node is a master without replicas. */
+function asOnlyNode(raft: RaftStatus): RaftStatus {
+  return { ...raft, role: "leader", peers: [] };
 }
 
 /** The cluster in the words of replication; an offset is a position in the Raft log. */

@@ -318,3 +318,20 @@ async function checkWaiting(one: VlotProcess, two: VlotProcess, far: string): Pr
 async function hasBlocked(node: VlotProcess): Promise<boolean> {
   return !String(await node.ask("INFO", "clients")).includes("blocked_clients:0");
 }
+
+scenario("standalone mode refuses what would cover only one shard", 60, async (place) => {
+  const { nodes } = await halves(place);
+  const [node] = nodes as [VlotProcess];
+  expect(await node.ask("CONFIG", "SET", "follower-mode", "standalone")).toBe("OK");
+  const client = await node.connect();
+  expect(await client.ask("SET", keyOf("second"), "v")).toBe("OK");
+  await client.ask("CLUSTER", "INFO");
+  for (const args of [["FLUSHALL"], ["DBSIZE"], ["SCAN", "0"], ["KEYS", "*"], ["PUBSUB", "NUMSUB", "c"]])
+    expect(await client.ask(...args)).toContain("would cover only one of the cluster's shards");
+  const transaction = await client.askAll([["MULTI"], ["FLUSHDB"], ["EXEC"]]);
+  expect(transaction[2]).toStartWith("-EXECABORT");
+  expect(await client.ask("SSUBSCRIBE", keyOf("second"))).toStartWith("-ERR the shard channel");
+  expect(await client.ask("GET", keyOf("second"))).toBe("v");
+  await client.ask("CLUSTER", "NODES");
+  expect(await client.ask("DBSIZE")).toBeNumber();
+});

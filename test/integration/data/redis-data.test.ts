@@ -91,13 +91,21 @@ else {
     const [follower] = cluster.others(leader) as [VlotProcess];
     const contents = await contentsOf(leader.port);
     expect((await runVlot(place, ["backup", follower.address, "b.rdb", "--rdb"])).status).toBe(0);
-    const line = [redisCliPath ?? "", "-p", String(leader.port), "--rdb", "cli.rdb"];
-    const cli = place.adopt(Bun.spawn(line, { cwd: place.folder, stdout: "ignore", stderr: "ignore" }));
-    expect(await cli.exited).toBe(0);
-    for (const file of ["b.rdb", "cli.rdb"]) {
+    const downloads = [
+      [leader, "--rdb", "cli.rdb"],
+      [follower, "--rdb", "follower.rdb"],
+      [follower, "--functions-rdb", "functions.rdb"],
+    ] as const;
+    for (const [node, flag, file] of downloads) {
+      const line = [redisCliPath ?? "", "-p", String(node.port), flag, file];
+      const cli = place.adopt(Bun.spawn(line, { cwd: place.folder, stdout: "ignore", stderr: "ignore" }));
+      expect(await cli.exited).toBe(0);
+    }
+    for (const file of ["b.rdb", "cli.rdb", "follower.rdb", "functions.rdb"]) {
       const { port } = await startRedis(place, readFileSync(join(place.folder, file)));
-      expect(await contentsOf(port)).toEqual(contents);
       const redis = await place.connect(port);
+      if (file === "functions.rdb") expect(await redis.ask("DBSIZE")).toBe(0);
+      else expect(await contentsOf(port)).toEqual(contents);
       expect(await redis.ask("FCALL", "f", "0")).toBe(1);
     }
   });

@@ -5,6 +5,7 @@
 // leader answers the follower.
 
 import type { CommandTable } from "../../../src/commands/table.ts";
+import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.ts";
 import { slotOfCall } from "../../../src/commands/shards/ownership.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
@@ -82,7 +83,7 @@ export class ClientWatch implements ClientTap {
       if (/^(readonly|readwrite|reset)$/i.test(args[0] ?? ""))
         conversation.takesOldData = /^readonly$/i.test(args[0] ?? "");
       const asked = this.#ask(end.host, args);
-      const isFree = asked.kind === "read" && conversation.takesOldData;
+      const isFree = conversation.takesOldData && (asked.kind === "read" || this.#callsNoWritesScript(asked));
       conversation.open.push(isFree ? { ...asked, kind: "other" } : asked);
     }
     if (conversation.requests.error !== null) conversation.isFollowed = false;
@@ -150,6 +151,20 @@ export class ClientWatch implements ClientTap {
     };
   }
 
+  /** A follower may have the leader answer this read, or name a read index: then the leader is judged. */
+  #mayForward(node: WatchedNode, args: readonly string[]): boolean {
+    const { commands } = this.#options;
+    const found = commands.lookup(args);
+    if (node.isProxying || found.kind !== "command" || found.command.scope !== "data") return node.isProxying;
+    return slotOfCall(commands, { command: found.command, args }) === "none";
+  }
+
+  #callsNoWritesScript({ args, node }: Asked): boolean {
+    const found = this.#options.commands.lookup(args);
+    if (node === null || found.kind !== "command" || found.command.scope !== "data") return false;
+    return callsNoWritesScript({ command: found.command, args }, node.member.replica.stateMachine.keyspace);
+  }
+
   /** Whether the node passes the command on to another shard. */
   #isElsewhere(node: WatchedNode | null, args: readonly string[]): boolean {
     const shard = node?.member.replica.stateMachine.keyspace.shard ?? null;
@@ -169,7 +184,10 @@ export class ClientWatch implements ClientTap {
       node.cluster.reference.claim(args, host, this.#options.referencesBeside(node));
     } else if (asked.isElsewhere || this.#isElsewhere(node, args)) {
       // The leader of the other shard is judged, when it answers this node.
-    } else if (node === asked.node && (!node.isProxying || node.member.raft.currentTerm === asked.ledTerm)) {
+    } else if (
+      node === asked.node &&
+      (!this.#mayForward(node, args) || node.member.raft.currentTerm === asked.ledTerm)
+    ) {
       this.#judgeRead(asked, node);
     }
   }

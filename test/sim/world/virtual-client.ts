@@ -63,6 +63,11 @@ export class VirtualClient {
     this.#send();
   }
 
+  /** Awaits a message that no command asks for. */
+  expect(answer: Answer): void {
+    this.#waiting.push(answer);
+  }
+
   close(): void {
     this.hasLeft = !this.#isOver;
     this.#connection?.close();

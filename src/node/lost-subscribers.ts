@@ -1,0 +1,29 @@
+// A leader clears the replicated subscriber counts of nodes that it cannot reach, and of those that are no members. A node that was
+// only cut off reports its counts again when it applies that entry (server/messaging/subscriber-reports.ts).
+
+import { subscribersCommand } from "../commands/pubsub/reporting.ts";
+import type { ClusterMember } from "./cluster-member.ts";
+import { OwnCall } from "./requests/own-call.ts";
+import { Request } from "./requests/request.ts";
+
+export class LostSubscribers {
+  readonly #member: Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">;
+  #isClearing = false;
+
+  constructor(member: Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">) {
+    this.#member = member;
+  }
+
+  /** To be called periodically. */
+  look(): void {
+    const { disposition, id, replica, transport } = this.#member;
+    if (disposition !== "serve" || this.#isClearing) return;
+    for (const nodeId of replica.stateMachine.keyspace.subscribers.nodeIds) {
+      if (nodeId === id || transport.statistics(nodeId)?.state === "connected") continue;
+      const call = new OwnCall(() => (this.#isClearing = false));
+      const args = [subscribersCommand.name, String(nodeId)];
+      this.#isClearing = replica.submitWrite(new Request(call, subscribersCommand, args, 0, true));
+      return;
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// What `follower-mode` means for one client: whether its commands are forwarded or redirected, and what a node in `standalone` mode
+// refuses because one standalone Redis would not answer so.
+
+import type { RunnableCommand } from "../commands/command.ts";
+import type { FoundCommand, LookupError } from "../commands/table.ts";
+import type { Config } from "../config/config.ts";
+import type { OptionValue } from "../config/options.ts";
+import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
+import { standaloneErrors } from "../resp/standalone-errors.ts";
+import type { Client } from "./client/client.ts";
+
+/** These cover all keys or all subscribers of a standalone Redis, and one shard here. */
+const aboutOneShard: ReadonlySet<string> = new Set([
+  "dbsize",
+  "flushall",
+  "flushdb",
+  "keys",
+  "psync",
+  "pubsub|channels",
+  "pubsub|numpat",
+  "pubsub|numsub",
+  "pubsub|shardchannels",
+  "pubsub|shardnumsub",
+  "randomkey",
+  "scan",
+  "sync",
+]);
+
+/** Only a cluster client or tool sends these. Other clients send CLUSTER INFO to find out what the server is. */
+const ofClusterClients: ReadonlySet<string> = new Set(["asking", "nodes", "readonly", "shards", "slots"]);
+
+export class ClientRouting {
+  readonly #node: ClusterNode;
+  readonly #mode: () => OptionValue<"follower-mode">;
+  readonly #isClusterEnabled: boolean;
+
+  constructor(node: ClusterNode, config: Config) {
+    this.#node = node;
+    this.#mode = config.watch("follower-mode");
+    this.#isClusterEnabled = config.get("cluster-enabled");
+  }
+
+  get isStandalone(): boolean {
+    return this.#mode() === "standalone";
+  }
+
+  /** The client has sent a command of the group `cluster`. */
+  noteClusterCommand(client: Client, { name }: RunnableCommand): void {
+    if (this.#isClusterEnabled && (!this.isStandalone || ofClusterClients.has(name)))
+      client.followsRedirects = true;
+  }
+
+  /** What becomes of this client's data commands now. */
+  dispositionFor(client: Client): Disposition {
+    const { disposition } = this.#node;
+    return disposition === "proxy" && !this.forwards(client) ? "redirect" : disposition;
+  }
+
+  /** Whether commands of the client go on to the nodes that can answer them. */
+  forwards({ followsRedirects }: Client): boolean {
+    const mode = this.#mode();
+    return mode === "auto" ? !followsRedirects : mode !== "redirect";
+  }
+
+  /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */
+  refusalOfPart(client: Client, { fullName }: FoundCommand): string | null {
+    if (this.#node.neighbours === null || client.followsRedirects || !aboutOneShard.has(fullName))
+      return null;
+    // All shards have the same functions.
+    if (client.wantsFunctionsOnly && fullName.endsWith("sync")) return null;
+    return standaloneErrors.oneShard(fullName);
+  }
+}
+
+/** Also with an unknown subcommand, or none. A node in `standalone` mode does not know it. */
+export function isSentinelCommand(found: FoundCommand | LookupError, args: readonly string[]): boolean {
+  return found.kind === "error" ? /^sentinel$/i.test(args[0]!) : found.command.group === "sentinel";
+}

@@ -44,6 +44,7 @@ class World {
       },
       insteadOf: () => null,
       redirected: () => true,
+      unblock: () => this.sent.push("unblock"),
     };
     Object.defineProperty(neighbours, "revision", { get: () => this.revision });
     this.lanes = new Lanes(client, {
@@ -53,6 +54,12 @@ class World {
       hidesRedirects: () => false,
       stalled: () => undefined,
     });
+  }
+
+  /** The other shard says that the command waits for a key. */
+  waits(name: string): void {
+    const request = this.#requests.get(name)!;
+    request.requester.waits?.(request, 1);
   }
 
   ask(key: string): boolean {
@@ -139,4 +146,12 @@ describe("Lanes", () => {
     world.lanes.retry();
     expect(world.answers).toEqual(["b1 -CLUSTERDOWN Hash slot not served"]);
   });
+});
+
+test("a command that begins to wait on another shard after its client has gone is unblocked", () => {
+  const world = new World();
+  world.ask("b1");
+  Object.assign(world.lanes.client, { isClosed: true });
+  world.waits("b b1");
+  expect(world.sent).toEqual(["b b1", "unblock"]);
 });

@@ -184,7 +184,11 @@ export class Lanes {
 
   waits(sent: Request): void {
     const place = this.#placeOf.get(sent);
-    if (place !== undefined) this.client.waits(place.request);
+    if (place === undefined) return;
+    // The client had gone before the command began to wait, when there was nothing to unblock yet.
+    if (this.client.isClosed && this.#lanes.get("") !== sent.requester)
+      this.#options.node.neighbours?.unblock(sent.requester, "timeout", () => undefined);
+    else this.client.waits(place.request);
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -235,9 +235,10 @@ export class Router {
   #isForAnyNode(client: Client, request: Request): boolean {
     const { command, args, isWrite } = request;
     if (command.isForAnyNode === true || slotOfCall(this.#commands, request) === "none") return true;
-    // After READONLY: the reads that cannot be answered from old data.
-    if (!client.readOnly || isWrite || this.#node.shardRefusal(request, client.link) !== null) return false;
-    return command === versionsCommand || client.transaction.isWatching || command.waits?.(args) === true;
+    if (!client.readOnly || this.#node.shardRefusal(request, client.link) !== null) return false;
+    // Redirected, its transaction would run on a connection that watches nothing.
+    if (command === versionsCommand || client.transaction.isWatching) return true;
+    return !isWrite && command.waits?.(args) === true;
   }
 
   /** The request as a read that a follower may answer from old data after READONLY; null if it is none. */

@@ -43,7 +43,7 @@ test("the options in kubernetes.yml and in the Containerfile are options", () =>
   const image = [...read("Containerfile").matchAll(/(VLOT_\w+)=(\S+)/g)].map(
     ([, name = "", value = ""]) => [name, value] as const,
   );
-  expect(image).toHaveLength(2);
+  expect(image).toHaveLength(3);
   expect(faultsIn(image)).toEqual([]);
 });
 

@@ -10,7 +10,7 @@ import type { SentCommand } from "./forwarded-call.ts";
 import { execArgs } from "./pipelined-transactions.ts";
 
 const sentExec: SentCommand = { command: exec, args: execArgs };
-const multiArgs: readonly string[] = [multi.name];
+const multiArgs: readonly string[] = ["MULTI"];
 
 /** Owned by its client. */
 export class Account {

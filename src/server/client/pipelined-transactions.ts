@@ -15,7 +15,7 @@ import type { Reply } from "../../resp/reply.ts";
 type Args = readonly string[];
 
 /** What a client sends for the request that holds its transaction. */
-export const execArgs: Args = ["exec"];
+export const execArgs: Args = ["EXEC"];
 
 /** Owned by one client, which tells it of every request. */
 export class PipelinedTransactions {

@@ -220,8 +220,9 @@ describe("transactions on a follower", () => {
     await until("the follower has it", async () => (await client.ask("GET", "k")) === "v");
     expect(await transaction(client, "GET k")).toEqual(["OK", "QUEUED", ["v"]]);
     expect(await transaction(client, "SET k w")).toEqual(["OK", moved, aborted]);
-    // Its EXEC would go to the leader, over another connection of the cluster client.
-    expect(await client.ask("WATCH", "k")).toBe(moved);
+    // Redirected, its EXEC would go over another connection of the cluster client, which watches nothing.
+    expect(await client.ask("WATCH", "k")).toBe("OK");
+    expect(await transaction(client, "SET k v")).toEqual(["OK", "QUEUED", ["OK"]]);
     // Who waits needs somebody who can tell when the time is up.
     expect(await client.ask("XREAD", "BLOCK", "10", "STREAMS", "k", "0")).toBe(moved);
   });

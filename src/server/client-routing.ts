@@ -29,6 +29,7 @@ const aboutOneShard: ReadonlySet<string> = new Set([
 /** Only a cluster client or tool sends these. Other clients send CLUSTER INFO to find out what the server is. */
 const ofClusterClients: ReadonlySet<string> = new Set(["asking", "nodes", "readonly", "shards", "slots"]);
 
+/** One for all clients of a node. */
 export class ClientRouting {
   readonly #node: ClusterNode;
   readonly #mode: () => OptionValue<"follower-mode">;

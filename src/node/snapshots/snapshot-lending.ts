@@ -18,7 +18,6 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import type { SnapshotFile, StoredSnapshot } from "../../storage/snapshots/snapshot-store.ts";
-import type { CatchUp } from "../followers/catch-up.ts";
 import { confirmState } from "../replica/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Compactor } from "./compactor.ts";
@@ -32,7 +31,8 @@ export interface LendingMember {
   readonly waitRefusal: string;
   readonly replica: Replica;
   readonly compactor: Compactor;
-  readonly catchUp: Pick<CatchUp, "wait">;
+  /** See followers/catch-up.ts. */
+  readonly catchUp: { wait(done: (hasCaughtUp: boolean) => void): boolean };
 }
 
 export interface SnapshotLendingOptions {

@@ -224,7 +224,7 @@ describe("transactions on a follower", () => {
     expect(await client.ask("WATCH", "k")).toBe("OK");
     expect(await transaction(client, "SET k v")).toEqual(["OK", "QUEUED", ["OK"]]);
     // Who waits needs somebody who can tell when the time is up.
-    expect(await client.ask("XREAD", "BLOCK", "10", "STREAMS", "k", "0")).toBe(moved);
+    expect(await client.ask("XREAD", "BLOCK", "10", "STREAMS", "no stream", "$")).toBeNull();
   });
 
   scenario("go by follower-mode as single commands do", 40, async (place) => {

@@ -76,6 +76,19 @@ export function combineBits(target: Uint8Array, source: Uint8Array, operation: B
   }
 }
 
+/** Sets in `once` the bits of `source`, and in `twice` those of them that were set there before. All three have one length. */
+export function tallyBits(once: Uint8Array, twice: Uint8Array, source: Uint8Array): void {
+  const [onceWords, twiceWords, from] = [wordsOf(once), wordsOf(twice), wordsOf(source)];
+  for (let at = 0; at < from.length; at++) {
+    twiceWords[at]! |= onceWords[at]! & from[at]!;
+    onceWords[at]! |= from[at]!;
+  }
+  for (let at = from.length * 4; at < source.length; at++) {
+    twice[at]! |= once[at]! & source[at]!;
+    once[at]! |= source[at]!;
+  }
+}
+
 /** Turns every bit over. */
 export function invertBits(bytes: Uint8Array): void {
   const words = wordsOf(bytes);

@@ -127,6 +127,11 @@ export interface CommandFacts {
   readonly keySpecs: readonly KeySpec[];
   readonly arguments: readonly ArgumentSpec[];
   readonly tips?: readonly string[];
+  /**
+   * The feature level (base/version.ts) that brought it. Until the whole cluster runs at that, a write is refused, and logged scripts,
+   * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for 1.
+   */
+  readonly level?: number;
 }
 
 /**
@@ -137,11 +142,6 @@ export interface DataCommand extends CommandFacts {
   readonly scope: "data";
   /** What a script is charged for a call. Required if scripts can call the command ({@link isForScripts}); the table asserts it. */
   readonly work?: Work;
-  /**
-   * The feature level (base/version.ts) that brought it, for a write that builds of a lower one do not know: it is refused
-   * until the whole cluster runs at that. Left out for 1.
-   */
-  readonly level?: number;
   /** What keyspace notifications call its changes of values; the command's name when left out. See server/messaging/key-events.ts. */
   readonly event?: string;
   /** Whether a call with these arguments may wait for its answer: the client's next commands come after it then. */

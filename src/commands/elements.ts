@@ -45,7 +45,7 @@ export function scanElements<Value extends Collection & Positioned>(
     reply.bulk("0");
     return reply.array(0);
   }
-  const options = readScanOptions(args, 3, "elements");
+  const options = readScanOptions(args, 3, "elements", context.keyspace.level);
   if (typeof options === "string") return reply.error(options);
   const { value } = entry;
   const { pattern } = options;
@@ -56,8 +56,11 @@ export function scanElements<Value extends Collection & Positioned>(
       : step.positions.filter((at) => matchesGlob(pattern, elements.nameAt(value, at)));
   reply.array(2);
   reply.bulk(String(step.cursor));
-  reply.array(positions.length * elements.width);
-  for (const at of positions) elements.write(value, at, reply);
+  reply.array(positions.length * (options.namesOnly ? 1 : elements.width));
+  for (const at of positions) {
+    if (options.namesOnly) reply.bulk(elements.nameAt(value, at));
+    else elements.write(value, at, reply);
+  }
 }
 
 export interface PickedElements<Value> {

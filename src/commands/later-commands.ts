@@ -1,7 +1,8 @@
-// Commands that Redis has since 8 and Valkey since 9, in words of those that vlot has: they stand in append-only files, and in what
+// Commands that Redis has since 8 and Valkey since 9, in words that a cluster below feature level 10 knows too: they stand in append-only files, and in what
 // replicas are sent. A server logs a command when it has changed something, so its conditions were met and are not looked at again.
 
 import { bytesOf } from "../base/byte-strings.ts";
+import { featureLevel, redis8Level } from "../base/version.ts";
 import { parseId } from "./streams/ids.ts";
 import { HashValue } from "../keyspace/collections/hash-value.ts";
 import { compareIds, type StreamId } from "../keyspace/collections/stream-id.ts";
@@ -12,12 +13,12 @@ import { dumpOf, laterValue } from "../rdb/dump.ts";
 type Args = readonly string[];
 
 /** The commands to run instead; `[]` where nothing is to be done. */
-type Translation = (args: Args, database: Database) => readonly Args[];
+type Translation = (args: Args, database: Database, level: number) => readonly Args[];
 
 const translations: ReadonlyMap<string, Translation> = new Map<string, Translation>([
   ["set", (args) => [withoutComparison(args)]],
   ["msetex", setMany],
-  ["hsetex", setFields],
+  ["hsetex", (args, database, level) => (level >= redis8Level ? [args] : setFields(args, database))],
   ["hgetdel", (args) => [["HDEL", args[1] ?? "", ...args.slice(4)]]],
   ["restore", (args) => [withOlderPayload(args)]],
   ["xadd", addEntry],
@@ -42,8 +43,8 @@ export function dependsOnData(args: Args): boolean {
 }
 
 /** What to run for `args`, which are not empty; themselves for what vlot knows. `database` is the one in which they ran. */
-export function knownCommands(args: Args, database: Database): readonly Args[] {
-  return translations.get(args[0]!.toLowerCase())?.(args, database) ?? [args];
+export function knownCommands(args: Args, database: Database, level: number = featureLevel): readonly Args[] {
+  return translations.get(args[0]!.toLowerCase())?.(args, database, level) ?? [args];
 }
 
 function has(args: Args, from: number, word: string): boolean {

@@ -1,7 +1,9 @@
 // The arguments of SCAN, HSCAN, SSCAN and ZSCAN: the cursor, read as Redis does with C's strtoul, and the options behind it.
 
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
+import { redis8Level } from "../base/version.ts";
 import { errors } from "../resp/errors.ts";
+import { valueErrors } from "../resp/value-errors.ts";
 
 /** A sign and digits, up to a zero byte if there is one; the empty text is 0, as strtoul has it. */
 const cursorPattern = /^([+-]?)([0-9]+)(?:\0|$)|^(?:\0|$)/;
@@ -31,6 +33,8 @@ export interface ScanOptions {
   pattern: string | null;
   /** Lower case; null: every type. */
   type: string | null;
+  /** NOVALUES or NOSCORES. */
+  namesOnly: boolean;
 }
 
 const countDefault = 10;
@@ -40,12 +44,20 @@ export function readScanOptions(
   args: readonly string[],
   from: number,
   walksOver: "keys" | "elements",
+  level: number,
 ): ScanOptions | string {
-  const options: ScanOptions = { count: countDefault, pattern: null, type: null };
-  for (let at = from; at < args.length; at += 2) {
-    const value = args[at + 1];
-    if (value === undefined) return errors.syntax;
+  const options: ScanOptions = { count: countDefault, pattern: null, type: null, namesOnly: false };
+  for (let at = from; at < args.length; at++) {
     const word = args[at]?.toLowerCase();
+    if ((word === "novalues" || word === "noscores") && level >= redis8Level) {
+      const command = word === "novalues" ? "HSCAN" : "ZSCAN";
+      if (args[0]?.toUpperCase() !== command)
+        return valueErrors.scanOptionMisplaced(word.toUpperCase(), command);
+      options.namesOnly = true;
+      continue;
+    }
+    const value = args[++at];
+    if (value === undefined) return errors.syntax;
     if (word === "count") {
       const count = parseInt64(value);
       if (count === null) return errors.notAnInteger;

@@ -5,6 +5,7 @@
 // are keys of the map and a command costs one map access; only other spellings are lower-cased first.
 
 import { assert } from "../base/assert.ts";
+import { redis8Level } from "../base/version.ts";
 import { errorFor } from "../resp/errors.ts";
 import {
   type Command,
@@ -27,6 +28,7 @@ import { geoMemberCommands } from "./geo/members.ts";
 import { geoRadiusCommands } from "./geo/radius.ts";
 import { geoSearchCommands } from "./geo/searches.ts";
 import { hashCounterCommands } from "./hashes/counters.ts";
+import { fieldAccessCommands } from "./hashes/field-access.ts";
 import { fieldExpiryCommands } from "./hashes/field-expiry.ts";
 import { hashFieldCommands } from "./hashes/fields.ts";
 import { hashListingCommands } from "./hashes/listing.ts";
@@ -108,6 +110,8 @@ import { setCombinationCommands } from "./sets/combinations.ts";
 import { setListingCommands } from "./sets/listing.ts";
 import { setMemberCommands } from "./sets/members.ts";
 import { randomMemberCommands } from "./sets/random.ts";
+import { boundedCounterCommands } from "./strings/bounded-counter.ts";
+import { comparedStringCommands } from "./strings/compared.ts";
 import { getCommands } from "./strings/get.ts";
 import { lcsCommands } from "./strings/lcs.ts";
 import { multiKeyCommands } from "./strings/multi-key.ts";
@@ -119,6 +123,8 @@ export const allCommands: readonly Command[] = [
   ...setCommands,
   ...getCommands,
   ...counterCommands,
+  ...boundedCounterCommands,
+  ...comparedStringCommands,
   ...rangeCommands,
   ...multiKeyCommands,
   ...lcsCommands,
@@ -145,6 +151,7 @@ export const allCommands: readonly Command[] = [
   ...sortedSetCombinationCommands,
   ...sortedSetListingCommands,
   ...fieldExpiryCommands,
+  ...fieldAccessCommands,
   ...listPushCommands,
   ...listPopCommands,
   ...listWaitingPopCommands,
@@ -284,6 +291,18 @@ export class CommandTable {
       return { kind: "error", fullName: "", text: errorFor.unknownSubcommand(found.fullName, given) };
     }
     return checkedArity(subcommand, args);
+  }
+
+  /** As {@link lookup} for a call within a logged command: below feature level 10, the commands that it brought are unknown. */
+  lookupAt(level: number, args: readonly string[]): FoundCommand | LookupError {
+    if (level >= redis8Level || !this.isLaterThan(level, args[0] ?? "")) return this.lookup(args);
+    return { kind: "error", fullName: "", text: errorFor.unknownCommand(args) };
+  }
+
+  /** Whether the builds of that feature level do not know the command of this full name. */
+  isLaterThan(level: number, fullName: string): boolean {
+    // The commands of earlier levels were there before any command could run or name them.
+    return (this.find(fullName)?.level ?? 1) > Math.max(level, redis8Level - 1);
   }
 
   /** Whether such a command goes through the log. Allocates nothing. */

@@ -1,4 +1,4 @@
-// Results that feature level 10 corrects: below it, a log entry must do what it does in the older builds.
+// Results that feature level 10 corrects or adds: below it, a log entry must do what it does in the older builds.
 
 import { expect, test } from "bun:test";
 import { redis8Level } from "../../src/base/version.ts";
@@ -34,4 +34,29 @@ test.each([
   for (const line of ["SET z text", "ZADD from 1 m", "ZUNIONSTORE z 1 from"]) h.run(line);
   expect(h.keyspace.waiters.count).toBe(count);
   expect(h.run("ZCARD z")).toBe(`(integer) ${count}`);
+});
+
+test.each([
+  ["SET k 1 IFNE 2", "ERR syntax error"],
+  ["BITOP ONE to k", "ERR syntax error"],
+  ["BITCOUNT k 0", "ERR syntax error"],
+  ["ZUNIONSTORE to 1 z AGGREGATE COUNT", "ERR syntax error"],
+  ["HSCAN h 0 NOVALUES", "ERR syntax error"],
+  ["ZSCAN z 0 NOSCORES", "ERR syntax error"],
+  ["GEOSEARCHSTORE to z BYPOLYGON 3 0 0 4 0 2 4", "ERR syntax error"],
+  ["HEXPIRE h 100 FIELDS 1 f NX", "ERR The `numfields` parameter must match"],
+  [`EVAL "return redis.pcall('DELEX', 'k')" 0`, "ERR Unknown Redis command called from script"],
+  [`EVAL "return redis.pcall('DIGEST', 'k')" 0`, "ERR Unknown Redis command called from script"],
+  [`EVAL "return redis.acl_check_cmd('INCREX', 'k')" 0`, "ERR Invalid command passed"],
+  ["raft.exec 0 0 2 DELEX k", "ERR unknown command 'DELEX'"],
+  ["ACL SETUSER u +hsetex", "ERR 'hsetex' needs feature level 10"],
+  [`ACL SETUSER u "(~k -DELEX)"`, "ERR 'delex' needs feature level 10"],
+])("%s is refused below level 10 only", (line, error) => {
+  const [before = "", after = ""] = [redis8Level - 1, redis8Level].map((level) => {
+    const h = harnessAt(level);
+    for (const each of ["SET k 1", "HSET h f 1", "ZADD z 1 m"]) h.run(each);
+    return h.run(line);
+  });
+  expect(before).toContain(`(error) ${error}`);
+  expect(after).not.toContain("(error)");
 });

@@ -17,7 +17,7 @@ const decimalMagnitudeMax = 4933;
 const decimalMagnitudeMin = -4951;
 
 /** Redis reads numbers of fewer characters than this (MAX_LONG_DOUBLE_CHARS). */
-const textLengthLimit = 5 * 1024;
+export const textLengthLimit = 5 * 1024;
 /** Digits after the point in Redis' human friendly format, `%.17Lf`. */
 const fractionDigits = 17;
 const fractionScale = 10n ** BigInt(fractionDigits);
@@ -26,12 +26,19 @@ export interface LongDouble {
   /** Signed. */
   readonly mantissa: bigint;
   readonly exponent: number;
-  /** Infinity, of either sign: any sum with one is refused, so the sign does not matter. */
+  /** Infinity, with the sign of the mantissa. */
   readonly infinite: boolean;
 }
 
-const infinity: LongDouble = { mantissa: 0n, exponent: 0, infinite: true };
+const infinity: LongDouble = { mantissa: 1n, exponent: 0, infinite: true };
 const zero: LongDouble = { mantissa: 0n, exponent: 0, infinite: false };
+
+/** The largest finite number. */
+export const longDoubleMax: LongDouble = {
+  mantissa: 2n ** BigInt(mantissaBits) - 1n,
+  exponent: magnitudeBitsMax - mantissaBits,
+  infinite: false,
+};
 
 const decimalForm = /^([+-]?)([0-9]*)(?:\.([0-9]*))?(?:e([+-]?[0-9]+))?$/i;
 const hexadecimalForm = /^([+-]?)0x([0-9a-f]*)(?:\.([0-9a-f]*))?(?:p([+-]?[0-9]+))?$/i;
@@ -52,7 +59,7 @@ export function parseLongDouble(text: string): LongDouble | null {
   if (decimal !== null) return readDecimal(decimal);
   const hexadecimal = hexadecimalForm.exec(text);
   if (hexadecimal !== null) return readHexadecimal(hexadecimal);
-  return infinityForm.test(text) ? infinity : null;
+  return infinityForm.test(text) ? (text.startsWith("-") ? negated(infinity) : infinity) : null;
 }
 
 /** `left + right`, rounded; null when the sum is infinite or not a number. */
@@ -64,6 +71,26 @@ export function addLongDoubles(left: LongDouble, right: LongDouble): LongDouble 
     (right.mantissa << BigInt(right.exponent - exponent));
   const rounded = roundedQuotient(sum, 1n, exponent);
   return rounded.infinite ? null : rounded;
+}
+
+/** `-value`, exactly. */
+export function negated(value: LongDouble): LongDouble {
+  return { ...value, mantissa: -value.mantissa };
+}
+
+/** As {@link addLongDoubles} for finite numbers; a sum that is too large is the infinity of its sign. */
+export function sumOrInfinity(left: LongDouble, right: LongDouble): LongDouble {
+  return addLongDoubles(left, right) ?? (left.mantissa < 0n ? negated(infinity) : infinity);
+}
+
+/** `left < right`; either may be infinite. */
+export function isLess(left: LongDouble, right: LongDouble): boolean {
+  if (left.infinite || right.infinite)
+    return (left.infinite ? left.mantissa : 0n) < (right.infinite ? right.mantissa : 0n);
+  const exponent = Math.min(left.exponent, right.exponent);
+  return (
+    left.mantissa << BigInt(left.exponent - exponent) < right.mantissa << BigInt(right.exponent - exponent)
+  );
 }
 
 /** Redis' human friendly form: `%.17Lf` without trailing zeros. `value` must be finite. */

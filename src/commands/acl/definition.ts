@@ -4,8 +4,9 @@
 // A build with new commands, in a cluster with older ones, must refuse rules that name them until all nodes know them: the older
 // ones would refuse what it has taken.
 
-import { sessionsLevel } from "../../base/version.ts";
-import { errors } from "../../resp/errors.ts";
+import type { CommandTable } from "../table.ts";
+import { redis8Level, sessionsLevel } from "../../base/version.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
 import type { DataCommand } from "../command.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "./password.ts";
@@ -39,12 +40,26 @@ const setUser: DataCommand = {
     const problem = userNameProblem(name);
     if (problem !== null) return reply.error(problem);
     const user = usersOf(definitions, commands).draft(name);
-    const error = user.applyAll(args.slice(3), commands);
+    const rules = args.slice(3);
+    const error = user.applyAll(rules, commands) ?? laterCommandProblem(rules, commands, keyspace.level);
     if (error !== null) return reply.error(error);
     definitions.set("user", name, user.keptText);
     reply.ok();
   },
 };
+
+/** Replicas with an older build refuse a rule about a command that they do not have. */
+function laterCommandProblem(rules: readonly string[], commands: CommandTable, level: number): string | null {
+  const words = rules.flatMap((rule) =>
+    rule.startsWith("(") ? rule.replace(/^\(|\)$/g, "").split(" ") : [rule],
+  );
+  for (const word of words) {
+    const name = /^[+-]([^)]+)/.exec(word)?.[1]?.toLowerCase() ?? "";
+    if (commands.isLaterThan(level, name) || commands.isLaterThan(level, name.split("|", 1)[0] ?? ""))
+      return errorFor.levelTooLow(name, redis8Level, level);
+  }
+  return null;
+}
 
 /** The same command without a password that somebody could read in the log. */
 function withHashedPasswords(args: readonly string[]): readonly string[] {

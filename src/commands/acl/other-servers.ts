@@ -6,9 +6,9 @@ const names: readonly string[] = [
   // Redis 6.2 and KeyDB.
   "expdel expiremember expirememberat host: lfence pexpirememberat post rreplay stralgo",
   // Redis 8.
-  "ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset arcount delex digest hgetdel hgetex hotkeys hsetex increx msetex trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack cluster|slot-stats cluster|syncslots",
+  "ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset arcount hotkeys trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack cluster|slot-stats cluster|syncslots",
   // Valkey.
-  "clusterscan commandlog delifeq client|capa client|import-source cluster|flushslot script|show",
+  "clusterscan commandlog client|capa client|import-source cluster|flushslot script|show",
   // Categories.
   "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk",
 ];

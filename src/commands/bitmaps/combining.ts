@@ -1,10 +1,11 @@
 // BITOP: a string made of others, bit by bit. Shorter strings count as if zero bytes followed.
 
-import { type BitOperation, combineBits, invertBits } from "../../base/bits.ts";
-import { collectionsLevel } from "../../base/version.ts";
+import { type BitOperation, combineBits, invertBits, tallyBits } from "../../base/bits.ts";
+import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import { piecesOf } from "../../keyspace/string-bytes.ts";
 import { lengthOf, StringBuffer, type StringValue } from "../../keyspace/string-value.ts";
 import { errors } from "../../resp/errors.ts";
+import { valueErrors } from "../../resp/value-errors.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
@@ -33,6 +34,10 @@ const bitop = {
         { name: "or", type: "pure-token", token: "OR" },
         { name: "xor", type: "pure-token", token: "XOR" },
         { name: "not", type: "pure-token", token: "NOT" },
+        { name: "diff", type: "pure-token", token: "DIFF", since: "8.2.0" },
+        { name: "diff1", type: "pure-token", token: "DIFF1", since: "8.2.0" },
+        { name: "andor", type: "pure-token", token: "ANDOR", since: "8.2.0" },
+        { name: "one", type: "pure-token", token: "ONE", since: "8.2.0" },
       ],
     },
     { name: "destkey", type: "key", keySpecIndex: 0 },
@@ -43,11 +48,16 @@ const bitop = {
 
 export const bitCombinationCommands: readonly Command[] = [bitop];
 
+const firstOperations: readonly string[] = ["and", "or", "xor", "not"];
+const laterOperations: readonly string[] = ["diff", "diff1", "andor", "one"];
+
 function combine(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;
-  const operation = args[1]?.toLowerCase();
-  if (operation !== "and" && operation !== "or" && operation !== "xor" && operation !== "not")
-    return reply.error(errors.syntax);
+  const operation = args[1]?.toLowerCase() ?? "";
+  const isLater = context.keyspace.level >= redis8Level && laterOperations.includes(operation);
+  if (!isLater && !firstOperations.includes(operation)) return reply.error(errors.syntax);
+  if (isLater && operation !== "one" && args.length < 5)
+    return reply.error(valueErrors.bitopTooFewSources(operation.toUpperCase()));
   if (operation === "not" && args.length !== 4) return reply.error(errors.bitopNotSources);
   const sources: StringValue[] = [];
   let length = 0;
@@ -65,11 +75,40 @@ function combine(context: DataContext, args: readonly string[]): void {
     return;
   }
   const result = new StringBuffer("", length);
-  const { bytes } = result;
-  for (const [index, source] of sources.entries())
-    merge(bytes, source, index === 0 || operation === "not" ? "or" : operation);
-  if (operation === "not") invertBits(bytes);
+  if (operation === "one") keepSingleBits(result.bytes, sources);
+  else combineInto(result.bytes, sources, operation);
   keepBytes(context, target, undefined, result);
+}
+
+/** `bytes` are all zero before. DIFF, DIFF1 and ANDOR combine the first source with the union of the others. */
+function combineInto(
+  bytes: Buffer,
+  [first = "", ...others]: readonly StringValue[],
+  operation: string,
+): void {
+  if (operation === "and" || operation === "or" || operation === "xor") {
+    merge(bytes, first, "or");
+    for (const other of others) merge(bytes, other, operation);
+    return;
+  }
+  for (const other of others) merge(bytes, other, "or");
+  if (operation === "not" || operation === "diff1") merge(bytes, first, "or");
+  if (operation === "not" || operation === "diff") invertBits(bytes);
+  if (operation !== "not") merge(bytes, first, operation === "diff1" ? "xor" : "and");
+}
+
+/** Sets the bits that exactly one source has. */
+function keepSingleBits(bytes: Buffer, sources: readonly StringValue[]): void {
+  const repeated = new Uint8Array(bytes.length);
+  for (const source of sources) {
+    let at = 0;
+    for (const piece of piecesOf(source, 0, lengthOf(source))) {
+      const end = at + piece.length;
+      tallyBits(bytes.subarray(at, end), repeated.subarray(at, end), piece);
+      at = end;
+    }
+  }
+  combineBits(bytes, repeated, "xor");
 }
 
 function merge(bytes: Buffer, source: StringValue, operation: BitOperation): void {

@@ -5,6 +5,7 @@ import { bitsOfByte, countBits, findBit } from "../../base/bits.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { byteAt, piecesOf } from "../../keyspace/string-bytes.ts";
 import { lengthOf, type StringValue } from "../../keyspace/string-value.ts";
+import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -32,14 +33,25 @@ const bitcount = {
   scope: "data",
   summary: "Counts the bits of a string, or of a range of it, that are set.",
   since: "2.6.0",
-  history: [["7.0.0", "Takes `BYTE` and `BIT`."]],
+  history: [
+    ["7.0.0", "Takes `BYTE` and `BIT`."],
+    ["8.0.0", "The end may be left out, as in Valkey."],
+  ],
   group: "bitmap",
   complexity: "O(N) with N the bytes of the range",
   arity: -2,
   flags: ["readonly"],
   work: countsBits,
   keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { name: "range", type: "block", optional: true, arguments: [start, end, unit] }],
+  arguments: [
+    key,
+    {
+      name: "range",
+      type: "block",
+      optional: true,
+      arguments: [start, { name: "end-unit-block", type: "block", optional: true, arguments: [end, unit] }],
+    },
+  ],
   run: countInRange,
 } as const satisfies DataCommand;
 
@@ -78,9 +90,10 @@ function countInRange(context: DataContext, args: readonly string[]): void {
   if (entry === undefined) return reply.integer(0);
   const { value } = entry;
   if (args.length === 2) return reply.integer(countBetween(value, 0, lengthOf(value) * 8));
-  if (args.length > 5 || args.length === 3) return reply.error(errors.syntax);
+  if (args.length > 5 || (args.length === 3 && context.keyspace.level < redis8Level))
+    return reply.error(errors.syntax);
   const from = parseInteger(args[2] ?? "");
-  const to = from === null ? null : parseInteger(args[3] ?? "");
+  const to = from === null ? null : parseInteger(args[3] ?? "-1");
   if (from === null || to === null) return reply.error(errors.notAnInteger);
   // Redis judges the order of two negative positions before it clamps them.
   if (from < 0 && to < 0 && from > to) return reply.integer(0);

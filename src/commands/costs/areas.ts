@@ -9,6 +9,8 @@ import type { WorkMeter } from "./meter.ts";
 import { copiedByte, plainWith, type Work } from "./work.ts";
 
 const stepsPerCandidate = 80;
+const stepsPerVertex = 150;
+const stepsPerEdge = 1;
 
 /** For the command that searches in this `form`. */
 export function searchesArea(form: SearchForm): Work {
@@ -18,20 +20,32 @@ export function searchesArea(form: SearchForm): Work {
     before: (call) => searchSteps(call, form),
     // Only a command that stores answers with one integer.
     after: (call, { valueCount, lastInteger }) => (valueCount === 1 ? lastInteger * call.noted : 0),
+    multiplies: (args) => args.some((arg) => arg.toLowerCase() === "bypolygon"),
   });
 }
 
 function searchSteps(call: WorkMeter, form: SearchForm): number {
   const set = call.collectionAt(form.stores === "always" ? 2 : 1);
   if (!(set instanceof SortedSetValue)) return 0;
-  const request = new SearchReader(call.args, form, set).read();
+  const request = new SearchReader(call.args, form, set, call.context.keyspace.level).read();
   if (typeof request === "string") return 0;
   call.noted = 2 * stepsPerScoredInsertion + (set.dataBytes / set.size) * 4 * copiedByte;
   const ranks = rangesOf(request.area).map(({ from, to }) => ({
     from: set.countBefore(from, ""),
     to: set.countBefore(to, ""),
   }));
-  const candidates = request.options.any
+  const { area, options } = request;
+  if (area.kind === "polygon") {
+    // Also with ANY: to find out how many it takes would take as long as the search.
+    const all = ranks.reduce((count, { from, to }) => count + Math.max(0, to - from), 0);
+    const { length } = area.vertices;
+    return (
+      ranks.length * 4 * orderSteps(set) +
+      length * stepsPerVertex +
+      all * (stepsPerCandidate + length * stepsPerEdge)
+    );
+  }
+  const candidates = options.any
     ? 2 * candidatesUntilEnough(set, request, ranks)
     : ranks.reduce((count, { from, to }) => count + Math.max(0, to - from), 0);
   // Both ends of each cell are found here and in the command.

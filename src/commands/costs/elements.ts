@@ -2,8 +2,17 @@
 // a tree; a small one is a listpack, which is searched from its beginning.
 
 import type { Collection } from "../../keyspace/collections/collection.ts";
+import { HashValue } from "../../keyspace/collections/hash-value.ts";
 import type { WorkMeter } from "./meter.ts";
-import { bytesOfArguments, depthOf, plainWith, type ReplySize, scannedByte, type Work } from "./work.ts";
+import {
+  bytesOfArguments,
+  depthOf,
+  movedByte,
+  plainWith,
+  type ReplySize,
+  scannedByte,
+  type Work,
+} from "./work.ts";
 
 /** No listpack of these types has more elements, or longer ones. */
 const packedElementsMax = 512;
@@ -61,12 +70,28 @@ export const changesElements = plainWith({
   },
 });
 
+/** HGETEX and HGETDEL. HGETEX may name one long value thousands of times. */
+export const readsAndChangesFields = plainWith({
+  ...changesElements,
+  before(call) {
+    const hash = call.collectionAt(1);
+    if (!(hash instanceof HashValue)) return 0;
+    let bytes = 0;
+    if (!isPacked(hash))
+      for (let at = 4; at < call.args.length && bytes * movedByte <= call.stepsLeft; at++)
+        bytes += hash.get(call.args[at]!)?.length ?? 0;
+    return 2 * searchSteps(call, hash, 1) + bytes * movedByte;
+  },
+  multiplies: true,
+});
+
 /** ZREM. */
 export const removesMembers = plainWith({ ...changesElements, perArgumentByte: orderedByte });
 
 /** SADD; HSET and its kin; ZADD and ZINCRBY; GEOADD. */
 export const addsMembers = insertions(1);
 export const setsFields = insertions(2);
+export const setsExpiringFields = insertions(2, { perArgument: 40 });
 export const setsScores = insertions(2, { perArgument: 30, perArgumentByte: orderedByte });
 export const setsPositions = insertions(3, { perArgumentByte: orderedByte });
 

@@ -22,7 +22,9 @@ const meter = new WorkMeter(32);
 
 /** The error reply for a command, not part of a transaction, that is known to exceed the limit; otherwise null. */
 export function refusalOfWork(context: DataContext, { command: { work }, args }: Invocation): string | null {
-  if (work?.multiplies !== true || work.before === null || !isLimited(context)) return null;
+  if (work === undefined || work.multiplies === false || work.before === null || !isLimited(context))
+    return null;
+  if (work.multiplies !== true && !work.multiplies(args)) return null;
   const budget = { stepsLeft: stepsMaxOf(context) };
   meter.begin(context, context.dbIndex, args, budget);
   const steps = work.before(meter);

@@ -54,9 +54,9 @@ export const drawsKey = plainWith({
   },
 });
 
-function scanSteps({ args, db }: WorkMeter): number {
+function scanSteps({ args, db, context }: WorkMeter): number {
   const cursor = parseCursor(args[1]!);
-  const options = readScanOptions(args, 2, "keys");
+  const options = readScanOptions(args, 2, "keys", context.keyspace.level);
   if (cursor === null || typeof options === "string") return 0;
   const { count, pattern, type } = options;
   const { perName, perByte } = pattern === null ? noPattern : globCost(pattern);
@@ -80,7 +80,7 @@ function keySteps(count: number, cost: GlobCost, entries: () => Iterable<KeyEntr
 function elementScanSteps(call: WorkMeter): number {
   const value = call.collectionAt(1);
   const cursor = parseCursor(call.args[2]!);
-  const options = readScanOptions(call.args, 3, "elements");
+  const options = readScanOptions(call.args, 3, "elements", call.context.keyspace.level);
   const isScanned =
     value instanceof HashValue || value instanceof SetValue || value instanceof SortedSetValue;
   // Without a pattern, all that is visited is in the reply.

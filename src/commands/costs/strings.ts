@@ -4,6 +4,7 @@
 // whatever made the text: SET, COPY, RESTORE.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../keyspace/collections/hash-value.ts";
 import { denseLength } from "../../keyspace/hyperloglog/layout.ts";
 import { bufferLengthMin } from "../../keyspace/string-bytes.ts";
@@ -19,6 +20,7 @@ const wordByte = 1 / 16;
 /** A byte of a long string that is allocated in one piece. */
 const allocatedByte = 1 / 20;
 const stepsPerTableCell = 1;
+const stepsPerDigest = 120;
 const stepsPerFloatDigit = 3;
 /** No longer text is read as a float, and no larger exponent computed with. */
 const floatDigitsMax = 5120;
@@ -33,6 +35,26 @@ const sparseLengthMax = 3000;
 export const storesValue = plainWith({
   perArgumentByte: copiedByte,
   before: ({ args }) => args[1]!.length * scannedByte,
+});
+
+/** SET, which may compare the old value's digest. A comparison of values is charged with the argument. */
+export const storesValueIf = plainWith({
+  ...storesValue,
+  before: (call) => call.args[1]!.length * scannedByte + comparedDigestSteps(call, 3),
+});
+
+/** DELEX and DELIFEQ. */
+export const deletesIfEqual = plainWith({ perCall: 60, before: (call) => comparedDigestSteps(call, 2) });
+
+/** DIGEST. */
+export const digestsString = plainWith({ before: digestSteps });
+
+/** MSETEX: a count, then keys and values in turn. */
+export const storesCountedPairs = plainWith({
+  perArgument: 30,
+  perArgumentByte: copiedByte,
+  before: ({ args }) =>
+    args.reduce((bytes, arg, at) => bytes + (1 - (at % 2)) * arg.length, 0) * 2 * scannedByte,
 });
 
 /** MSET: keys and values in turn. */
@@ -84,7 +106,9 @@ export const combinesBits = plainWith({
     // AND clears the result behind the end of each source.
     const isAnd = call.args[1]!.toLowerCase() === "and";
     const cleared = isAnd ? longest * (call.args.length - 3) * movedByte : 0;
-    return (lengthsFrom(call, 3) + longest) * wordByte + cleared;
+    // The later operations go over the result more often, and ONE writes two results.
+    const isLater = call.context.keyspace.level >= redis8Level && /^(diff1?|andor|one)$/i.test(call.args[1]!);
+    return (lengthsFrom(call, 3) + longest) * wordByte * (isLater ? 2 : 1) + cleared;
   },
   multiplies: true,
 });
@@ -110,6 +134,20 @@ export const addsFloat = plainWith({
     return (
       length * allocatedByte + floatSteps(isString(value) ? stringOf(value) : "") + floatSteps(call.args[2]!)
     );
+  },
+});
+
+/** INCREX, which reads up to four numbers and writes three. */
+export const addsWithinBounds = plainWith({
+  perCall: 300,
+  before(call) {
+    const { args } = call;
+    const length = call.lengthAt(1);
+    if (!args.some((arg) => arg.toLowerCase() === "byfloat"))
+      return Math.min(length, floatDigitsMax) * copiedByte;
+    const value = length > 0 && length < floatDigitsMax ? call.db.peek(args[1]!)!.value : "";
+    const texts = [isString(value) ? stringOf(value) : "", ...args.slice(2)];
+    return 3 * texts.reduce((steps, text) => steps + floatSteps(text), 1000);
   },
 });
 
@@ -147,6 +185,17 @@ export const rewritesHyperLogLog = plainWith({
   perArgument: stepsPerMerge,
   before: (call) => Math.max(call.lengthAt(1), call.lengthAt(2)) * scannedByte,
 });
+
+function digestSteps(call: WorkMeter): number {
+  return stepsPerDigest + call.lengthAt(1) * copiedByte;
+}
+
+/** For IFDEQ or IFDNE among the options from `args[from]` on. */
+function comparedDigestSteps(call: WorkMeter, from: number): number {
+  const { args } = call;
+  if (args.length < from + 2 || call.context.keyspace.level < redis8Level) return 0;
+  return args.some((arg, at) => at >= from && /^ifd(eq|ne)$/i.test(arg)) ? digestSteps(call) : 0;
+}
 
 /** A short string lies in its key's record, and is copied from there for each use. */
 function shortCopySteps(length: number): number {

@@ -33,8 +33,8 @@ export interface Work {
   readonly before: ((call: WorkMeter) => number) | null;
   /** What only the reply or the changed data tell. */
   readonly after: ((call: WorkMeter, reply: ReplySize) => number) | null;
-  /** The work is a product of sizes, so that a short request can take hours: see limit.ts. */
-  readonly multiplies: boolean;
+  /** The work is a product of sizes, so that a short request can take hours: see limit.ts. It may depend on the options. */
+  readonly multiplies: boolean | ((args: readonly string[]) => boolean);
 }
 
 /** Steps for a byte that is copied to memory in use, copied to new memory, and hashed, compared or parsed by a loop of ours. */

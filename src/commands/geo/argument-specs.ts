@@ -45,6 +45,7 @@ export const area: readonly ArgumentSpec[] = [
   {
     name: "from",
     type: "oneof",
+    optional: true,
     arguments: [
       { name: "member", type: "string", token: "FROMMEMBER" },
       { name: "fromlonlat", type: "block", token: "FROMLONLAT", arguments: [longitude, latitude] },
@@ -62,6 +63,15 @@ export const area: readonly ArgumentSpec[] = [
           { name: "width", type: "double", token: "BYBOX" },
           { name: "height", type: "double" },
           unit,
+        ],
+      },
+      {
+        name: "polygon",
+        type: "block",
+        since: "9.0.0",
+        arguments: [
+          { name: "num-vertices", type: "integer", token: "BYPOLYGON" },
+          { name: "vertices", type: "block", multiple: true, arguments: [longitude, latitude] },
         ],
       },
     ],

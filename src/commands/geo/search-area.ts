@@ -13,9 +13,12 @@ import {
   longitudeMax,
   type Position,
 } from "./geohash.ts";
+import { type Bounds, encloses, type PolygonArea } from "./polygon.ts";
+
+export type SearchArea = CentredArea | PolygonArea;
 
 /** A circle or a box that follows the meridians; lengths in metres. */
-export interface SearchArea {
+export interface CentredArea {
   readonly kind: "circle" | "box";
   readonly centre: Position;
   /** From the centre to the edge, east and north; in a circle both are the radius. */
@@ -55,6 +58,7 @@ const neighbours: readonly Direction[] = [
 /** How far `position` is from the centre; null if it is outside. */
 export function distanceInside(area: SearchArea, position: Position): number | null {
   const { centre } = area;
+  if (area.kind === "polygon") return encloses(area, position) ? distance(centre, position) : null;
   if (area.kind === "box") {
     if (distanceNorth(position.latitude, centre.latitude) > area.halfHeight) return null;
     const beside = { longitude: centre.longitude, latitude: position.latitude };
@@ -67,11 +71,12 @@ export function distanceInside(area: SearchArea, position: Position): number | n
 
 /** The ranges of scores in which all members of the area are, in the order to search them. */
 export function rangesOf(area: SearchArea): ScoreRange[] {
+  const centre = area.kind === "polygon" ? onTheMap(area.centre) : area.centre;
   let halvings = halvingsFor(area);
   // Cells of half the world: the neighbours are all there is.
-  const bounds = halvings === 1 ? null : boundsOf(area);
-  if (bounds !== null && !neighboursCover(bounds, area.centre, halvings)) halvings -= 1;
-  const cell = cellAt(area.centre, halvings);
+  const bounds = halvings === 1 ? null : area.kind === "polygon" ? area.bounds : boundsOf(area);
+  if (bounds !== null && !neighboursCover(bounds, centre, halvings)) halvings -= 1;
+  const cell = cellAt(centre, halvings);
   const ranges = [rangeOf(cell, halvings)];
   for (const direction of neighbours) {
     if (bounds !== null && halvings > 1 && isNeedless(bounds, cell, halvings, direction)) continue;
@@ -80,6 +85,12 @@ export function rangesOf(area: SearchArea): ScoreRange[] {
     if (range.from !== ranges.at(-1)?.from) ranges.push(range);
   }
   return ranges;
+}
+
+/** The centre of a polygon may lie nearer to a pole than any of its vertices. */
+function onTheMap({ longitude, latitude }: Position): Position {
+  const limit = latitudeMax - 1e-7;
+  return { longitude, latitude: Math.max(-limit, Math.min(limit, latitude)) };
 }
 
 /** How often to halve the world so that a cell is about as large as the area. */
@@ -94,15 +105,7 @@ function halvingsFor({ radius, centre }: SearchArea): number {
   return Math.min(halvingsMax, Math.max(1, halvings));
 }
 
-/** In degrees. */
-interface Bounds {
-  readonly west: number;
-  readonly east: number;
-  readonly south: number;
-  readonly north: number;
-}
-
-function boundsOf({ centre, halfWidth, halfHeight }: SearchArea): Bounds {
+function boundsOf({ centre, halfWidth, halfHeight }: CentredArea): Bounds {
   const { longitude, latitude } = centre;
   const up = degreesNorth(halfHeight);
   // A box is widest, in degrees, on its side towards the pole.

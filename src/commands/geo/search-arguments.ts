@@ -3,11 +3,14 @@
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
+import { valueErrors } from "../../resp/value-errors.ts";
 import type { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Position, positionOf } from "./geohash.ts";
 import { readPosition } from "./position-arguments.ts";
-import type { SearchArea } from "./search-area.ts";
+import { polygonOf } from "./polygon.ts";
+import type { CentredArea, SearchArea } from "./search-area.ts";
 import { metresPer } from "./units.ts";
 
 export interface SearchForm {
@@ -34,7 +37,7 @@ export interface SearchOptions {
 
 /** The shape and the unit in which its lengths and distances are told. */
 interface Shape {
-  readonly lengths: Omit<SearchArea, "centre">;
+  readonly lengths: Omit<CentredArea, "centre">;
   readonly metresPerUnit: number;
 }
 
@@ -79,11 +82,14 @@ export class SearchReader {
   #from: "nothing" | "member" | "position" = "nothing";
   #centre = nowhere;
   #shape: Shape | null = null;
+  #vertices: Position[] | null = null;
+  readonly #level: number;
   /** The next argument to read. */
   #at: number;
 
   /** `source` is what the key to search holds. */
-  constructor(args: readonly string[], form: SearchForm, source: SortedSetValue | undefined) {
+  constructor(args: readonly string[], form: SearchForm, source: SortedSetValue | undefined, level: number) {
+    this.#level = level;
     this.#args = args;
     this.#form = form;
     this.#source = source;
@@ -95,6 +101,8 @@ export class SearchReader {
   read(): SearchRequest | string {
     const error = this.#readFixed() ?? this.#readOptions() ?? this.#conflict();
     if (error !== null) return error;
+    if (this.#vertices !== null)
+      return { area: polygonOf(this.#vertices), metresPerUnit: 1, options: this.#options };
     const { lengths, metresPerUnit } = this.#shape ?? nothing;
     return { area: { ...lengths, centre: this.#centre }, metresPerUnit, options: this.#options };
   }
@@ -135,6 +143,10 @@ export class SearchReader {
       return null;
     }
     if (centre !== "options") return errors.syntax;
+    const isFirst = this.#from === "nothing" && this.#shape === null;
+    if (word === "bypolygon" && left >= 2 && isFirst && this.#level >= redis8Level)
+      return this.#readPolygon();
+    if (this.#vertices !== null) return errors.syntax;
     const kind = this.#shape?.lengths.kind;
     if (word === "frommember" && left >= 1 && this.#from !== "position") return this.#readMember();
     if (word === "fromlonlat" && left >= 2 && this.#from !== "member") return this.#readCentre();
@@ -150,10 +162,10 @@ export class SearchReader {
     if (storeKey !== null && (withPosition || withDistance || withScore))
       return errorFor.storeWithDetails(stores === "always" ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
     const commandName = this.#args[0] ?? "";
-    if (centre === "options" && this.#from === "nothing")
+    const needsShape = centre === "options" && this.#vertices === null;
+    if (needsShape && this.#from === "nothing")
       return errorFor.exactlyOneOf("FROMMEMBER or FROMLONLAT", commandName);
-    if (centre === "options" && this.#shape === null)
-      return errorFor.exactlyOneOf("BYRADIUS and BYBOX", commandName);
+    if (needsShape && this.#shape === null) return errorFor.exactlyOneOf("BYRADIUS and BYBOX", commandName);
     return any && count === Infinity ? errors.anyWithoutCount : null;
   }
 
@@ -214,6 +226,19 @@ export class SearchReader {
       },
       metresPerUnit: unit,
     };
+    return null;
+  }
+
+  #readPolygon(): string | null {
+    const count = parseInt64(this.#next());
+    if (count === null || BigInt.asIntN(32, count) !== count) return valueErrors.vertexCountInvalid;
+    if (count < 3n || 2 * Number(count) > this.#args.length - this.#at) return valueErrors.verticesTooFew;
+    this.#vertices = [];
+    while (this.#vertices.length < count) {
+      const vertex = readPosition(this.#next(), this.#next());
+      if (typeof vertex === "string") return vertex;
+      this.#vertices.push(vertex);
+    }
     return null;
   }
 

@@ -26,7 +26,7 @@ export function search(context: DataContext, args: readonly string[], form: Sear
   const sourceKey = args[form.stores === "always" ? 2 : 1] ?? "";
   const entry = readCollection(context, sourceKey, SortedSetValue);
   if (entry === null) return;
-  const request = new SearchReader(args, form, entry?.value).read();
+  const request = new SearchReader(args, form, entry?.value, context.keyspace.level).read();
   if (typeof request === "string") return reply.error(request);
   const found = entry === undefined ? [] : membersIn(entry.value, request);
   const { storeKey } = request.options;

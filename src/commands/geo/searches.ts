@@ -1,4 +1,4 @@
-// GEOSEARCH and GEOSEARCHSTORE: the members of a circle or a box.
+// GEOSEARCH and GEOSEARCHSTORE: the members of a circle, a box or a polygon.
 
 import { collectionsLevel } from "../../base/version.ts";
 import type { Command, DataCommand } from "../command.ts";
@@ -10,9 +10,12 @@ import { search } from "./search.ts";
 const geosearch = {
   name: "geosearch",
   scope: "data",
-  summary: "Returns the members inside a circle or a box.",
+  summary: "Returns the members inside a circle, a box or a polygon.",
   since: "6.2.0",
-  history: [["7.0.0", "Takes units in upper case."]],
+  history: [
+    ["7.0.0", "Takes units in upper case."],
+    ["9.0.0", "Takes `BYPOLYGON`, as in Valkey."],
+  ],
   group: "geo",
   complexity: "O(log M + N) with M members in the set, N of them in the cells of the grid around the area",
   arity: -7,
@@ -28,9 +31,13 @@ const geosearch = {
 const geosearchstore = {
   name: "geosearchstore",
   scope: "data",
-  summary: "Stores the members inside a circle or a box in another key and returns how many they are.",
+  summary:
+    "Stores the members inside a circle, a box or a polygon in another key and returns how many they are.",
   since: "6.2.0",
-  history: [["7.0.0", "Takes units in upper case."]],
+  history: [
+    ["7.0.0", "Takes units in upper case."],
+    ["9.0.0", "Takes `BYPOLYGON`, as in Valkey."],
+  ],
   group: "geo",
   complexity: "As GEOSEARCH, and O(log K) for each of K members to store",
   arity: -8,

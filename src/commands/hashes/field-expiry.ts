@@ -1,10 +1,9 @@
 // Deadlines of single fields, as Redis has them since 7.4: HEXPIRE and its kin, HTTL and its kin, HPERSIST. A field whose
 // deadline comes is deleted on every node at the same place of the log, like a key; the last one takes the key along.
 
-import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
+import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { errorFor, errors } from "../../resp/errors.ts";
+import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { DeadlineScale } from "../deadline.ts";
@@ -12,6 +11,13 @@ import { oneKey } from "../key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { changesElements, findsElements } from "../costs/elements.ts";
+import {
+  fieldsArgument,
+  readExpiryOptions,
+  readFieldDeadline,
+  readFields,
+  readOrderedExpiryOptions,
+} from "./field-arguments.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -27,24 +33,11 @@ const condition: ArgumentSpec = {
   ],
 };
 
-const fields: ArgumentSpec = {
-  name: "fields",
-  type: "block",
-  token: "FIELDS",
-  arguments: [
-    { name: "numfields", type: "integer" },
-    { name: "field", type: "string", multiple: true },
-  ],
-};
-
 /** What is answered for a field. */
 const noField = -2;
 const noDeadline = -1;
 const isSet = 1;
 const isDeleted = 2;
-
-/** Redis keeps deadlines of fields in 46 bits. */
-const deadlineMsMax = 2 ** 46 - 1;
 
 export const fieldExpiryCommands: readonly Command[] = [
   setter("hexpire", { name: "seconds", type: "integer" }, 1000, "now"),
@@ -67,7 +60,7 @@ export const fieldExpiryCommands: readonly Command[] = [
     work: changesElements,
     level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
-    arguments: [key, fields],
+    arguments: [key, fieldsArgument],
     run: persistFields,
   } satisfies DataCommand,
 ];
@@ -94,7 +87,7 @@ function setter(
     work: changesElements,
     level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
-    arguments: [key, amount, condition, fields],
+    arguments: [key, amount, condition, fieldsArgument],
     run(context, args) {
       expireFields(context, args, { unitMs, fromMs: from === "now" ? context.nowMs : 0, commandName: name });
     },
@@ -118,7 +111,7 @@ function getter(
     flags: ["readonly", "fast"],
     work: findsElements,
     keySpecs: [oneKey(1, "RO", "access")],
-    arguments: [key, fields],
+    arguments: [key, fieldsArgument],
     ...(from === "now" ? { tips: ["nondeterministic_output"] } : {}),
     run(context, args) {
       const entry = readCollection(context, args[1] ?? "", HashValue);
@@ -143,29 +136,29 @@ function expireFields(context: DataContext, args: readonly string[], scale: Dead
   if (entry === null) return;
   const deadlineMs = readFieldDeadline(args[2] ?? "", scale);
   if (typeof deadlineMs === "string") return reply.error(deadlineMs);
-  const word = args[3]?.toLowerCase() ?? "";
-  const hasCondition = ["nx", "xx", "gt", "lt"].includes(word);
-  const names = readFields(args, hasCondition ? 4 : 3, errors.fieldCountZero);
-  if (typeof names === "string") return reply.error(names);
+  const options =
+    context.keyspace.level >= redis8Level ? readExpiryOptions(args) : readOrderedExpiryOptions(args);
+  if (typeof options === "string") return reply.error(options);
+  const { condition: word, fields: names } = options;
   reply.array(names.length);
   if (entry === undefined) {
     for (const _ of names) reply.integer(noField);
     return;
   }
+  const hasCome = deadlineMs <= context.keyspace.dueMs;
   let isChanged = false;
   for (const field of names) {
     const old = deadlineOfField(entry.value, field);
-    if (old === noField || (hasCondition && !permits(word, old, deadlineMs))) {
+    if (old === noField || (word !== null && !permits(word, old, deadlineMs))) {
       reply.integer(old === noField ? noField : 0);
       continue;
     }
     isChanged = true;
-    const hasCome = deadlineMs <= context.keyspace.dueMs;
     if (hasCome) entry.value.delete(field);
     else entry.value.setDeadline(field, deadlineMs);
     reply.integer(hasCome ? isDeleted : isSet);
   }
-  if (isChanged) db.changed(entry);
+  if (isChanged) db.changed(entry, hasCome ? "hdel" : "hexpire");
 }
 
 function persistFields(context: DataContext, args: readonly string[]): void {
@@ -195,21 +188,4 @@ function permits(condition: string, old: number, deadlineMs: number): boolean {
   if (condition === "xx") return old !== noDeadline;
   if (condition === "gt") return old !== noDeadline && deadlineMs > old;
   return old === noDeadline || deadlineMs < old;
-}
-
-/** Milliseconds since 1970; or the text of the error to answer. */
-function readFieldDeadline(text: string, { unitMs, fromMs, commandName }: DeadlineScale): number | string {
-  const amount = parseInteger(text);
-  if (amount === null) return errors.notAnInteger;
-  if (amount < 0) return errors.fieldExpiryNegative;
-  const deadlineMs = Number(amount) * unitMs + fromMs;
-  return deadlineMs > deadlineMsMax ? errorFor.invalidExpireTime(commandName) : deadlineMs;
-}
-
-/** The fields that follow `FIELDS count` at `args[from]`; or the text of the error to answer. */
-function readFields(args: readonly string[], from: number, countError: string): readonly string[] | string {
-  if (args[from]?.toLowerCase() !== "fields") return errors.fieldsMissing;
-  const count = parseInteger(args[from + 1] ?? "");
-  if (count === null || count < 1) return countError;
-  return count === args.length - from - 2 ? args.slice(from + 2) : errors.fieldCountOther;
 }

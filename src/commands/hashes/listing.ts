@@ -101,7 +101,11 @@ const hscan = {
   flags: ["readonly"],
   work: scansElements,
   keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, ...walkArguments],
+  arguments: [
+    key,
+    ...walkArguments,
+    { name: "novalues", type: "pure-token", token: "NOVALUES", since: "7.4.0", optional: true },
+  ],
   tips: ["nondeterministic_output"],
   run: (context, args) => scanElements(context, args, walkedFields),
 } as const satisfies DataCommand;

@@ -3,6 +3,7 @@
 
 import type { CommandFacts, KeySpec } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
+import { isComparisonKind } from "../strings/comparison.ts";
 
 /** A key and the flags of its access (`RO`, `access`, …). */
 export interface KeyAccess {
@@ -30,7 +31,10 @@ export function keyAccesses(command: CommandFacts, args: readonly string[]): Key
 function accessFlags(command: CommandFacts, spec: KeySpec, args: readonly string[]): readonly string[] {
   if (spec.flags.includes("variable_flags")) {
     // SET reads only with GET; BITFIELD writes only with SET or INCRBY.
-    if (command.name === "set" && !hasWord(args, 3, "get")) return ["OW", "update"];
+    const compares = (from: number): boolean =>
+      args.slice(from).some((arg) => isComparisonKind(arg.toLowerCase()));
+    if (command.name === "set" && !hasWord(args, 3, "get")) return [compares(3) ? "RW" : "OW", "update"];
+    if (command.name === "delex" && !compares(2)) return ["RM", "delete"];
     if (command.name === "bitfield" && !hasWord(args, 2, "set") && !hasWord(args, 2, "incrby")) {
       return ["RO", "access"];
     }

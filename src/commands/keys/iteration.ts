@@ -59,7 +59,7 @@ const scan = {
   run(context, args) {
     const cursor = parseCursor(args[1] ?? "");
     if (cursor === null) return context.reply.error(errors.invalidCursor);
-    const options = readScanOptions(args, 2, "keys");
+    const options = readScanOptions(args, 2, "keys", context.keyspace.level);
     if (typeof options === "string") return context.reply.error(options);
     const step = context.db.scan(cursor, options.count);
     const names: string[] = [];

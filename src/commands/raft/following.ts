@@ -123,8 +123,10 @@ function runCalls(context: DataContext, calls: readonly InnerCall[] | null, reac
     },
   });
   for (const { args: given, dbIndex } of calls) {
-    for (const args of dependsOnData(given) ? knownCommands(given, keyspace.db(dbIndex)) : [given]) {
-      const found = context.commands.lookup(args);
+    for (const args of dependsOnData(given)
+      ? knownCommands(given, keyspace.db(dbIndex), keyspace.level)
+      : [given]) {
+      const found = context.commands.lookupAt(keyspace.level, args);
       if (found.kind === "error") problem = found.text;
       else if (found.command.scope !== "data" || found.command.group === "raft")
         problem = errorFor.unknownCommand(args);

@@ -2,7 +2,7 @@
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
 import { logLevels } from "../../base/logger.ts";
-import { redis8Level, replicatedLimitsLevel } from "../../base/version.ts";
+import { featureLevel, redis8Level, replicatedLimitsLevel } from "../../base/version.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
@@ -78,7 +78,7 @@ export class CommandHost implements ScriptHost {
     const context = this.#context;
     if (context === null) return reply.error(errors.scriptCallOutside);
     if (args.length === 0) return reply.error(errors.scriptCallEmpty);
-    const found = context.commands.lookup(args);
+    const found = context.commands.lookupAt(this.#commandLevel, args);
     if (this.#restricted !== null && found.kind === "command") {
       this.steps = this.#permissionSteps(this.#restricted, found, args);
       if (this.#exceeds(budget)) return;
@@ -146,7 +146,7 @@ export class CommandHost implements ScriptHost {
 
   mayCall(args: readonly string[], budget: Budget): boolean | null {
     this.steps = this.#chargesWork ? argumentSteps(plain, args) : 0;
-    const found = this.#context?.commands.lookup(args);
+    const found = this.#context?.commands.lookupAt(this.#commandLevel, args);
     if (found?.kind !== "command") return null;
     if (this.#restricted === null) return true;
     this.steps += this.#permissionSteps(this.#restricted, found, args);
@@ -159,6 +159,11 @@ export class CommandHost implements ScriptHost {
 
   seed(): number {
     return this.#context?.random.below(0x1_0000_0000) ?? 0;
+  }
+
+  /** A script that runs on one node only may call all that this build has. */
+  get #commandLevel(): number {
+    return this.#context?.isLogged === true ? this.#context.keyspace.level : featureLevel;
   }
 
   #refusal(found: FoundCommand, args: readonly string[]): string | null {
@@ -194,6 +199,7 @@ export class CommandHost implements ScriptHost {
 
   #lookupProblem([name = "", subname]: readonly string[]): string {
     const commands = this.#context?.commands;
+    if (commands?.isLaterThan(this.#commandLevel, name) === true) return errors.scriptCommandUnknown;
     const known = commands?.find(name);
     const isLeading = known?.scope === "container" && subname !== undefined;
     const isKnown = isLeading ? commands?.find(`${name}|${subname}`) : known;

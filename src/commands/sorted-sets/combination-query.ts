@@ -2,6 +2,7 @@
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
 import { SetValue } from "../../keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -42,7 +43,7 @@ export function readCombination(
   const optionsAt = countAt + 1 + Number(keyCount);
   const sets = readSets(context, args.slice(countAt + 1, optionsAt));
   if (sets === null) return errors.wrongType;
-  const options = readOptions(args.slice(optionsAt), sets.length, allowed);
+  const options = readOptions(args.slice(optionsAt), sets.length, allowed, context.keyspace.level);
   if (typeof options === "string") return options;
   const { weights, ...rest } = options;
   return { ...rest, inputs: sets.map((set, at) => ({ set, weight: weights?.[at] ?? 1 })) };
@@ -64,6 +65,7 @@ function readOptions(
   words: readonly string[],
   keyCount: number,
   allowed: CombinationForm["options"],
+  level: number,
 ): Options | string {
   const options: Options = { weights: null, aggregate: "sum", withScores: false, limit: Infinity };
   for (let at = 0; at < words.length; at++) {
@@ -78,7 +80,13 @@ function readOptions(
       }
     } else if (word === "aggregate" && left > 0) {
       const aggregate = words[++at]?.toLowerCase();
-      if (aggregate !== "sum" && aggregate !== "min" && aggregate !== "max") return errors.syntax;
+      if (
+        aggregate !== "sum" &&
+        aggregate !== "min" &&
+        aggregate !== "max" &&
+        (aggregate !== "count" || level < redis8Level)
+      )
+        return errors.syntax;
       options.aggregate = aggregate;
     } else if (word === "withscores") {
       options.withScores = true;

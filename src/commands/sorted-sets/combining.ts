@@ -6,7 +6,8 @@ import { redis8Level } from "../../base/version.ts";
 import { SetValue } from "../../keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 
-export type Aggregate = "sum" | "min" | "max";
+/** `count` is a sum in which every score is 1. */
+export type Aggregate = "sum" | "min" | "max" | "count";
 
 /** Scores by member. */
 export type Scores = ReadonlyMap<string, number>;
@@ -22,7 +23,7 @@ export function unionOf(inputs: readonly Input[], aggregate: Aggregate): Scores 
   for (const { set, weight } of bySize(inputs)) {
     for (let at = set.first(); at >= 0; at = set.next(at)) {
       const member = set.memberAt(at);
-      const score = numberOrZero(scoreAt(set, at) * weight);
+      const score = numberOrZero(weighted(scoreAt(set, at), weight, aggregate));
       const old = scores.get(member);
       scores.set(member, old === undefined ? score : aggregated(old, score, aggregate));
     }
@@ -38,10 +39,13 @@ export function intersectionOf(inputs: readonly Input[], aggregate: Aggregate): 
   const { set, weight } = smallest;
   for (let at = set.first(); at >= 0; at = set.next(at)) {
     const member = set.memberAt(at);
-    let score: number | undefined = numberOrZero(scoreAt(set, at) * weight);
+    let score: number | undefined = numberOrZero(weighted(scoreAt(set, at), weight, aggregate));
     for (const other of others) {
       const found = scoreIn(other.set, member);
-      score = found === undefined ? undefined : aggregated(score, found * other.weight, aggregate);
+      score =
+        found === undefined
+          ? undefined
+          : aggregated(score, weighted(found, other.weight, aggregate), aggregate);
       if (score === undefined) break;
     }
     if (score !== undefined) scores.set(member, score);
@@ -98,8 +102,12 @@ function scoreIn(set: SortedSetValue | SetValue, member: string): number | undef
   return set.scoreOf(member);
 }
 
+function weighted(score: number, weight: number, aggregate: Aggregate): number {
+  return aggregate === "count" ? weight : score * weight;
+}
+
 function aggregated(score: number, other: number, aggregate: Aggregate): number {
-  if (aggregate === "sum") return numberOrZero(score + other);
+  if (aggregate === "sum" || aggregate === "count") return numberOrZero(score + other);
   // Comparisons with NaN are false, which keeps the first score, as in Redis.
   if (aggregate === "min") return other < score ? other : score;
   return other > score ? other : score;

@@ -2,10 +2,27 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { deadlineOf } from "../deadline.ts";
+import type { ArgumentSpec } from "../command.ts";
+import { deadlineOf, type DeadlineScale } from "../deadline.ts";
 
 /** The options by their names in lower case: seconds or milliseconds, from now on or since 1970. */
 export type DeadlineUnit = "ex" | "px" | "exat" | "pxat";
+
+/** The argument of a command that takes the four units, or the option `other` in their place. */
+export function expirationArgument(other: "keepttl" | "persist"): ArgumentSpec {
+  return {
+    name: "expiration",
+    type: "oneof",
+    optional: true,
+    arguments: [
+      { name: "seconds", type: "integer", token: "EX" },
+      { name: "milliseconds", type: "integer", token: "PX" },
+      { name: "unix-time-seconds", type: "unix-time", token: "EXAT" },
+      { name: "unix-time-milliseconds", type: "unix-time", token: "PXAT" },
+      { name: other, type: "pure-token", token: other.toUpperCase() },
+    ],
+  };
+}
 
 /** Whether `word`, in lower case, is one of the options. */
 export function isDeadlineUnit(word: string): word is DeadlineUnit {
@@ -25,7 +42,11 @@ export function readDeadline(
   const value = parseInteger(amount);
   if (value === null) return errors.notAnInteger;
   if (value <= 0) return errorFor.invalidExpireTime(commandName);
+  return deadlineOf(value, scaleOf(unit, nowMs, commandName));
+}
+
+/** What an amount in that unit counts, and from when. */
+export function scaleOf(unit: DeadlineUnit, nowMs: number, commandName: string): DeadlineScale {
   const unitMs = unit === "ex" || unit === "exat" ? 1000 : 1;
-  const fromMs = unit === "ex" || unit === "px" ? nowMs : 0;
-  return deadlineOf(value, { unitMs, fromMs, commandName });
+  return { unitMs, fromMs: unit === "ex" || unit === "px" ? nowMs : 0, commandName };
 }

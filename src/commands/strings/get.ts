@@ -6,7 +6,7 @@ import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
 import { plain } from "../costs/work.ts";
-import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
+import { type DeadlineUnit, expirationArgument, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { readString } from "./string-value.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -81,21 +81,7 @@ const getex = {
   flags: ["write", "fast"],
   work: changesKeys,
   keySpecs: [{ ...oneKey(1, "RW", "access", "update"), notes: "The update is that of the expiry." }],
-  arguments: [
-    key,
-    {
-      name: "expiration",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "seconds", type: "integer", token: "EX" },
-        { name: "milliseconds", type: "integer", token: "PX" },
-        { name: "unix-time-seconds", type: "unix-time", token: "EXAT" },
-        { name: "unix-time-milliseconds", type: "unix-time", token: "PXAT" },
-        { name: "persist", type: "pure-token", token: "PERSIST" },
-      ],
-    },
-  ],
+  arguments: [key, expirationArgument("persist")],
   run: getAndExpire,
 } as const satisfies DataCommand;
 

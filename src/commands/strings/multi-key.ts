@@ -1,11 +1,16 @@
 // Several strings at once, all or nothing: one command is one step of the log.
 
-import { errorFor } from "../../resp/errors.ts";
+import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
+import { valueErrors } from "../../resp/value-errors.ts";
 import { storedString } from "../../keyspace/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, keyRangeWithStep } from "../key-specs.ts";
-import { readsStrings, storesPairs } from "../costs/strings.ts";
+import { readsStrings, storesCountedPairs, storesPairs } from "../costs/strings.ts";
+import { expirationArgument } from "./deadline.ts";
+import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { isStringEntry } from "./string-value.ts";
 
 const pairs: ArgumentSpec = {
@@ -78,7 +83,45 @@ const msetnx = {
   },
 } as const satisfies DataCommand;
 
-export const multiKeyCommands: readonly Command[] = [mget, mset, msetnx];
+const msetex = {
+  name: "msetex",
+  scope: "data",
+  event: "set",
+  summary:
+    "Stores a string in each of several keys with one expiry, optionally only if all of them exist or none does.",
+  since: "8.4.0",
+  group: "string",
+  complexity: "O(N) with N the number of keys",
+  arity: -4,
+  flags: ["write", "denyoom", "movablekeys"],
+  work: storesCountedPairs,
+  level: redis8Level,
+  keySpecs: [
+    {
+      flags: ["OW", "update"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, step: 2 },
+    },
+  ],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    pairs,
+    {
+      name: "condition",
+      type: "oneof",
+      optional: true,
+      arguments: [
+        { name: "nx", type: "pure-token", token: "NX" },
+        { name: "xx", type: "pure-token", token: "XX" },
+      ],
+    },
+    expirationArgument("keepttl"),
+  ],
+  tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  run: setAllWithOptions,
+} as const satisfies DataCommand;
+
+export const multiKeyCommands: readonly Command[] = [mget, mset, msetnx, msetex];
 
 function getAll(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;
@@ -94,4 +137,31 @@ function setAll(context: DataContext, args: readonly string[]): void {
   for (let at = 1; at < args.length; at += 2) {
     context.db.put(args[at] ?? "", storedString(args[at + 1] ?? ""));
   }
+}
+
+function setAllWithOptions({ db, reply, nowMs }: DataContext, args: readonly string[]): void {
+  const count = parseInteger(args[1] ?? "");
+  if (count === null || count < 1 || count >= 2 ** 31) return reply.error(valueErrors.keyCountInvalid);
+  const end = 2 + 2 * Number(count);
+  if (end > args.length) return reply.error(valueErrors.pairsMissing);
+  const options = parseSetOptions(args, end, { get: false, comparison: false });
+  if (options === null) return reply.error(errors.syntax);
+  const deadlineMs = deadlineIn(options, nowMs, "msetex");
+  if (typeof deadlineMs === "string") return reply.error(deadlineMs);
+  const { condition, expiry } = options;
+  for (let at = 2; condition !== "none" && at < end; at += 2)
+    if ((db.find(args[at] ?? "") === undefined) !== (condition === "nx")) return reply.integer(0);
+  for (let at = 2; at < end; at += 2) {
+    const name = args[at] ?? "";
+    const value = storedString(args[at + 1] ?? "");
+    const kept = expiry === "keepttl" ? db.find(name) : undefined;
+    if (kept !== undefined) db.replaceValue(kept, value);
+    else if (deadlineMs === 0) db.put(name, value);
+    else {
+      // Redis announces `expire` before `set` here.
+      db.setExpiry(db.set(name, value, ""), deadlineMs);
+      if (db.peek(name) !== undefined) db.notice(name, "set");
+    }
+  }
+  reply.integer(1);
 }

@@ -1,13 +1,17 @@
 // SET and the older commands that it replaces.
 
+import { redis8Level } from "../../base/version.ts";
+import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { storedString } from "../../keyspace/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
-import { storesValue } from "../costs/strings.ts";
-import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
-import { readString } from "./string-value.ts";
+import { storesValue, storesValueIf } from "../costs/strings.ts";
+import { comparisonArguments, meets } from "./comparison.ts";
+import { deadlineIn, parseSetOptions } from "./set-options.ts";
+import { type DeadlineUnit, readDeadline } from "./deadline.ts";
+import { isStringEntry, readString } from "./string-value.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const value: ArgumentSpec = { name: "value", type: "string" };
@@ -22,12 +26,13 @@ const set = {
     ["6.0.0", "Takes `KEEPTTL`."],
     ["6.2.0", "Takes `GET`, `EXAT` and `PXAT`."],
     ["7.0.0", "Takes `NX` together with `GET`."],
+    ["8.4.0", "Takes `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE`."],
   ],
   group: "string",
   complexity: "O(1)",
   arity: -3,
   flags: ["write", "denyoom"],
-  work: storesValue,
+  work: storesValueIf,
   keySpecs: [
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),
@@ -45,6 +50,7 @@ const set = {
       arguments: [
         { name: "nx", type: "pure-token", token: "NX" },
         { name: "xx", type: "pure-token", token: "XX" },
+        ...comparisonArguments,
       ],
     },
     { name: "get", type: "pure-token", token: "GET", since: "6.2.0", optional: true },
@@ -151,62 +157,34 @@ const getset = {
 
 export const setCommands: readonly Command[] = [set, setex, psetex, setnx, getset];
 
-/** SET's options, each as often and in whatever order they come. */
-interface SetOptions {
-  condition: "none" | "nx" | "xx";
-  get: boolean;
-  expiry: "none" | "keepttl" | DeadlineUnit;
-  /** The argument of `expiry`, if that is a unit; the last one given counts. */
-  amount: string;
-}
-
 function setWithOptions(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;
-  const options = parseSetOptions(args);
+  const options = parseSetOptions(args, 3, { get: true, comparison: context.keyspace.level >= redis8Level });
   if (options === null) return reply.error(errors.syntax);
-  const { condition, expiry } = options;
-  let deadlineMs = 0;
-  if (expiry !== "none" && expiry !== "keepttl") {
-    const deadline = readDeadline(options.amount, expiry, context.nowMs, "set");
-    if (typeof deadline === "string") return reply.error(deadline);
-    deadlineMs = deadline;
-  }
+  const { condition, comparison, expiry } = options;
+  const deadlineMs = deadlineIn(options, context.nowMs, "set");
+  if (typeof deadlineMs === "string") return reply.error(deadlineMs);
   const keyName = args[1] ?? "";
-  if (options.get && !answerOldValue(context, keyName)) return;
+  const old = options.get ? readString(context, keyName) : undefined;
+  if (old === null) return;
   const found = db.find(keyName);
-  if ((condition === "nx" && found !== undefined) || (condition === "xx" && found === undefined)) {
-    if (!options.get) reply.nil();
-    return;
+  let isAllowed = condition === "none" || (condition === "nx") === (found === undefined);
+  if (isAllowed && comparison !== null) {
+    if (found !== undefined && !isStringEntry(found)) return reply.error(errors.wrongType);
+    const isMet = meets(found?.value, comparison);
+    if (isMet === null) return reply.error(valueErrors.digestLength);
+    isAllowed = isMet;
   }
+  if (old !== undefined) old.writeString(reply);
+  else if (options.get || !isAllowed) reply.nil();
+  else reply.ok();
+  if (!isAllowed) return;
   const stored = storedString(args[2] ?? "");
   if (expiry === "keepttl" && found !== undefined) db.replaceValue(found, stored);
   else {
     const entry = db.set(keyName, stored);
     if (deadlineMs !== 0) db.setExpiry(entry, deadlineMs);
   }
-  if (!options.get) reply.ok();
-}
-
-/** The options after key and value; null when they are not understood or exclude each other. */
-function parseSetOptions(args: readonly string[]): SetOptions | null {
-  const options: SetOptions = { condition: "none", get: false, expiry: "none", amount: "" };
-  for (let at = 3; at < args.length; at++) {
-    const word = (args[at] ?? "").toLowerCase();
-    if (word === "nx" || word === "xx") {
-      if (options.condition !== "none" && options.condition !== word) return null;
-      options.condition = word;
-    } else if (word === "get") {
-      options.get = true;
-    } else if (word === "keepttl" || isDeadlineUnit(word)) {
-      if (options.expiry !== "none" && options.expiry !== word) return null;
-      options.expiry = word;
-      if (word === "keepttl") continue;
-      const amount = args[++at];
-      if (amount === undefined) return null;
-      options.amount = amount;
-    } else return null;
-  }
-  return options;
 }
 
 function setUntil(

@@ -91,7 +91,7 @@ function execute(context: DataContext, args: readonly string[]): void {
   reply.array(transaction.calls.length);
   const budget = new TransactionBudget(context);
   for (const call of transaction.calls) {
-    const found = commands.lookup(call.args);
+    const found = mayWrite ? commands.lookupAt(keyspace.level, call.args) : commands.lookup(call.args);
     if (found.kind === "error") {
       reply.error(found.text);
       continue;

@@ -3,6 +3,7 @@
 // that would be refused anyway. Below that level it is the only one.
 
 import {
+  redis8Level,
   replicatedLimitsLevel,
   sessionsLevel,
   sharedSettingsLevel,
@@ -13,6 +14,7 @@ import type { DataCommand } from "../../commands/command.ts";
 import { refusalOfCalls } from "../../commands/call-refusal.ts";
 import { needsMemory } from "../../commands/memory-guard.ts";
 import type { CommandTable } from "../../commands/table.ts";
+import { transactionOf } from "../../commands/transactions/execute.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -41,7 +43,7 @@ export function refusalOfWrite(
   { commands, level, isMemoryFull, keyspace }: Admission,
 ): string | null {
   const { command, args } = request;
-  const refusal = levelRefusal(command, level);
+  const refusal = levelRefusal(command, level) ?? laterCallRefusal(request, commands, level);
   const { user } = request.requester;
   // For an operator who has to find out who sent it. A command without a name is the default user's.
   if (level >= skippedCommandsLevel && user !== defaultUserName && user !== "" && command.runsOthers !== true)
@@ -63,4 +65,16 @@ export function refusalOfWrite(
 /** The error reply to the write `command` while the cluster runs at a level that does not have it; null when it does. */
 function levelRefusal({ name, level = 1 }: DataCommand, clusterLevel: number): string | null {
   return level > clusterLevel ? errorFor.levelTooLow(name, level, clusterLevel) : null;
+}
+
+/** A transaction with a command that the cluster's level does not have is discarded as a whole. */
+function laterCallRefusal(request: Request, commands: CommandTable, level: number): string | null {
+  if (level >= redis8Level || request.command.name !== "raft.exec") return null;
+  const later = transactionOf(request.args)?.calls.find(({ args }) =>
+    commands.isLaterThan(level, args[0] ?? ""),
+  );
+  if (later === undefined) return null;
+  return errorFor.transactionDiscarded(
+    errorFor.levelTooLow((later.args[0] ?? "").toLowerCase(), redis8Level, level),
+  );
 }

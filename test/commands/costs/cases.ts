@@ -10,6 +10,10 @@ const strings = `
   SET new value | SET new value EX 100 GET | SET new <bytes> | GET short; SET <bytes> value | SETEX new 100 <bytes> | PSETEX new 1000 value
   SETNX new <bytes> | GETSET new <bytes> | MSET <pairs> | MSET new <bytes> | MSETNX <pairs> | DEL <members>; MSETNX <pairs>
   SET new <bytes>; GETDEL new | GETEX text EX 100 | GETEX short EX 100
+  SET text value IFEQ other | SET text value IFDEQ 0123456789abcdef | DIGEST short | DIGEST text | DIGEST zeros
+  SET new value; DELEX new | DELEX text IFDEQ 0123456789abcdef | SET new <bytes>; DELIFEQ new <bytes> | MSETEX 1 new <bytes> | MSETEX 2 new 1 short 2 EX 100
+  INCREX new BYINT 7 UBOUND 100 SATURATE EX 100 | INCREX new BYFLOAT 0.1 | SET new 1e4000; INCREX new BYFLOAT 1 LBOUND 1e-4000 | ! INCREX text
+  BITOP DIFF new text zeros text | BITOP ONE new text zeros text | BITOP DIFF1 new text short
   INCR new | DECR new | INCRBY new 7 | DECRBY new 7 | ! INCR text
   INCRBYFLOAT new 0.1 | INCRBYFLOAT new 1e-4000 | SET new 1e4000; INCRBYFLOAT new 1 | ! INCRBYFLOAT zeros 1
   GETRANGE text 5 10 | GETRANGE medium 5 10 | GETRANGE zeros 0 -1 | SUBSTR text 0 -1
@@ -32,6 +36,8 @@ const hashes = `
   HMGET hash <members> | HEXISTS hash:packed none | HSTRLEN hash member:5 | HLEN hash
   HSET hash <pairs>; HDEL hash <members> | HDEL hash:packed none
   HINCRBY hash member:5 1 | HINCRBY hash:packed member:400 1 | HINCRBYFLOAT hash member:5 0.1 | HINCRBYFLOAT hash member:5 1e-4000
+  HSETEX hash EX 100 FIELDS 1 member:5 value | HSETEX hash:packed FXX FIELDS 1 member:250 value | HGETEX hash EX 100 FIELDS 200 <members>
+  HGETEX hash:packed FIELDS 1 member:250 | HSET hash <pairs>; HGETDEL hash FIELDS 200 <members> | HSET new field <bytes>; HGETEX new FIELDS 2 field field
   HGETALL hash | HGETALL hash:packed | HKEYS hash | HVALS hash
   HSCAN hash 0 | HSCAN hash 0 COUNT <all> MATCH none* | HSCAN hash:similar 0 MATCH <hostile>
   HRANDFIELD hash | HRANDFIELD hash:packed | HRANDFIELD hash:packed -50 | HRANDFIELD hash <half> WITHVALUES
@@ -74,6 +80,7 @@ const sortedSets = `
   GEOADD places <positions> | GEOADD places 10 50 member:5 | GEODIST places member:5 member:6 | GEOHASH places <members> | GEOPOS places <members>
   GEOSEARCH places FROMLONLAT 10.5 50.5 BYRADIUS 500 km COUNT 1 | GEOSEARCH places FROMLONLAT 10.5 50.5 BYBOX 500 500 km COUNT 1 ANY
   GEOSEARCH places FROMLONLAT 10.5 50.5 BYRADIUS 1 m | GEOSEARCH places:packed FROMMEMBER member:60 BYRADIUS 1 km
+  GEOSEARCH places BYPOLYGON 4 10 50 11 50 11 51 10 51 COUNT 1 | GEOSEARCH places:packed BYPOLYGON 3 0 0 1 0 1 1
   GEOSEARCHSTORE new places FROMLONLAT 10.5 50.5 BYRADIUS 500 km | GEORADIUS places 10.5 50.5 20 km WITHCOORD WITHDIST ASC
   GEORADIUSBYMEMBER places member:5 500 km STOREDIST new | GEORADIUS_RO places 10.5 50.5 500 km | GEORADIUSBYMEMBER_RO places member:5 30 km DESC
 `;

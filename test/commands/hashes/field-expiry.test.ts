@@ -48,9 +48,9 @@ describe("HEXPIRE and its kin", () => {
     ["HEXPIRE h x FIELDS 1 a", "value is not an integer or out of range"],
     ["HEXPIRE h -1 FIELDS 1 a", "invalid expire time, must be >= 0"],
     ["HEXPIRE h 70368744177664 FIELDS 1 a", "invalid expire time in 'hexpire' command"],
-    ["HEXPIRE h 1 NX XX 1 a", "Mandatory argument FIELDS is missing or not at the right position"],
+    ["HEXPIRE h 1 NX XX 1 a", "unknown argument: 1"],
     ["HEXPIRE h 1 FIELDS 0 a", "Parameter `numFields` should be greater than 0"],
-    ["HEXPIRE h 1 FIELDS 2 a", "The `numfields` parameter must match the number of arguments"],
+    ["HEXPIRE h 1 FIELDS 2 a", "wrong number of arguments"],
     ["HTTL h FIELDS x a", "Number of fields must be a positive integer"],
     ["HPERSIST h FIELD 1 a", "Mandatory argument FIELDS is missing or not at the right position"],
   ])("%s is refused", (line, error) => {

@@ -107,7 +107,7 @@ describe("SET", () => {
       "EX",
       "NX EX",
       "PERSIST",
-      "IFEQ x",
+      "IFEQ",
       "EX NX 1",
     ];
     for (const option of options) expect(h.run(`SET k v ${option}`)).toBe(syntaxError);

@@ -4,6 +4,7 @@
 import { bytesOf } from "../../../src/base/byte-strings.ts";
 import { restoredValue } from "../../../src/rdb/dump.ts";
 import { librarySources } from "../../../src/rdb/function-payload.ts";
+import { HashValue } from "../../../src/keyspace/collections/hash-value.ts";
 import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
 import type { Value } from "../../../src/keyspace/value.ts";
 import { contentOf, type ValueContent } from "../../support/value-content.ts";
@@ -75,6 +76,16 @@ const expectedDifferences: readonly ExpectedDifference[] = [
     reason:
       "As TTL; and deadlines after the year 287396 (2^53 ms) are kept to the nearest double, which is at most 1024 ms off.",
     accepts: (ours, theirs) => areClose(ours, theirs, toleranceMs),
+  },
+  {
+    commands: ["httl", "hexpiretime"],
+    reason: "As TTL.",
+    accepts: (ours, theirs) => areAllClose(ours, theirs, toleranceMs / 1000n),
+  },
+  {
+    commands: ["hpttl", "hpexpiretime"],
+    reason: "As TTL.",
+    accepts: (ours, theirs) => areAllClose(ours, theirs, toleranceMs),
   },
   {
     commands: ["acl|setuser"],
@@ -253,6 +264,13 @@ function areClose(ours: string, theirs: string, tolerance: bigint): boolean {
   return left - right <= tolerance && right - left <= tolerance;
 }
 
+function areAllClose(ours: string, theirs: string, tolerance: bigint): boolean {
+  const right = elementsOf(theirs) ?? [];
+  const isClose = (part: string, at: number): boolean =>
+    part === right[at] || areClose(part, right[at] ?? "", tolerance);
+  return headOf(ours) === headOf(theirs) && elementsOf(ours)?.every(isClose) === true;
+}
+
 function sameElements(ours: string, theirs: string): boolean {
   const left = elementsOf(ours);
   const right = elementsOf(theirs);
@@ -276,7 +294,23 @@ function pairsOf(reply: string): string[] | null {
 
 function haveSameContent(ours: string, theirs: string): boolean {
   const content = contentOfDump(ours);
-  return content !== null && Bun.deepEquals(content, contentOfDump(theirs));
+  const [left, right] = [fieldDeadlinesIn(ours), fieldDeadlinesIn(theirs)];
+  const areInTime = [...left].every(([field, ms]) => Math.abs(ms - (right.get(field) ?? 0)) <= toleranceMs);
+  return content !== null && areInTime && Bun.deepEquals(content, contentOfDump(theirs));
+}
+
+function fieldDeadlinesIn(reply: string): Map<string, number> {
+  const value = restoredValue(bytesOf(bulkOf(reply) ?? ""));
+  return value instanceof HashValue ? fieldDeadlinesOf(value) : new Map();
+}
+
+function fieldDeadlinesOf(hash: HashValue): Map<string, number> {
+  const deadlines = new Map<string, number>();
+  for (let at = hash.first(); at >= 0; at = hash.next(at)) {
+    const deadlineMs = hash.deadlines?.of(hash.fieldAt(at)) ?? 0;
+    if (deadlineMs > 0) deadlines.set(hash.fieldAt(at), deadlineMs);
+  }
+  return deadlines;
 }
 
 /** What the value holds that DUMP has answered; null for any other reply. */
@@ -290,8 +324,10 @@ function textOf(content: ValueContent): string {
   return JSON.stringify(content, (_, part) => (typeof part === "number" ? String(part) : part));
 }
 
-/** The two sides run commands on streams at different milliseconds. */
+/** The two sides run commands on streams and fields at different milliseconds. */
 function timelessContentOf(value: Value): ValueContent {
+  if (value instanceof HashValue)
+    for (const field of fieldDeadlinesOf(value).keys()) value.setDeadline(field, 1);
   for (const group of value instanceof StreamValue ? value.groups.from() : []) {
     for (const consumer of group.consumers.from()) consumer.seenMs = 0;
     for (const entry of group.pending.from()) entry.deliveredMs = 0;

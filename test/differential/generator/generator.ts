@@ -5,6 +5,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import type { ArgumentSpec, Command, CommandGroup, DataCommand } from "../../../src/commands/command.ts";
 import { parseDouble } from "../../../src/base/numbers/parse-double.ts";
 import { placeOfBlock } from "../../../src/commands/streams/read-arguments.ts";
+import { hasNoReference, laterPreparations } from "./later-calls.ts";
 import { sortedSetCall } from "./sorted-set-calls.ts";
 import { isIncomparable, preparationsFor } from "./stream-values.ts";
 import type { Args } from "../targets/target.ts";
@@ -81,6 +82,7 @@ export class CommandGenerator {
     const { commandName, args } = sample;
     // Redis takes an error of an earlier number for one of SORT, unless a cursor was read in between.
     if (commandName.startsWith("sort")) this.#waiting.push(plainSample(["HSCAN", "none", "0"]));
+    this.#waiting.push(...laterPreparations(args, this.#random).map(plainSample));
     this.#waiting.push(...preparationsFor(commandName, args).map(plainSample), sample);
     // Redis makes a skiplist of a small sorted set when SORT reads it; stored anew, it has the same encoding on both sides.
     if (commandName.startsWith("sort") && args[1] !== undefined)
@@ -108,7 +110,7 @@ export class CommandGenerator {
       if (answersForever(entry.command, args)) continue;
       if (wrapsAround(entry.command, args)) continue;
       if (storesTies(entry.command, args)) continue;
-      if (isIncomparable(entry.fullName, args)) continue;
+      if (isIncomparable(entry.fullName, args) || hasNoReference(entry.fullName, args)) continue;
       return this.#withShortExpiry({ commandName: entry.fullName, args, expiresSoon: false });
     }
   }
@@ -166,12 +168,20 @@ export class CommandGenerator {
           : words;
       }
       case "block":
+        if (inner[0]?.name === "numfields") return this.#countedFields(inner, group);
         return inner.every((part) => part.multiple === true)
           ? this.#rows(inner, group)
           : inner.flatMap((part) => this.#argument(part, group));
       default:
         return [valueFor(spec, group, this.#random)];
     }
+  }
+
+  /** Mostly with the right count. */
+  #countedFields(parts: readonly ArgumentSpec[], group: CommandGroup): string[] {
+    const [count = [], fields = []] = parts.map((part) => this.#argument(part, group));
+    const width = parts[1]?.arguments?.length ?? 1;
+    return [...(chance(this.#random, countedChance) ? [String(fields.length / width)] : count), ...fields];
   }
 
   /** XREAD wants as many IDs as keys. */
@@ -213,6 +223,8 @@ export class CommandGenerator {
     const at = sample.args.findIndex((arg) => arg.toLowerCase() === "px");
     const amountAt =
       sample.commandName === "psetex" || sample.commandName === "pexpire" ? 2 : at < 3 ? -1 : at + 1;
+    // The later servers delete expired fields, and then their key, at moments of their own.
+    if (sample.commandName.startsWith("h")) return sample;
     if (amountAt < 0 || amountAt >= sample.args.length || this.#random.below(20) !== 0) return sample;
     const args = [...sample.args];
     args[amountAt] = String(1 + this.#random.below(3));
@@ -223,7 +235,8 @@ export class CommandGenerator {
 /** Makes `numkeys` and the count of weights agree with the keys. */
 function countKeys(groups: readonly { readonly spec: ArgumentSpec; words: string[] }[]): void {
   const countAt = groups.findIndex(({ spec }) => spec.name === "numkeys");
-  const keyCount = groups[countAt + 1]?.words.length ?? 0;
+  const keyCount =
+    (groups[countAt + 1]?.words.length ?? 0) / (groups[countAt + 1]?.spec.arguments?.length ?? 1);
   if (countAt < 0) return;
   for (const group of groups) {
     if (group.spec.name === "numkeys") group.words = [String(keyCount)];

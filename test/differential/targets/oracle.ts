@@ -5,7 +5,13 @@ import { allCommands } from "../../../src/commands/table.ts";
 import type { Release } from "./real-servers.ts";
 
 /** Data commands that Valkey has and Redis lacks, or whose later options are Valkey's. */
-const ofValkey: ReadonlySet<string> = new Set([]);
+const ofValkey: ReadonlySet<string> = new Set([
+  "bitcount",
+  "delifeq",
+  "geosearch",
+  "geosearchstore",
+  "zscan",
+]);
 
 /** Whether a version of Redis or Valkey is later than Redis 7.2. */
 export function isAfter72(since: string | undefined): boolean {
@@ -19,12 +25,21 @@ export const comparableCommands: readonly Command[] = allCommands
 
 /** The data commands that came after Redis 7.2, or have an option that did, and are compared with `release`. */
 export function laterCommandsOf(release: Exclude<Release, "redis-7.2">): Command[] {
-  return allCommands.filter(
-    (command) =>
-      command.scope === "data" &&
-      (isAfter72(command.since) || command.arguments.some(hasLaterPart)) &&
-      ofValkey.has(command.name) === (release === "valkey-9.1"),
-  );
+  const isValkey = release === "valkey-9.1";
+  return allCommands
+    .filter(
+      (command) => command.scope === "data" && isLater(command) && ofValkey.has(command.name) === isValkey,
+    )
+    .map((command) => (isValkey ? command : withoutValkeyOptions(command)));
+}
+
+function isLater({ since, history = [], arguments: specs }: Command): boolean {
+  return isAfter72(since) || history.some(([changed]) => isAfter72(changed)) || specs.some(hasLaterPart);
+}
+
+/** Only Valkey has a version 9. */
+function withoutValkeyOptions(command: Command): Command {
+  return { ...command, arguments: command.arguments.filter(({ since }) => since?.startsWith("9.") !== true) };
 }
 
 function commandIn72(command: Command): Command {
@@ -37,7 +52,22 @@ function commandIn72(command: Command): Command {
 
 function asIn72<Facts extends CommandFacts>(command: Facts): Facts {
   const history = command.history?.filter(([since]) => !isAfter72(since)) ?? [];
-  return { ...command, history, arguments: argumentsIn72(command.arguments) };
+  return {
+    ...command,
+    history,
+    arguments: argumentsIn72(command.arguments.map((spec) => requiredIn72(command.name, spec))),
+  };
+}
+
+/** Valkey has made the centre of GEOSEARCH and the end of BITCOUNT's range optional. */
+function requiredIn72(commandName: string, spec: ArgumentSpec): ArgumentSpec {
+  const { optional: _, ...required } = spec;
+  if (commandName.startsWith("geosearch") && spec.name === "from") return required;
+  if (commandName !== "bitcount" || spec.arguments === undefined) return spec;
+  return {
+    ...spec,
+    arguments: spec.arguments.flatMap((part) => (part.type === "block" ? (part.arguments ?? []) : [part])),
+  };
 }
 
 function argumentsIn72(specs: readonly ArgumentSpec[]): ArgumentSpec[] {

@@ -4,6 +4,7 @@
 import { expect } from "bun:test";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { Conversation } from "../../differential/sessions/conversation.ts";
+import type { RedisServer } from "../../differential/targets/redis-server.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { plain } from "../../server/test-client.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -293,23 +294,83 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+const ofRedis8: typeof commands = {
+  strings: [
+    "SET a 1",
+    "SET a 2 IFEQ 1 EX 100",
+    "SET a 2 IFEQ 1",
+    "SET n 1 IFNE 1",
+    "SET none 1 IFEQ 1",
+    "DIGEST none",
+    "DELEX a IFNE 2",
+    "DELEX a IFEQ 2",
+    "DELEX a IFEQ 2",
+    "DELEX n",
+    "DELEX n",
+    "MSETEX 2 a 1 b 2",
+    "MSETEX 2 a 1 c 2 EX 100",
+    "MSETEX 2 a 1 d 2 KEEPTTL",
+    "MSETEX 1 a 1 NX",
+    "INCREX i",
+    "INCREX f BYFLOAT 1.5 EX 100",
+    "INCREX i UBOUND 1 EX 100",
+    "INCREX i UBOUND 1 SATURATE EX 100",
+    "INCREX i EX 100 ENX",
+    "INCREX i PERSIST",
+    "INCREX i PERSIST",
+    "INCREX i PXAT 1",
+    "INCREX i PXAT 1",
+    "BITOP DIFF d a none",
+    "BITOP ONE d none",
+    "ZADD z 1 a",
+    "ZUNIONSTORE u 1 z AGGREGATE COUNT",
+  ],
+  hashes: [
+    "HSETEX h EX 100 FIELDS 2 a 1 b 2",
+    "HSETEX h FIELDS 2 c 3 d 4",
+    "HSETEX h KEEPTTL FIELDS 1 a 2",
+    "HSETEX h FNX FIELDS 1 a 2",
+    "HSETEX h EX 0 FIELDS 1 a 2",
+    "HSETEX gone EX 0 FIELDS 1 a 2",
+    "HGETEX h FIELDS 1 b",
+    "HGETEX h PERSIST FIELDS 1 b",
+    "HGETEX h PERSIST FIELDS 1 b",
+    "HGETEX h EX 100 FIELDS 1 b",
+    "HGETEX h EX 100 FIELDS 1 none",
+    "HGETEX none FIELDS 1 a",
+    "HGETEX h PXAT 1 FIELDS 1 b",
+    "HGETDEL h FIELDS 1 none",
+    "HGETDEL h FIELDS 1 c",
+    "HGETDEL h FIELDS 1 d",
+    "HGETDEL h FIELDS 1 d",
+    "HSET h a 1 b 2",
+    "HEXPIRE h 100 FIELDS 1 a",
+    "HPEXPIRE h 100000 FIELDS 1 a",
+    "HEXPIRE h 100 NX FIELDS 1 a",
+    "HPERSIST h FIELDS 1 a",
+    "HTTL none FIELDS 1 a",
+    "HEXPIREAT h 1 FIELDS 1 a",
+    "HPEXPIREAT h 1 FIELDS 1 b",
+  ],
+};
+
+const ofValkey: typeof commands = {
+  "strings and positions": [
+    "SET a 1",
+    "DELIFEQ a 2",
+    "DELIFEQ a 1",
+    "DELIFEQ a 1",
+    "HSETEX h XX FIELDS 1 a b",
+    "HSETEX h NX FIELDS 1 a b",
+    "GEOADD g 1 1 a",
+    "GEOSEARCHSTORE d g BYPOLYGON 3 0 0 4 0 2 4",
+  ],
+};
+
 withRedis(
   "keyspace notifications",
   (redis) => {
-    for (const [family, lines] of Object.entries(commands)) {
-      scenario(`of commands on ${family}: those of redis-server`, 30, async (place) => {
-        const [ours, theirs] = await listeningTo(place, redis().socketPath);
-        const differences: string[] = [];
-        for (const line of lines) {
-          const [own, wanted] = await Promise.all([ours.step("client", line), theirs.step("client", line)]);
-          const [ownEvents, wantedEvents] = [own, wanted].map((heard) => eventsIn(heard["listener"] ?? ""));
-          if (!Bun.deepEquals(ownEvents, wantedEvents)) {
-            differences.push(`${line}: ${ownEvents?.join(", ")} instead of ${wantedEvents?.join(", ")}`);
-          }
-        }
-        expect(differences).toEqual([]);
-      });
-    }
+    compareEvents(redis, commands);
 
     scenario("of keys that expire: those of redis-server", 30, async (place) => {
       const [ours, theirs] = await listeningTo(place, redis().socketPath);
@@ -322,6 +383,26 @@ withRedis(
   },
   { release: "redis-7.2" },
 );
+
+withRedis("keyspace notifications", (redis) => compareEvents(redis, ofRedis8), { release: "redis-8.8" });
+withRedis("keyspace notifications", (redis) => compareEvents(redis, ofValkey), { release: "valkey-9.1" });
+
+function compareEvents(redis: () => RedisServer, families: typeof commands): void {
+  for (const [family, lines] of Object.entries(families)) {
+    scenario(`of commands on ${family}: those of redis-server`, 30, async (place) => {
+      const [ours, theirs] = await listeningTo(place, redis().socketPath);
+      const differences: string[] = [];
+      for (const line of lines) {
+        const [own, wanted] = await Promise.all([ours.step("client", line), theirs.step("client", line)]);
+        const [ownEvents, wantedEvents] = [own, wanted].map((heard) => eventsIn(heard["listener"] ?? ""));
+        if (!Bun.deepEquals(ownEvents, wantedEvents)) {
+          differences.push(`${line}: ${ownEvents?.join(", ")} instead of ${wantedEvents?.join(", ")}`);
+        }
+      }
+      expect(differences).toEqual([]);
+    });
+  }
+}
 
 /** Conversations with vlot and with redis-server, in each of which `listener` hears of everything. */
 async function listeningTo(place: Place, socketPath: string): Promise<[Conversation, Conversation]> {

@@ -1,0 +1,45 @@
+// Conditions on what a string holds, as SET and DELEX take them: it is or is not a given value, or has or has not a given digest.
+
+import { bytesOf } from "../../base/byte-strings.ts";
+import { lengthOf, stringOf, type StringValue } from "../../keyspace/string-value.ts";
+import type { ArgumentSpec } from "../command.ts";
+
+/** The options by their names in lower case. */
+export type ComparisonKind = "ifeq" | "ifne" | "ifdeq" | "ifdne";
+
+export interface Comparison {
+  readonly kind: ComparisonKind;
+  /** A value or a digest. */
+  readonly other: string;
+}
+
+const digestLength = 16;
+
+export const comparisonArguments: readonly ArgumentSpec[] = [
+  { name: "ifeq-value", type: "string", token: "IFEQ", since: "8.4.0" },
+  { name: "ifne-value", type: "string", token: "IFNE", since: "8.4.0" },
+  { name: "ifdeq-digest", type: "integer", token: "IFDEQ", since: "8.4.0" },
+  { name: "ifdne-digest", type: "integer", token: "IFDNE", since: "8.4.0" },
+];
+
+/** Whether `word`, in lower case, is one of the options. */
+export function isComparisonKind(word: string): word is ComparisonKind {
+  return word === "ifeq" || word === "ifne" || word === "ifdeq" || word === "ifdne";
+}
+
+/** The 64 bits of XXH3 in hexadecimal. O(N) with N bytes. */
+export function digestOf(value: StringValue): string {
+  return Bun.hash
+    .xxHash3(bytesOf(stringOf(value)))
+    .toString(16)
+    .padStart(digestLength, "0");
+}
+
+/** Whether `value`, undefined for a missing key, meets the condition; null if it is compared with a digest of the wrong length. */
+export function meets(value: StringValue | undefined, { kind, other }: Comparison): boolean | null {
+  const wantsEqual = kind === "ifeq" || kind === "ifdeq";
+  if (value === undefined) return !wantsEqual;
+  if (kind === "ifeq" || kind === "ifne")
+    return (lengthOf(value) === other.length && stringOf(value) === other) === wantsEqual;
+  return other.length === digestLength ? (digestOf(value) === other.toLowerCase()) === wantsEqual : null;
+}

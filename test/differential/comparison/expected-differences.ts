@@ -224,6 +224,13 @@ const expectedDifferences: readonly ExpectedDifference[] = [
     accepts: (ours, theirs) => bulkOf(ours) === "int" && bulkOf(theirs) === "embstr",
   },
   {
+    commands: ["object|encoding"],
+    reason:
+      "A small list may be a `listpack` where Redis keeps a `quicklist`: after it has shrunk, or after `LINSERT` or `LSET` of a long element has failed.",
+    isLasting: true,
+    accepts: (ours, theirs) => bulkOf(ours) === "listpack" && bulkOf(theirs) === "quicklist",
+  },
+  {
     commands: ["object|idletime"],
     reason:
       "Each key has a time of access of its own; in Redis, keys that hold the same small integer share it.",

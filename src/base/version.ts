@@ -87,5 +87,5 @@ export const piecePartsLevel = 9;
 /** The first level with the commands, options and payloads of Redis 8 and Valkey 9, and with the corrections of older commands' results. */
 export const redis8Level = 10;
 
-/** The Redis version whose commands, replies and error texts are ours; clients choose features by it. */
-export const redisVersion = "7.2.7";
+/** The Redis version that vlot reports: clients choose features by it. Scripts see it from feature level 10 on (script/variants.ts). */
+export const redisVersion = "7.4.0";

@@ -2,20 +2,17 @@
 //
 //   form: 1   the value, as in an RDB file   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
-import { featureLevel } from "../base/version.ts";
+import { featureLevel, redis8Level } from "../base/version.ts";
 import { isString, stringBytesMax, type Value } from "../keyspace/value.ts";
 import { Crc64 } from "./crc64.ts";
 import { RdbError } from "./rdb-error.ts";
 import { RdbInput } from "./rdb-input.ts";
 import { RdbOutput } from "./rdb-output.ts";
 import { formatOf, versionOf, writeValue } from "./value-writer.ts";
-import { fileFormats, valueFormats } from "./values/formats.ts";
+import { payloadFormats, valueFormats } from "./values/formats.ts";
 import { LeftOut, type ValueFormats } from "./values/value-format.ts";
 
-/**
- * That of Redis 7.4. Payloads are in the log, so what is taken must be the same on every replica; files, which only one node
- * reads, may be later.
- */
+/** That of Redis 7.4, the latest that is taken below feature level 10. From then on any is, as in files, if its form is known. */
 const versionMax = 12;
 /** Redis leaves the versions from here on to Valkey. */
 const valkeyVersionMin = 80;
@@ -48,9 +45,10 @@ function* chunksOf(value: Value, level: number): Generator<Buffer, void, void> {
   yield* output.end();
 }
 
-/** Whether `payload` is of a version that is known, and as its writer left it. */
-export function isIntact(payload: Buffer): boolean {
-  return versionIn(payload) <= versionMax && hasChecksum(payload);
+/** Whether `payload` is of a version that is taken at that feature level, and as its writer left it. */
+export function isIntact(payload: Buffer, level: number = featureLevel): boolean {
+  const version = versionIn(payload);
+  return (level >= redis8Level ? version !== Infinity : version <= versionMax) && hasChecksum(payload);
 }
 
 /** Infinity for what is too short. */
@@ -68,19 +66,15 @@ function hasChecksum(payload: Buffer): boolean {
   );
 }
 
-/**
- * The value of a payload that a later Redis or a Valkey has made, and left as it was; null when there is none. It must not decide what
- * a logged command does, as {@link isIntact} must.
- */
+/** The value of an intact payload that is too new for a cluster below feature level 10; null for any other. */
 export function laterValue(payload: Buffer): Value | null {
-  const version = versionIn(payload);
-  if (version <= versionMax || version === Infinity || !hasChecksum(payload)) return null;
-  return valueIn(payload, fileFormats[version < valkeyVersionMin ? "redis" : "valkey"], featureLevel);
+  return versionIn(payload) > versionMax && isIntact(payload) ? restoredValue(payload) : null;
 }
 
 /** The value of an intact payload; null when there is none, or one that only a module can read. */
 export function restoredValue(payload: Buffer, level: number = featureLevel): Value | null {
-  return valueIn(payload, valueFormats, level);
+  if (level < redis8Level) return valueIn(payload, valueFormats, level);
+  return valueIn(payload, payloadFormats[versionIn(payload) < valkeyVersionMin ? "redis" : "valkey"], level);
 }
 
 function valueIn(payload: Buffer, formats: ValueFormats, level: number): Value | null {

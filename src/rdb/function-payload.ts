@@ -51,9 +51,9 @@ function* chunksOf(sources: readonly string[]): Chunks {
   yield* output.end();
 }
 
-/** Whether `payload` is of a version that is known, and as its writer left it. */
-export function isIntactPayload(payload: Buffer): boolean {
-  return payload.length >= tailBytes && isIntact(payload);
+/** Whether `payload` is of a version that is taken at that feature level, and as its writer left it. */
+export function isIntactPayload(payload: Buffer, level: number): boolean {
+  return payload.length >= tailBytes && isIntact(payload, level);
 }
 
 /** The sources in an intact payload; null when something else is in it, or far too much. */

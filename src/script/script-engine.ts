@@ -10,7 +10,6 @@ import { assert } from "../base/assert.ts";
 import { lazily } from "../base/lazily.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import { noteGarbage, noteScriptStart } from "../base/script-garbage.ts";
-import { redisVersion } from "../base/version.ts";
 import { type Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, tightLimits } from "./limits.ts";
 import loading from "./loading.lua" with { type: "text" };
@@ -18,7 +17,7 @@ import { argumentKinds } from "./lua-build.ts";
 import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
 import { type ReplySink, readValue } from "./value-reader.ts";
 import { ValueWriter } from "./value-writer.ts";
-import { bootstrapOf, moduleOf, type Variant } from "./variants.ts";
+import { bootstrapOf, moduleOf, redisVersionIn, type Variant } from "./variants.ts";
 
 /** What is left of the steps that a script may take. */
 export interface Budget {
@@ -313,8 +312,8 @@ export class ScriptEngine {
   #answerBootstrap(request: string, args: readonly string[]): void {
     const writer = this.#writer;
     if (request === "isLibrary") writer.integer(this.#isLibrary ? 1 : 0);
-    else if (request === "version") writer.bulk(redisVersion);
-    else if (request === "versionNumber") writer.integer(versionNumber(redisVersion));
+    else if (request === "version") writer.bulk(redisVersionIn(this.#variant));
+    else if (request === "versionNumber") writer.integer(versionNumber(redisVersionIn(this.#variant)));
     else if (request === "name") writer.bulk(this.#source?.name ?? "");
     else if (request === "source") writer.bulk(partOf(this.#source?.text ?? "", args));
     else if (request === "bootstrap") writer.bulk(partOf(this.#bootstrap(), args));

@@ -1,7 +1,7 @@
 // Results that feature level 10 corrects or adds: below it, a log entry must do what it does in the older builds.
 
 import { expect, test } from "bun:test";
-import { redis8Level } from "../../src/base/version.ts";
+import { redis8Level, redisVersion } from "../../src/base/version.ts";
 import { CommandHarness } from "./harness.ts";
 
 const long = "y".repeat(65);
@@ -48,6 +48,10 @@ test.each([
   [`EVAL "return redis.pcall('DELEX', 'k')" 0`, "ERR Unknown Redis command called from script"],
   [`EVAL "return redis.pcall('DIGEST', 'k')" 0`, "ERR Unknown Redis command called from script"],
   [`EVAL "return redis.acl_check_cmd('INCREX', 'k')" 0`, "ERR Invalid command passed"],
+  [
+    String.raw`RESTORE to 0 "\x00\x01v\x0e\x00\xe3S\x16\xcdJ\x0b\x9e\xbf"`,
+    "ERR DUMP payload version or checksum are wrong",
+  ],
   ["raft.exec 0 0 2 DELEX k", "ERR unknown command 'DELEX'"],
   ["ACL SETUSER u +hsetex", "ERR 'hsetex' needs feature level 10"],
   [`ACL SETUSER u "(~k -DELEX)"`, "ERR 'delex' needs feature level 10"],
@@ -59,4 +63,19 @@ test.each([
   });
   expect(before).toContain(`(error) ${error}`);
   expect(after).not.toContain("(error)");
+});
+
+test("scripts see the Redis version of their feature level, and a library that needs the older one keeps it", () => {
+  const h = harnessAt(redis8Level - 1);
+  const version = `EVAL "return redis.REDIS_VERSION .. ' ' .. redis.REDIS_VERSION_NUM" 0`;
+  const register = "redis.register_function('f', function() return redis.REDIS_VERSION end)";
+  h.runArgs([
+    "FUNCTION",
+    "LOAD",
+    `#!lua name=old\nif redis.REDIS_VERSION ~= '7.2.7' then fail() end ${register}`,
+  ]);
+  expect(h.run(version)).toBe(`"7.2.7 ${0x070207}"`);
+  h.keyspace.level = redis8Level;
+  expect(h.run(version)).toBe(`"${redisVersion} ${0x070400}"`);
+  expect(h.run("FCALL f 0")).toBe('"7.2.7"');
 });

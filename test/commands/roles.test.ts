@@ -85,7 +85,7 @@ test("MODULE says what there is instead", async () => {
 
 test("LOLWUT draws the same for the same numbers, and ends as clients expect", async () => {
   const drawn = String(await ask("LOLWUT", "VERSION", "5", "40", "7"));
-  expect(drawn).toEndWith("2 of 3 logs hold together. Redis ver. 7.2.7\n");
+  expect(drawn).toEndWith("2 of 3 logs hold together. Redis ver. 7.4.0\n");
   expect(await ask("LOLWUT", "40", "7")).toBe(drawn);
   expect(await ask("LOLWUT", "40", "8")).not.toBe(drawn);
   const raft = drawn.split("\n").filter((line) => line.includes("(====)"));

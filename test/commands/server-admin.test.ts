@@ -47,7 +47,7 @@ describe("INFO", () => {
   test("says what cluster clients look for", async () => {
     const text = await info();
     for (const [name, value] of [
-      ["redis_version", "7.2.7"],
+      ["redis_version", "7.4.0"],
       ["redis_mode", "cluster"],
       ["tcp_port", String(serving.port)],
       ["role", "master"],

@@ -13,6 +13,7 @@ import { values } from "../rdb/values.ts";
 import { contentOf, type ValueContent } from "../support/value-content.ts";
 import { contentInRedis } from "./targets/redis-content.ts";
 import { bulkOf } from "./comparison/reply-text.ts";
+import { InProcessTarget } from "./targets/in-process-target.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
@@ -114,6 +115,49 @@ withRedis(
   },
   { release: "redis-7.2" },
 );
+
+for (const release of ["redis-8.8", "valkey-9.1"] as const) {
+  withRedis(
+    "RESTORE",
+    (redis) => {
+      test(`takes the payloads of all types, and of functions (SEED=${seed})`, async () => {
+        const random = new SeededRandom(seed);
+        const server = await SocketTarget.connect(release, { path: redis().socketPath });
+        const ours = new InProcessTarget();
+        const handOver = async (commands: readonly Args[]): Promise<void> => {
+          const replies = await server.exchange([["DEL", "k"], ...commands, ["DUMP", "k"]]);
+          const restore = ["RESTORE", "k", "0", bulkOf(replies.at(-1) ?? "") ?? "", "REPLACE"];
+          for (const target of [ours, server]) expect(await target.exchange([restore])).toEqual(["+OK\r\n"]);
+        };
+        for (let round = 0; round < count / 10; round++) {
+          await handOver(valueCommands(random));
+          expect(await contentInRedis(ours, "k")).toEqual(await contentInRedis(server, "k"));
+        }
+        for (const value of ["short", "long".repeat(20)]) {
+          await handOver([
+            ["HSET", "k", "a", value, "b", "2"],
+            ["HPEXPIREAT", "k", "4000000000000", "FIELDS", "1", "a"],
+          ]);
+          expect(ours.run(["HPEXPIRETIME", "k", "FIELDS", "2", "a", "b"])).toBe(
+            "*2\r\n:4000000000000\r\n:-1\r\n",
+          );
+        }
+        const library = "#!lua name=l\nredis.register_function('f', function() return 7 end)";
+        const [, payload = ""] = await server.exchange([
+          ["FUNCTION", "LOAD", library],
+          ["FUNCTION", "DUMP"],
+        ]);
+        const calls = [
+          ["FUNCTION", "RESTORE", bulkOf(payload) ?? ""],
+          ["FCALL", "f", "0"],
+        ];
+        expect(await ours.exchange(calls)).toEqual(["+OK\r\n", ":7\r\n"]);
+        await server.close();
+      });
+    },
+    { release },
+  );
+}
 
 function valueIn(payload: string): Value {
   const bytes = bytesOf(payload);

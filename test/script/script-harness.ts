@@ -39,7 +39,7 @@ export class ScriptHarness {
     seed: () => this.seed,
   };
 
-  constructor(variant: Variant = "64-bit") {
+  constructor(variant: Variant = "64-bit-7.4") {
     this.engine = new ScriptEngine(variant);
   }
 

@@ -79,7 +79,7 @@ const restore = {
     const deadlineMs = ttl === 0 ? 0 : deadlineOf(ttl, { unitMs: 1, fromMs, commandName: "restore" });
     if (typeof deadlineMs === "string") return reply.error(deadlineMs);
     const payload = bytesOf(args[3] ?? "");
-    if (!isIntact(payload)) return reply.error(errors.payloadNotIntact);
+    if (!isIntact(payload, context.keyspace.level)) return reply.error(errors.payloadNotIntact);
     const value = restoredValue(payload, context.keyspace.level);
     if (value === null) return reply.error(errors.badDataFormat);
     if (value instanceof HashValue) value.expireFields(context.keyspace.dueMs);

@@ -215,7 +215,7 @@ const restore: DataCommand = {
       return reply.error(errors.functionRestorePolicy);
     }
     const payload = Buffer.from(args[2] ?? "", "latin1");
-    if (!isIntactPayload(payload)) return reply.error(errors.payloadNotIntact);
+    if (!isIntactPayload(payload, keyspace.level)) return reply.error(errors.payloadNotIntact);
     const sources = librarySources(payload);
     if (sources === null) return reply.error(errors.functionRestoreFailed);
     const isOlder = !caller.mayRunLong;

@@ -4,7 +4,7 @@
 import { assert } from "../../base/assert.ts";
 import { sha1Hex, ScriptEngine, type Program } from "../../script/script-engine.ts";
 import type { RegisteredFunction } from "../../script/script-engine.ts";
-import { type Variant, variantAt } from "../../script/variants.ts";
+import { type Variant, variantAt, variantBefore } from "../../script/variants.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { isName, readLibraryText, readScriptText } from "./first-line.ts";
 import { type ScriptFlag, scriptFlagOf } from "./flags.ts";
@@ -14,6 +14,7 @@ import { ProgramCache } from "./program-cache.ts";
 export const engines: Readonly<Record<Variant, ScriptEngine>> = {
   "32-bit": new ScriptEngine("32-bit"),
   "64-bit": new ScriptEngine("64-bit"),
+  "64-bit-7.4": new ScriptEngine("64-bit-7.4"),
 };
 
 /** Valid until the next script is compiled. */
@@ -91,12 +92,16 @@ export function newLibrary(source: string, level: number, isOlder: boolean): Lib
 
 /**
  * Compiles a library that was defined at feature level `level` or below; gives an error text if that fails. Loading a library runs its
- * code, so one that was defined with 32-bit integers may fail with 64-bit integers. It keeps the 32-bit engine then.
+ * code, so one that was defined with an older variant of the engine may fail with this one. It keeps the newest variant that loads it.
  */
 export function compiledLibrary(source: string, level: number): Library | string {
-  const variant = variantAt(level);
+  return libraryFrom(variantAt(level), source);
+}
+
+function libraryFrom(variant: Variant, source: string): Library | string {
   const library = libraryIn(variant, source);
-  return typeof library === "string" && variant === "64-bit" ? libraryIn("32-bit", source) : library;
+  const older = variantBefore(variant);
+  return typeof library === "string" && older !== null ? libraryFrom(older, source) : library;
 }
 
 /** The compiled form of a library; valid until the next library is compiled. */

@@ -20,8 +20,14 @@ const sharedFormats: ValueFormats = {
   ...moduleFormats,
 };
 
-/** What RESTORE takes: every replica must read the same in it, so that more of it needs a feature level. */
+/** What RESTORE takes below feature level 10. */
 export const valueFormats: ValueFormats = { ...sharedFormats, ...redisHashFormats, ...streamFormats };
+
+/** What RESTORE takes, by who wrote it. Every replica must read the same in a payload, so that more of it needs a feature level. */
+export const payloadFormats: Readonly<Record<Writer, ValueFormats>> = {
+  redis: { ...valueFormats, ...redisStreamFormats },
+  valkey: { ...sharedFormats, ...valkeyHashFormats, ...streamFormats },
+};
 
 /** What files may hold, by who wrote them. */
 export const fileFormats: Readonly<Record<Writer, ValueFormats>> = {

@@ -468,6 +468,8 @@ export interface ClusterPort {
    * time if the leader does not answer. False, without a call, if there is nothing to wait for.
    */
   catchUp(done: () => void): boolean;
+  /** Sends the last `count` changes of users to the other shards; `done` and the result are as for `catchUp`. */
+  pushUsers(count: number, done: () => void): boolean;
   /** Options of the cluster are told to all nodes: this one is a member, and all members understand it. See settings.ts. */
   readonly sharesSettings: boolean;
   /**

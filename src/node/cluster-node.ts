@@ -37,6 +37,7 @@ import { askAs, writeAs } from "./requests/own-call.ts";
 import { executeOn } from "./own-data.ts";
 import { newsOfMember } from "./shards/shard-news.ts";
 import type { NeighbourProxy } from "./shards/neighbour-proxy.ts";
+import { pushDefinitions } from "./shards/definition-push.ts";
 import { refusalAtDoor } from "./shards/door.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
@@ -378,6 +379,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   catchUp(done: () => void): boolean {
     return this.#member !== null && this.#present().catchUp.wait(done);
+  }
+
+  pushUsers(count: number, done: () => void): boolean {
+    const { keyspace } = this;
+    return keyspace !== null && pushDefinitions(this.#options, keyspace, count, done);
   }
 
   get sharesSettings(): boolean {

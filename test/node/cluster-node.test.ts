@@ -68,6 +68,8 @@ describe("ClusterNode", () => {
         host: "n1",
         port: 6379,
         tlsPort: 0,
+        peerPort: 6379,
+        announced: { ipv4: "", ipv6: "", port: 0, tlsPort: 0 },
         leader: true,
         myself: true,
         connected: true,

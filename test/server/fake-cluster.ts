@@ -202,6 +202,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     );
   }
 
+  pushUsers(): boolean {
+    return false;
+  }
+
   catchUp(): boolean {
     return false;
   }

@@ -7,6 +7,7 @@
 import type { CommandTable } from "../table.ts";
 import { redis8Level, sessionsLevel } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "./password.ts";
@@ -91,5 +92,11 @@ const delUser: DataCommand = {
     reply.integer(deleted);
   },
 };
+
+/** How many users a call may change; 0 for other commands than these. */
+export function usersChangedBy({ command, args }: Invocation): number {
+  if (command === setUser) return 1;
+  return command === delUser ? args.length - 2 : 0;
+}
 
 export const userDefinitionCommands: readonly DataCommand[] = [delUser, setUser];

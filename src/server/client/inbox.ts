@@ -1,6 +1,7 @@
 // What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
 // may hold in a cache, what others send. Also what such a client may still send itself.
 
+import { usersChangedBy } from "../../commands/acl/definition.ts";
 import type { InboxPort, TrackingWish } from "../../commands/context.ts";
 import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
 import type { CommandTable } from "../../commands/table.ts";
@@ -28,7 +29,7 @@ export class Inbox implements InboxPort, TrackingClient {
   readonly subscriber: Subscriber;
   tracking: ClientTracking | null = null;
   isMonitor = false;
-  /** Its subscriptions have changed, and the other nodes do not know yet: its replies and most of its commands wait. */
+  /** It has changed its subscriptions or users, and the other nodes do not know yet: its replies and most of its commands wait. */
   awaitsReport = false;
   #reportsAwaited = 0;
   readonly #client: Client;
@@ -114,7 +115,12 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   confirmWhenReported(): void {
-    const isWaiting = this.#messaging.reports.afterReport(() => {
+    this.#awaitOthers((done) => this.#messaging.reports.afterReport(done));
+  }
+
+  /** `begin` returns false if there is nothing to wait for. */
+  #awaitOthers(begin: (done: () => void) => boolean): void {
+    const isWaiting = begin(() => {
       this.awaitsReport = --this.#reportsAwaited > 0;
       if (this.awaitsReport) return;
       this.#client.messageWritten();
@@ -148,6 +154,11 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
     if (request.report !== null) this.#client.access.noteReported(request.report.denials);
+    if (request.command.isAwaitedHere === true) this.#confirmWhenPushed(usersChangedBy(request));
+  }
+
+  #confirmWhenPushed(userCount: number): void {
+    this.#awaitOthers((done) => this.#client.context.cluster.pushUsers(userCount, done));
   }
 
   /** Another node has run the client's transaction: those who watch are to see of it what is known here. */

@@ -1,8 +1,11 @@
 // Changes of users and cluster-wide settings count on every node once they are acknowledged, also on a follower that lags.
 
 import { expect, test } from "bun:test";
+import { keySlot } from "../../../src/base/key-slot.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
 import { redis8Level } from "../../../src/base/version.ts";
 import { errors } from "../../../src/resp/errors.ts";
+import { MoveMaker } from "../shards/move-maker.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 
@@ -142,4 +145,30 @@ test("denials in scripts are in the ACL LOG of the client's node, and of no othe
     );
     expect(logged).toEqual(name === "n3" ? [] : [`r-${name}`, `w-${name}`]);
   }
+});
+
+test("other shards have a change of users when it is acknowledged, and what a node announces soon after", () => {
+  const whole = new VirtualWorld({ seed: 1, machines: 0 });
+  const [one, two] = ["a", "b"].map(
+    (prefix, seed) => new VirtualWorld({ seed, machines: 3, within: { world: whole, prefix } }),
+  ) as [VirtualWorld, VirtualWorld];
+  for (const world of [one, two]) world.formCluster();
+  new MoveMaker([one, two], new SeededRandom(1), [0]).unite();
+  whole.run(1000);
+  const talks = [one, two].map((world) => world.machines.map(({ name }) => new Talk(world, name, "PING")));
+  const [[first, second], [, far]] = talks as [[Talk, Talk], [Talk, Talk]];
+  for (const admin of [first, second]) {
+    expect(admin.ask("ACL SETUSER u on >p")).toEqual(["OK"]);
+    expect(two.leader?.process?.server.access.user("u")).toBeDefined();
+    expect(far.ask("AUTH u p", "RESET")).toEqual(["OK", "RESET"]);
+    expect(admin.ask("ACL DELUSER u")).toEqual(["1"]);
+    expect(far.ask("AUTH u p")).toEqual([wrongPass]);
+  }
+  talks[1]?.[0]?.ask("CONFIG SET cluster-announce-client-ipv4 203.0.113.1");
+  whole.run(500);
+  expect(second.ask("GET k")).toEqual([`-MOVED ${keySlot("k")} 203.0.113.1:6379`]);
+  for (const machine of two.machines) machine.cutPower();
+  const startMs = whole.time.nowMs;
+  expect(second.ask("ACL SETUSER v")).toEqual(["OK"]);
+  expect(whole.time.nowMs - startMs).toBeLessThan(200);
 });

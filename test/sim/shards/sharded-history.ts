@@ -175,6 +175,8 @@ class ShardedHistory {
     this.#checkKeys();
     // Who has just given up has yet to be missed.
     whole.run(200);
+    // A node that has joined meanwhile has an old state at first.
+    this.#until(() => whole.isAtRest);
     load.check();
   }
 

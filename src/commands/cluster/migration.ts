@@ -122,10 +122,14 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
   const later = client.answerLater();
   const fail = (error: string): void => later.answer((out) => out.error(error));
   const address = addressParts(shard.neighbours.get(source.id)?.nodes[0]?.address ?? "");
-  cluster.askOther(address, ["DBSIZE"], (size) => {
-    if (size?.kind !== "integer") return fail(size?.kind === "error" ? size.text : errors.timeoutNoReply);
+  cluster.askOther(address, ["INFO", "keyspace"], (info) => {
+    if (info?.kind !== "bulk") return fail(info?.kind === "error" ? info.text : errors.timeoutNoReply);
+    const keyCount = [...info.text.matchAll(/:keys=(\d+)/g)].reduce(
+      (sum, [, count]) => sum + Number(count),
+      0,
+    );
     const task = server.access.randomDigits(taskIdDigits);
-    const parts = partsWith(Number(size.value), slots, { shard, owner: source.id });
+    const parts = partsWith(keyCount, slots, { shard, owner: source.id });
     const ids = moveIdsOf(task, parts.length);
     const moves = parts.flatMap((part, at) => [ids[at] ?? "", shard.id, formatSlots(part)]);
     cluster.askOther(address, ["RAFT.RELAY", source.id, moveCommand.name, "begin", ...moves], (begun) => {

@@ -13,6 +13,7 @@ import { type Denial, denialFor } from "../../commands/acl/permission.ts";
 import { defaultUserName, User } from "../../commands/acl/user.ts";
 import { usersOf } from "../../commands/acl/users.ts";
 import type { AccessPort, ClientPort, Login } from "../../commands/context.ts";
+import { nodeCommands } from "../../commands/raft/known-nodes.ts";
 import type { CommandTable, FoundCommand } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
@@ -42,16 +43,6 @@ interface NotedDenial extends Pick<DeniedAttempt, "kind" | "object" | "user"> {
   readonly context?: DeniedAttempt["context"] | undefined;
   readonly count?: number;
 }
-
-/** What nodes ask of each other. */
-const nodeCommands: ReadonlySet<string> = new Set([
-  "raft.bootstrap",
-  "raft.halt",
-  "raft.introduce",
-  "raft.node",
-  "raft.peer",
-  "raft.relay",
-]);
 
 export class AccessControl implements AccessPort {
   readonly denials: DenialLog;

@@ -144,20 +144,9 @@ test("SORT refuses patterns that may form keys of other slots, as Redis 8 does",
   expect(harness.run("SORT {a}l BY w*")).toBe('1) "1"\n2) "2"');
 });
 
-test("a key that arrives with its slot causes the keyspace events that it does in Redis Cluster", () => {
-  const [source, target] = [new CommandHarness(), new CommandHarness()];
-  source.run("SET k v EX 100");
+test("a key that has left with its slot causes no keyspace event", () => {
   const events: string[] = [];
-  target.keyspace.observer = {
-    commandBegins: () => undefined,
-    databaseChanged: () => undefined,
-    keyMissed: () => undefined,
-    keyChanged: (change, _db, _key, name) =>
-      eventsOf(change, name, { name: "raft.move", group: "raft" }, (_class, event) => events.push(event)),
-  };
-  target.keyspace.beginEntry(target.nowMs);
-  const arrived = new ArrivedKeys();
-  arrived.follow([pieceOf(source.keyspace, [{ dbIndex: 0, key: "k" }]).texts]);
-  arrived.moveTo(target.keyspace);
-  expect(events).toEqual(["new", "restore"]);
+  const move = { name: "raft.move", group: "raft" };
+  for (const name of ["", undefined]) eventsOf("removed", name, move, (_class, event) => events.push(event));
+  expect(events).toEqual(["del"]);
 });

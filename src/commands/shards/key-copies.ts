@@ -210,9 +210,9 @@ export class ArrivedKeys {
       const database = keyspace.db(dbIndex);
       for (const { stored } of copies.values()) {
         const { key, value, rawEncoded, expireAtMs } = stored;
-        const entry = database.set(key, value, "restore");
+        const entry = database.set(key, value);
         if (rawEncoded) entry.rawEncoded = true;
-        if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs, "");
+        if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);
       }
     }
   }

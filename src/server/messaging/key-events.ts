@@ -26,7 +26,8 @@ export function eventsOf(
       ownEvent(name, command, sink);
       return sink("g", "del");
     case "removed":
-      return sink("g", name ?? "del");
+      if (name !== "") sink("g", name ?? "del");
+      return;
     case "expired":
       return sink("x", "expired");
     case "evicted":

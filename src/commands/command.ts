@@ -153,6 +153,8 @@ export interface DataCommand extends CommandFacts {
   giveBack?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
   /** It goes through the log without the flag `write`: all nodes have to do it together, though it may change no key. */
   readonly isLogged?: true;
+  /** An argument that is no key, and decides the slot of the call as a key would; undefined when any shard can answer. */
+  routedBy?(args: readonly string[]): string | undefined;
   /** Refused as soon as the cluster has several shards. */
   readonly isForOneShard?: boolean;
   /** The same for calls with certain arguments. */

@@ -8,7 +8,7 @@ import type { Config } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import type { Caller, Wait } from "../keyspace/waiters.ts";
+import type { Caller, Claim, Wait } from "../keyspace/waiters.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Announced, ClientLink } from "../shards/client-address.ts";
 import type { ShardNews } from "../shards/neighbour.ts";
@@ -16,7 +16,7 @@ import type { SlotRange } from "../shards/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { DeniedCall } from "./call-report.ts";
 import type { DataCommand, LocalCommand } from "./command.ts";
-import type { CommandDurations, LatencyPort, SlowLogPort } from "./diagnosis/ports.ts";
+import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./diagnosis/ports.ts";
 import type { DenialLog } from "./acl/denial-log.ts";
 import type { ScriptStops } from "./execution.ts";
 import type { InnerCalls } from "./inner-calls.ts";
@@ -61,13 +61,16 @@ export interface DataContext {
   readonly isLogged: boolean;
   /** Of this node alone: a logged command may add to them, and must not depend on them. */
   readonly stoppedScripts: ScriptStops;
+  /** Another server has run the command and logged it, with what it decided in the arguments. */
+  readonly isImported: boolean;
   /** The command has waited, and is tried again. */
   readonly isRetried: boolean;
   /**
    * The command has no answer yet and has changed nothing: it is run again when one of the keys changes, until it answers
-   * instead of calling this, or its time is up and the answer is null. For `mayWait` only.
+   * instead of calling this, or its time is up and the answer is null. For `mayWait` only. With `claim` it is also run again
+   * at the time that this names.
    */
-  waitFor(wait: Wait): void;
+  waitFor(wait: Wait, claim?: Claim): void;
   /**
    * Gives a waiting command the answer that `write` writes; null for none, when whoever still wants one has to ask anew. False
    * when it waits no more.
@@ -184,6 +187,8 @@ export interface ClientPort {
   name: string;
   libraryName: string;
   libraryVersion: string;
+  /** It has sent CLIENT CAPA REDIRECT. */
+  hasRedirectCapability: boolean;
   dbIndex: number;
   /** Whose permissions count for it. */
   readonly user: string;
@@ -278,6 +283,7 @@ export interface ServerPort {
   /** Has the runtime collect its garbage now, which stops the node for 0.1 s with a million keys. */
   purgeMemory(): void;
   readonly slowLog: SlowLogPort;
+  readonly traffic: TrafficPort;
   readonly latency: LatencyPort;
   /** Of the commands that were called while latency-tracking was on. */
   commandDurations(): readonly CommandDurations[];

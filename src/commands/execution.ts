@@ -9,7 +9,14 @@ import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collec
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../keyspace/memory-limit.ts";
-import { argsForTheRest, type Caller, countedIdsFrom, type Wait, Waiter } from "../keyspace/waiters.ts";
+import {
+  argsForTheRest,
+  type Caller,
+  type Claim,
+  countedIdsFrom,
+  type Wait,
+  Waiter,
+} from "../keyspace/waiters.ts";
 import { errors } from "../resp/errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { noReply } from "../resp/no-reply.ts";
@@ -172,7 +179,10 @@ export class Execution implements DataContext {
     if (waiters.count === 0) return;
     const { clockMs } = this.keyspace;
     for (let due = waiters.dueBy(clockMs); due !== undefined; due = waiters.dueBy(clockMs)) {
-      if (!this.end(due.id, (reply) => reply.nilArray())) waiters.forgetShadowed();
+      if (due.claim !== null && due.claim.atMs <= due.wait.deadlineMs) {
+        waiters.setClaim(due, { ...due.claim, atMs: Infinity });
+        this.#retry(due);
+      } else if (!this.end(due.id, (reply) => reply.nilArray())) waiters.forgetShadowed();
     }
     // Keys that have expired.
     if (waiters.hasReady) this.#serve();
@@ -215,6 +225,7 @@ export class Execution implements DataContext {
     this.#beginCommand(call, reply);
     this.keyspace.beginRead(nowMs);
     this.nowMs = nowMs;
+    this.#isFollowing = true;
     this.#perform(call.command, call.args);
     // It did not wait there.
     if (this.#waiterId !== 0) this.end(this.#waiterId, null);
@@ -249,6 +260,10 @@ export class Execution implements DataContext {
 
   get isForScript(): boolean {
     return this.#isOfScript && this.caller.mayRunLong;
+  }
+
+  get isImported(): boolean {
+    return this.#isFollowing;
   }
 
   get isRetried(): boolean {
@@ -306,13 +321,13 @@ export class Execution implements DataContext {
     this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
   }
 
-  waitFor(wait: Wait): void {
+  waitFor(wait: Wait, claim?: Claim): void {
     const retried = this.#retried;
     this.#waiterId = retried === null ? this.#newWaiterId() : retried.id;
-    if (retried !== null) return;
     const caller = this.#isRead ? { ...nobody, user: this.#reader } : this.caller;
-    const waiter = new Waiter(this.#waiterId, this.dbIndex, wait, caller);
-    this.keyspace.waiters.add(waiter);
+    const waiter = retried ?? new Waiter(this.#waiterId, this.dbIndex, wait, caller);
+    if (retried === null) this.keyspace.waiters.add(waiter);
+    if (claim !== undefined) this.keyspace.waiters.setClaim(waiter, claim);
   }
 
   publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
@@ -471,7 +486,7 @@ export class Execution implements DataContext {
         const entry = this.keyspace.db(dbIndex).peek(key);
         if (entry === undefined && !waiters.someNeedKey) break;
         if (waiter.id > newestId || !isWokenBy(waiter.wait, createdAs, this.keyspace.level)) continue;
-        if (mayHaveNews(waiter.wait, entry?.value)) this.#retry(waiter);
+        if (mayHaveNews(waiter, entry?.value)) this.#retry(waiter);
       }
     }
   }

@@ -18,23 +18,17 @@ type Translation = (args: Args, database: Database, level: number) => readonly A
 const translations: ReadonlyMap<string, Translation> = new Map<string, Translation>([
   ["set", (args) => [withoutComparison(args)]],
   ["msetex", setMany],
-  ["hsetex", (args, database, level) => (level >= redis8Level ? [args] : setFields(args, database))],
+  ["hsetex", belowLevel10(setFields)],
   ["hgetdel", (args) => [["HDEL", args[1] ?? "", ...args.slice(4)]]],
   ["restore", (args) => [withOlderPayload(args)]],
-  ["xadd", addEntry],
-  ["xtrim", (args) => (has(args, 2, "acked") ? [] : [args.filter((word, at) => at < 2 || !isPolicy(word))])],
-  ["xdelex", (args, database) => deleteEntries(args, 2, database)],
+  ["xdelex", belowLevel10((args, database) => deleteEntries(args, 2, database))],
   [
     "xackdel",
-    (args, database) => [
+    belowLevel10((args, database) => [
       ["XACK", args[1] ?? "", args[2] ?? "", ...idsIn(args)],
       ...deleteEntries(args, 3, database),
-    ],
+    ]),
   ],
-  // What is pending stays with its consumer here; and messages that are added once only are not known.
-  ["xnack", () => []],
-  ["xcfgset", () => []],
-  ["xidmprecord", () => []],
 ]);
 
 /** Whether the data decide what the command is in other words, so that only those who have them can say. */
@@ -45,6 +39,11 @@ export function dependsOnData(args: Args): boolean {
 /** What to run for `args`, which are not empty; themselves for what vlot knows. `database` is the one in which they ran. */
 export function knownCommands(args: Args, database: Database, level: number = featureLevel): readonly Args[] {
   return translations.get(args[0]!.toLowerCase())?.(args, database, level) ?? [args];
+}
+
+/** For a command that is translated when its entry is applied: stored entries must do what they did. */
+function belowLevel10(translation: Translation): Translation {
+  return (args, database, level) => (level >= redis8Level ? [args] : translation(args, database, level));
 }
 
 function has(args: Args, from: number, word: string): boolean {
@@ -97,41 +96,6 @@ function withOlderPayload(args: Args): Args {
   const value = laterValue(bytesOf(args[3] ?? ""));
   const payload = value === null ? null : dumpOf(value);
   return payload === null ? args : [...args.slice(0, 3), payload, ...args.slice(4)];
-}
-
-/** How an entry is deleted that groups have: `KEEPREF | DELREF | ACKED`. */
-function isPolicy(word: string): boolean {
-  return /^(keepref|delref|acked)$/i.test(word);
-}
-
-/**
- * XADD key [NOMKSTREAM] [policy] [IDMP producer id | IDMPAUTO producer] [MAXLEN | MINID …] id field value …: an `*` is left where the
- * message had been added before. What only trims entries that all groups are done with trims none here.
- */
-function addEntry(args: Args): readonly Args[] {
-  const kept: string[] = args.slice(0, 2);
-  let at = 2;
-  let isOnce = false;
-  let trim: string[] = [];
-  let keepsPending = false;
-  for (; ; at++) {
-    const word = args[at]?.toLowerCase() ?? "";
-    if (word === "nomkstream") kept.push(word);
-    else if (isPolicy(word)) keepsPending ||= word === "acked";
-    else if (word === "idmp" || word === "idmpauto") {
-      isOnce = true;
-      at += word === "idmp" ? 2 : 1;
-    } else if (word === "maxlen" || word === "minid") {
-      const length = /^[=~]$/.test(args[at + 1] ?? "") ? 3 : 2;
-      trim = args.slice(at, at + length);
-      at += length - 1;
-    } else if (word === "limit") {
-      trim.push(...args.slice(at, at + 2));
-      at += 1;
-    } else break;
-  }
-  if (isOnce && args[at] === "*") return [];
-  return [[...kept, ...(keepsPending ? [] : trim), ...args.slice(at)]];
 }
 
 /** The IDs behind `IDS count`. */

@@ -21,7 +21,9 @@ import { bitSearchCommands } from "./bitmaps/searching.ts";
 import { singleBitCommands } from "./bitmaps/single-bits.ts";
 import { clientCommands } from "./client/container.ts";
 import { clusterCommands } from "./cluster/container.ts";
+import { clusterScanCommands } from "./cluster/scan.ts";
 import { debugCommands } from "./debug/debug.ts";
+import { commandLogCommands } from "./diagnosis/commandlog.ts";
 import { latencyCommands } from "./diagnosis/latency.ts";
 import { slowLogCommands } from "./diagnosis/slowlog.ts";
 import { geoMemberCommands } from "./geo/members.ts";
@@ -99,12 +101,16 @@ import { sortedSetRemovalCommands } from "./sorted-sets/removal.ts";
 import { sortedSetWaitingPopCommands } from "./sorted-sets/waiting-pops.ts";
 import { sentinelCommands } from "./sentinel/container.ts";
 import { streamClaimingCommands } from "./streams/claiming.ts";
+import { streamDeletionCommands } from "./streams/deletion.ts";
 import { streamEntryCommands } from "./streams/entries.ts";
 import { streamGroupCommands } from "./streams/group-admin.ts";
+import { streamIdempotencyCommands } from "./streams/idempotency.ts";
 import { streamInspectionCommands } from "./streams/inspection.ts";
 import { streamPendingCommands } from "./streams/pending.ts";
 import { streamRangeCommands } from "./streams/ranges.ts";
 import { streamReadingCommands } from "./streams/reading.ts";
+import { streamReleaseCommands } from "./streams/release.ts";
+import { streamSettingsCommands } from "./streams/settings.ts";
 import { counterCommands } from "./strings/counters.ts";
 import { setCombinationCommands } from "./sets/combinations.ts";
 import { setListingCommands } from "./sets/listing.ts";
@@ -168,6 +174,10 @@ export const allCommands: readonly Command[] = [
   ...streamPendingCommands,
   ...streamClaimingCommands,
   ...streamInspectionCommands,
+  ...streamDeletionCommands,
+  ...streamReleaseCommands,
+  ...streamIdempotencyCommands,
+  ...streamSettingsCommands,
   ...presenceCommands,
   ...expiryCommands,
   ...timeToLiveCommands,
@@ -216,11 +226,13 @@ export const allCommands: readonly Command[] = [
   ...lolwutCommands,
   ...debugCommands,
   ...slowLogCommands,
+  ...commandLogCommands,
   ...latencyCommands,
   ...serverAdminCommands,
   ...migrationCommands,
   ...handoverCommands,
   ...clusterCommands,
+  ...clusterScanCommands,
   ...sentinelCommands,
   ...raftCommands,
 ];
@@ -295,8 +307,12 @@ export class CommandTable {
 
   /** As {@link lookup} for a call within a logged command: below feature level 10, the commands that it brought are unknown. */
   lookupAt(level: number, args: readonly string[]): FoundCommand | LookupError {
-    if (level >= redis8Level || !this.isLaterThan(level, args[0] ?? "")) return this.lookup(args);
-    return { kind: "error", fullName: "", text: errorFor.unknownCommand(args) };
+    if (level >= redis8Level) return this.lookup(args);
+    const [name = "", subName = ""] = args;
+    if (this.isLaterThan(level, name))
+      return { kind: "error", fullName: "", text: errorFor.unknownCommand(args) };
+    if (!this.isLaterThan(level, `${name}|${subName}`)) return this.lookup(args);
+    return { kind: "error", fullName: "", text: errorFor.unknownSubcommand(name.toLowerCase(), subName) };
   }
 
   /** Whether the builds of that feature level do not know the command of this full name. */

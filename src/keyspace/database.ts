@@ -435,13 +435,9 @@ export class Database {
     return this.#keys.table.countIn(slot);
   }
 
-  /** Up to `countMax` live keys of a slot, in an order of this process. Takes time by their number, and 10 us. */
-  keysInSlot(slot: number, countMax: number): string[] {
-    const keys: string[] = [];
-    if (countMax === 0) return keys;
-    for (const { key } of this.entriesInSlots({ first: slot, last: slot }))
-      if (keys.push(key) >= countMax) break;
-    return keys;
+  /** Adds to `counts`, by slot, the stored keys of slots in a row. */
+  countInSlots({ first, last }: SlotRange, counts: Float64Array): void {
+    this.#keys.table.countEachIn(first, last, counts);
   }
 
   /** The live keys of slots in a row, in an order of this process. The database must not change meanwhile. */

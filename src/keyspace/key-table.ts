@@ -106,6 +106,12 @@ export class KeyTable {
     return this.#shared.between(slot, slot, slotBits).length;
   }
 
+  /** Adds to `counts` how many rows each slot in `[first, last]` has. Takes time by their number. */
+  countEachIn(first: number, last: number, counts: Float64Array): void {
+    this.#shared.countBetween(first, last, slotBits, counts);
+    for (const [slot, { size }] of this.#own ?? []) if (slot >= first && slot <= last) counts[slot]! += size;
+  }
+
   /** See `RowTable.discard`. */
   discard(countMax: number): boolean {
     if (this.#shared.discard(countMax)) return true;

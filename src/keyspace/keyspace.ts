@@ -12,6 +12,7 @@ import { assert } from "../base/assert.ts";
 import { featureLevel } from "../base/version.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { someBlocksAreScarce } from "./blocks.ts";
+import { defaultStreamSettings, type StreamSettings } from "./collections/stream-settings.ts";
 import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
 import { type Editions, isShared } from "./editions.ts";
@@ -57,6 +58,7 @@ export class Keyspace {
   level = featureLevel;
   /** Replicated; what the leader has put into the log of its configuration. */
   limits: Limits = defaultLimits;
+  streamSettings: StreamSettings = defaultStreamSettings;
   /** Replicated; scripts that were stopped, by id, and until which time of the clock they are refused. */
   readonly refusedScripts = new Map<string, number>();
   /** Replicated. */

@@ -2,6 +2,7 @@
 // when it is present, so that a build that does not know a part can read every state that lacks it.
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
+import { areSameStreamSettings, defaultStreamSettings } from "./collections/stream-settings.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
 import { readShard, writeShard } from "./shard-part.ts";
@@ -23,6 +24,13 @@ import {
   writeWaiterCount,
   writeWaiters,
 } from "./shared-parts.ts";
+import {
+  claimingWaiters,
+  readClaims,
+  readStreamSettings,
+  writeClaims,
+  writeStreamSettings,
+} from "./stream-parts.ts";
 
 export interface StatePart {
   /** The kind of its chunks in a snapshot. */
@@ -50,6 +58,18 @@ export const stateParts: readonly StatePart[] = [
     isPresent: ({ waiters }) => waiters.shared().next().done !== true,
     write: writeWaiters,
     read: readWaiters,
+  },
+  {
+    kind: "claims",
+    isPresent: (keyspace) => claimingWaiters(keyspace).length > 0,
+    write: writeClaims,
+    read: readClaims,
+  },
+  {
+    kind: "stream-settings",
+    isPresent: ({ streamSettings }) => !areSameStreamSettings(streamSettings, defaultStreamSettings),
+    write: writeStreamSettings,
+    read: readStreamSettings,
   },
   {
     kind: "following",

@@ -146,6 +146,21 @@ export class RowTable {
     return rows;
   }
 
+  /** Adds to `counts`, by the `bits` highest bits of their hashes, the rows that `between` would return. */
+  countBetween(first: number, last: number, bits: number, counts: Float64Array): void {
+    const shift = 32 - bits;
+    const places = this.#directory.slice(
+      this.#placeOf(first << shift),
+      this.#placeOf(((last + 1) << shift) - 1) + 1,
+    );
+    for (const { slots } of new Set(places)) {
+      for (let at = 0; at < slots.length; at += 2) {
+        const prefix = slots[at]! >>> shift;
+        if (slots[at] !== 0 && prefix >= first && prefix <= last) counts[prefix]!++;
+      }
+    }
+  }
+
   /** All rows, as long as the table does not change. */
   *rows(): Generator<number, void, undefined> {
     for (const { slots } of new Set(this.#directory))

@@ -27,6 +27,7 @@ import { ListValue } from "./collections/list-value.ts";
 import { SetValue } from "./collections/set-value.ts";
 import { SortedSetValue } from "./collections/sorted-set-value.ts";
 import { readStream } from "./collections/stream-builder.ts";
+import { StreamValue } from "./collections/stream-value.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
@@ -37,7 +38,16 @@ import { isString, type Value } from "./value.ts";
 const formatVersion = 1;
 
 /** How a value is written, in steps of 4 to leave room for the flags. */
-const forms = { text: 0, integer: 4, list: 8, set: 12, hash: 16, zset: 20, stream: 24 } as const;
+const forms = {
+  text: 0,
+  integer: 4,
+  list: 8,
+  set: 12,
+  hash: 16,
+  zset: 20,
+  stream: 24,
+  extendedStream: 28,
+} as const;
 const hasDeadline = 1;
 const isRawEncoded = 2;
 
@@ -48,6 +58,7 @@ const collectionReaders: Readonly<Record<number, (reader: PartReader) => PartSte
   [forms.hash]: (reader) => HashValue.read(reader),
   [forms.zset]: (reader) => SortedSetValue.read(reader),
   [forms.stream]: readStream,
+  [forms.extendedStream]: (reader) => readStream(reader, true),
 };
 
 const { MAX_SAFE_INTEGER } = Number;
@@ -188,12 +199,16 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
 /** All but the value. */
 function writeHead(writer: ChunkWriter, entry: WrittenKey, value: Value, before: StoredKey | null): void {
   const { expireAtMs } = entry;
-  const form = typeof value === "number" ? forms.integer : isString(value) ? forms.text : forms[value.type];
+  const form = typeof value === "number" ? forms.integer : isString(value) ? forms.text : formOf(value);
   writer.number(form + (expireAtMs === 0 ? 0 : hasDeadline) + (entry.rawEncoded ? isRawEncoded : 0));
   writer.number(entry.sequence - (before === null ? 0 : before.sequence));
   writer.number(entry.version - (before === null ? 0 : before.version));
   if (expireAtMs !== 0) writer.number(expireAtMs);
   entry.writeName(writer);
+}
+
+function formOf(value: Collection): number {
+  return value instanceof StreamValue && value.isExtended ? forms.extendedStream : forms[value.type];
 }
 
 /** What the first chunk says of the keyspace. */

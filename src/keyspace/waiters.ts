@@ -29,6 +29,14 @@ export interface Wait {
   readonly group: string | null;
 }
 
+/** What XREADGROUP with CLAIM waits for beside new entries. */
+export interface Claim {
+  /** For how long a pending entry must have been idle. */
+  readonly idleMs: number;
+  /** When the first one will have been, and the command is tried again; Infinity while none is pending. */
+  readonly atMs: number;
+}
+
 /** Who asked for the command: whose permissions count, and what it may take. */
 export interface Caller {
   /** Name of the ACL user; "" for the node itself, which may do all. */
@@ -55,6 +63,8 @@ export class Waiter {
   readonly dbIndex: number;
   readonly wait: Wait;
   readonly caller: Caller;
+  /** Set by `Waiters.setClaim`. */
+  claim: Claim | null = null;
   heapIndex = -1;
 
   constructor(id: number, dbIndex: number, wait: Wait, caller: Caller) {
@@ -66,6 +76,11 @@ export class Waiter {
 
   get isShared(): boolean {
     return this.id > 0;
+  }
+
+  /** When it times out or is tried again, whichever is first. */
+  get dueMs(): number {
+    return Math.min(this.wait.deadlineMs, this.claim?.atMs ?? Infinity);
   }
 }
 
@@ -112,7 +127,7 @@ export class Waiters {
 
   /** The earliest deadline, milliseconds since 1970; Infinity when there is none. */
   get nextDeadlineMs(): number {
-    return this.#deadlines.first?.wait.deadlineMs ?? Infinity;
+    return this.#deadlines.first?.dueMs ?? Infinity;
   }
 
   /** Those that replicas share, in the order of arrival. */
@@ -147,6 +162,13 @@ export class Waiters {
       else others.add(waiter);
     }
     if (waiter.wait.deadlineMs !== Infinity) this.#deadlines.push(waiter);
+  }
+
+  /** `waiter` waits. */
+  setClaim(waiter: Waiter, claim: Claim): void {
+    if (waiter.heapIndex >= 0) this.#deadlines.delete(waiter);
+    waiter.claim = claim;
+    if (waiter.dueMs !== Infinity) this.#deadlines.push(waiter);
   }
 
   /** False when it waits no more. */
@@ -208,7 +230,7 @@ export class Waiters {
   /** The one whose deadline is the earliest and has come by `clockMs`; undefined when there is none. */
   dueBy(clockMs: number): Waiter | undefined {
     const first = this.#deadlines.first;
-    return first !== undefined && first.wait.deadlineMs <= clockMs ? first : undefined;
+    return first !== undefined && first.dueMs <= clockMs ? first : undefined;
   }
 }
 
@@ -221,6 +243,6 @@ export function argsForTheRest({ args, timeout, deadlineMs }: Wait, nowMs: numbe
 }
 
 function endsBefore(a: Waiter, b: Waiter): boolean {
-  const difference = a.wait.deadlineMs - b.wait.deadlineMs;
+  const difference = a.dueMs - b.dueMs;
   return difference < 0 || (difference === 0 && a.id < b.id);
 }

@@ -8,6 +8,7 @@ import type { Config } from "../config/config.ts";
 import { areSameLimits, type Limits } from "../keyspace/limits.ts";
 import { isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
+import { LeaderStreamSettings } from "./leader-stream-settings.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
@@ -21,6 +22,7 @@ const reportIntervalMs = 10_000;
 export class LeaderLimits {
   readonly #options: LeaderLimitsOptions;
   readonly #eviction: Eviction;
+  readonly #streamSettings: LeaderStreamSettings;
   #configured: Limits;
   /** The newest limits on their way through the log; null when none are. */
   #proposed: Limits | null = null;
@@ -32,6 +34,7 @@ export class LeaderLimits {
     const { config } = options;
     this.#options = options;
     this.#eviction = new Eviction(options);
+    this.#streamSettings = new LeaderStreamSettings(options);
     this.#configured = configuredLimits(config);
     for (const name of ["maxmemory", "maxmemory-policy", "script-max-steps"] as const) {
       config.onChange(name, () => {
@@ -80,6 +83,7 @@ export class LeaderLimits {
   }
 
   #replicateLimits(): void {
+    this.#streamSettings.replicate();
     const { member } = this.#options;
     const limits = this.#configured;
     if (areSameLimits(limits, this.#proposed ?? member.replica.stateMachine.keyspace.limits)) return;

@@ -1,5 +1,6 @@
 // Writes a value in the oldest form that Redis has for its type and that holds all of it, so that every Redis since 5 takes it,
-// a stream every one since 7.0, and deadlines of fields every one since 7.4. Redis chooses its own encoding when it loads.
+// a stream every one since 7.0, and deadlines of fields every one since 7.4. Idempotency records need 8.6, and released entries 8.8.
+// Redis chooses its own encoding when it loads.
 
 import { uint64Max } from "../base/numbers/uint64.ts";
 import { HashValue } from "../keyspace/collections/hash-value.ts";
@@ -10,7 +11,7 @@ import { StreamValue } from "../keyspace/collections/stream-value.ts";
 import { type StringValue, stringOf } from "../keyspace/string-value.ts";
 import { isString, type Value, valueType } from "../keyspace/value.ts";
 import type { Chunks, RdbOutput } from "./rdb-output.ts";
-import { writeStream } from "./stream-writer.ts";
+import { streamFormOf, versionOfStreamForm, writeStream } from "./stream-writer.ts";
 import { boundedDeadline } from "./values/hash.ts";
 
 const formats = { string: 0, list: 1, set: 2, zset: 5, hash: 4, stream: 19 } as const;
@@ -18,13 +19,14 @@ const volatileHashFormat = 24;
 
 /** The number that stands before the value's key, or before the value where there is no key. */
 export function formatOf(value: Value): number {
+  if (value instanceof StreamValue) return streamFormOf(value);
   return isVolatileHash(value) ? volatileHashFormat : formats[valueType(value)];
 }
 
 /** The version of the format in which this value may stand: that of Redis 5, if it knows the form. */
 export function versionOf(value: Value): number {
   if (isVolatileHash(value)) return 12;
-  return value instanceof StreamValue ? 10 : 9;
+  return value instanceof StreamValue ? versionOfStreamForm[streamFormOf(value)] : 9;
 }
 
 /** Whether fields have deadlines. */

@@ -48,6 +48,7 @@ import { SlowCommands } from "./metrics/slow-commands.ts";
 import { Messaging } from "./messaging/messaging.ts";
 import { PlainRedirects } from "./metrics/plain-redirects.ts";
 import { Statistics } from "./metrics/statistics.ts";
+import { Traffic } from "./metrics/traffic.ts";
 import type { ServerOptions } from "./server-options.ts";
 import { Turn } from "./client/turn.ts";
 
@@ -66,6 +67,7 @@ const commandBytesMax = 1024 * 1024 * 1024;
 export class Server implements ServerPort, ClientHost {
   readonly statistics: Statistics;
   readonly plainRedirects: PlainRedirects;
+  readonly traffic: Traffic;
   readonly access: AccessControl;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -107,7 +109,15 @@ export class Server implements ServerPort, ClientHost {
       () => options.clock.wallMs(),
       (node) => this.#addressOf(node),
     );
-    this.statistics = new Statistics(options.commands, slowCommands);
+    this.traffic = new Traffic(
+      config,
+      options.commands,
+      () => options.clock.wallMs(),
+      () => {
+        for (const { account } of this.clients) account.skipEarlierReplies();
+      },
+    );
+    this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,

@@ -169,13 +169,15 @@ test("a slot has its keys and no others, also when it outgrows the table that it
   const slot = keySlot("tag");
   const others = Array.from({ length: 20_000 }, (_, at) => `key:${at}`);
   const inSlot = others.filter((key) => keySlot(key) === slot).length;
+  const keysIn = (only: number): string[] =>
+    Array.from(db.entriesInSlots({ first: only, last: only }), ({ key }) => key);
   expect(db.countInSlot(slot)).toBe(tagged + inSlot);
-  expect(new Set(db.keysInSlot(slot, Infinity)).size).toBe(tagged + inSlot);
-  expect(db.keysInSlot(slot, 7)).toHaveLength(7);
+  expect(new Set(keysIn(slot)).size).toBe(tagged + inSlot);
+  const counts = new Float64Array(16_384);
+  db.countInSlots({ first: 0, last: 16_383 }, counts);
+  expect([counts[slot], counts.reduce((sum, count) => sum + count)]).toEqual([tagged + inSlot, db.size]);
   for (const other of [0, 1, 16_383, keySlot("key:5")])
-    expect(db.keysInSlot(other, Infinity).toSorted()).toEqual(
-      others.filter((key) => keySlot(key) === other).toSorted(),
-    );
+    expect(keysIn(other).toSorted()).toEqual(others.filter((key) => keySlot(key) === other).toSorted());
   for (let at = 0; at < tagged; at++) expect(db.remove(`{tag}${at}`)).toBe(true);
   expect(db.countInSlot(slot)).toBe(inSlot);
   db.set("{tag}", 1);

@@ -72,5 +72,10 @@ function streamBytes(stream: StreamValue): number {
     bytes += 400 + group.name.length + 120 * [...group.pending.from()].length;
     for (const consumer of group.consumers.from()) bytes += 400 + consumer.name.length;
   }
+  if (stream.idempotency !== null) bytes += 300;
+  for (const { name, records } of stream.idempotency?.producers.from() ?? []) {
+    bytes += 300 + name.length;
+    for (const messageId of records.keys()) bytes += 150 + messageId.length;
+  }
   return bytes;
 }

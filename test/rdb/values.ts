@@ -100,9 +100,8 @@ export const values: readonly FormValue[] = [
 const streamWithReleased: ValueContent = [
   "stream",
   ...(streamContent(2).slice(1, -1) as string[][]),
-  ["consumer", "xnack", "0"],
   ["5-0", "alice", "1000000", "513"],
-  ["5-1", "xnack", "0", "3"],
+  ["5-1", "", "0", "3"],
 ];
 
 /** What only files have, by the format's version. */

@@ -1,5 +1,6 @@
-// Who a connection is: CLIENT ID, INFO, SETNAME, GETNAME, SETINFO.
+// Who a connection is: CLIENT ID, INFO, SETNAME, GETNAME, SETINFO, CAPA.
 
+import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../command.ts";
 import { isPrintableName } from "../connection.ts";
@@ -111,4 +112,23 @@ const setInfo: LocalCommand = {
   },
 };
 
-export const clientIdentityCommands: readonly LocalCommand[] = [getName, id, info, setInfo, setName];
+/** Capabilities that are not known are ignored, as in Valkey. vlot sends no REDIRECT, so only the filter CAPA looks at this one. */
+const capa: LocalCommand = {
+  name: "capa",
+  summary: "Tells the server what the client can handle.",
+  since: "8.0.0",
+  level: redis8Level,
+  group: "connection",
+  complexity: "O(N) with N capabilities",
+  arity: -3,
+  flags: ["noscript", "loading", "stale", "allow_busy"],
+  keySpecs: [],
+  arguments: [{ name: "capability", type: "string", multiple: true }],
+  scope: "local",
+  run({ reply, client }, args) {
+    if (args.slice(2).some((word) => word.toLowerCase() === "redirect")) client.hasRedirectCapability = true;
+    reply.ok();
+  },
+};
+
+export const clientIdentityCommands: readonly LocalCommand[] = [capa, getName, id, info, setInfo, setName];

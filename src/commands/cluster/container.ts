@@ -9,6 +9,7 @@ import { leavingCommands } from "./leaving.ts";
 import { meetingCommands } from "./meeting.ts";
 import { slotClaimCommands } from "./slot-claims.ts";
 import { slotMoveCommands } from "./slot-moves.ts";
+import { slotStatsCommands } from "./slot-stats.ts";
 import { migrationCommands } from "./migration.ts";
 import { connectionModeCommands } from "./connection-mode.ts";
 import { nodeCommands } from "./nodes.ts";
@@ -71,6 +72,8 @@ const help = helpSubcommand({
     "    Confirm that a node which knows no others needs no epoch of its own.",
     "SETSLOT <slot> NODE <node-id>",
     "    Move a slot, with its keys, to the shard of a node.",
+    "SLOT-STATS SLOTSRANGE <start-slot> <end-slot> | ORDERBY <metric> [LIMIT <limit>] [ASC|DESC]",
+    "    Return the number of keys and the traffic of this shard's slots.",
     "SLOTS",
     "    Return information about slots range mappings. Each range is made of:",
     "    start, end, master and replicas IP addresses, ports and ids",
@@ -115,6 +118,7 @@ export const clusterCommands: readonly Command[] = [
       ...slotClaimCommands,
       ...slotKeyCommands,
       ...slotMoveCommands,
+      ...slotStatsCommands,
       ...stateCommands,
       ...topologyCommands,
     ].map(whereEnabled),

@@ -53,9 +53,12 @@ const getKeysInSlot: LocalCommand = {
     if (slot < 0 || slot >= slotCount || countMax < 0) return reply.error(errors.slotOrCountInvalid);
     const error = cluster.stateError() ?? (cluster.isLoading ? errors.loading : null);
     if (error !== null) return reply.error(error);
-    const found = cluster.keyspace?.db(client.dbIndex).keysInSlot(Number(slot), Number(countMax)) ?? [];
+    const entries = cluster.keyspace
+      ?.db(client.dbIndex)
+      .entriesInSlots({ first: Number(slot), last: Number(slot) });
+    const found = entries?.take(Math.min(Number(countMax), Number.MAX_SAFE_INTEGER)).toArray() ?? [];
     reply.array(found.length);
-    for (const key of found) reply.bulk(key);
+    for (const { key } of found) reply.bulk(key);
   },
 };
 

@@ -5,6 +5,7 @@ import { SetValue } from "../../keyspace/collections/set-value.ts";
 import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { stepFrom } from "../positions.ts";
+import { listedCount, planScan } from "../cluster/scan-step.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { globCost, type GlobCost, globSteps } from "./glob.ts";
 import type { WorkMeter } from "./meter.ts";
@@ -20,6 +21,9 @@ const stepsPerRankedKey = 1 / 8192;
 /** `Database.randomEntry` draws so many keys before it walks. */
 const randomTriesMax = 100;
 
+/** To find the keys of a slot, or the end of a run of slots. */
+const stepsPerSlotSearch = 5000;
+
 const noPattern: GlobCost = { perName: 0, perByte: 0 };
 
 /** KEYS. */
@@ -33,6 +37,9 @@ export const matchesKeys = plainWith({
 
 /** SCAN. */
 export const scansKeys = plainWith({ perCall: 200, before: scanSteps, multiplies: true });
+
+/** CLUSTERSCAN. */
+export const scansSlots = plainWith({ perCall: 600, before: slotScanSteps, multiplies: true });
 
 /** HSCAN and SSCAN; ZSCAN, which writes out the scores. */
 export const scansElements = plainWith({ perCall: 100, before: elementScanSteps, multiplies: true });
@@ -66,6 +73,21 @@ function scanSteps({ args, db, context }: WorkMeter): number {
   // The cursor is a key's number in the order of creation, so no more keys are left than it says.
   const visited = Math.min(count, db.size, cursor || Infinity);
   return keySteps(visited, cost, () => db.scan(cursor, count).entries);
+}
+
+function slotScanSteps({ args, db, context }: WorkMeter): number {
+  const { shard } = context.keyspace;
+  const plan = planScan(args, shard);
+  if (plan.kind !== "walk") return 0;
+  const { run, position, options } = plan;
+  const { perName, perByte } = options.pattern === null ? noPattern : globCost(options.pattern);
+  // The slot of each name is computed.
+  const cost = { perName, perByte: perByte + scannedByte };
+  const searchSteps = shard === null && run.first < run.last ? 0 : stepsPerSlotSearch;
+  const listed = listedCount(db, plan);
+  if (listed !== null) return searchSteps + keySteps(2 * listed, cost, () => db.entriesInSlots(run));
+  const visited = Math.min(options.count, db.size, position || Infinity);
+  return searchSteps + keySteps(visited, cost, () => db.scan(position, options.count).entries);
 }
 
 /** For `count` keys. Their names are looked at only if the cost depends on their lengths. */

@@ -1,18 +1,28 @@
 // The work of commands on streams. A stream counts the entries that a command passes, deleted ones included.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
 import type { StreamGroup } from "../../keyspace/collections/stream-group.ts";
 import { compareIds } from "../../keyspace/collections/stream-id.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import { readClaimOptions } from "../streams/claim-arguments.ts";
+import { readDeletionOptions } from "../streams/deletion-arguments.ts";
 import { parseRange } from "../streams/ids.ts";
 import { placeOfStreams, readReadOptions } from "../streams/read-arguments.ts";
+import { readTrimOptions } from "../streams/trim-arguments.ts";
 import type { WorkMeter } from "./meter.ts";
 import { bytesOfArguments, copiedByte, plainWith, scannedByte, type Work } from "./work.ts";
 
 const stepsPerEntryValue = 20;
 /** For a consumer or a pending entry that is passed. */
 const stepsPerItem = 10;
+/** For an ID that is looked for in a group, and removed there. */
+const stepsPerGroupSearch = 60;
+/** For a pending entry whose entry is looked for in a node of the default size. */
+const stepsPerStaleEntry = 1500;
+/** IDMPAUTO, for a field or a value and for each of their bytes. */
+const stepsPerHashedText = 400;
+const stepsPerHashedByte = 3;
 
 function walks(keyAt: number, terms: Partial<Work> = {}): Work {
   return plainWith({
@@ -38,7 +48,27 @@ export const claimsEntries: Work = {
 };
 
 /** XADD. */
-export const addsEntry = walks(1, { perCall: 300, perArgumentByte: 2 * copiedByte });
+export const addsEntry = walks(1, { perCall: 300, perArgumentByte: 2 * copiedByte, after: hashingSteps });
+
+/** XDELEX and XACKDEL, whose options begin at `optionsAt`. DELREF and ACKED look for each ID in each group. */
+export function deletesEntries(optionsAt: number): Work {
+  return {
+    ...walksStream,
+    perArgument: 100,
+    before(call) {
+      walksStream.before!(call);
+      const stream = call.collectionAt(1);
+      const options = readDeletionOptions(call.args, optionsAt);
+      if (!(stream instanceof StreamValue) || typeof options === "string" || options.policy === "keepref")
+        return 0;
+      return options.ids.length * stream.groups.size * stepsPerGroupSearch;
+    },
+    multiplies: true,
+  };
+}
+
+/** XNACK. */
+export const releasesPending = walks(1, { perArgument: 120 });
 
 /** XINFO. */
 export const describesStream = walks(2, { perReplyValue: 10 });
@@ -83,11 +113,30 @@ function countStreamsVisits(call: WorkMeter): number {
     streams.add(stream);
   }
   if (repeated.length === 0) return 0;
+  const { keyspace, nowMs } = call.context;
   const name = args[0]!.toLowerCase() === "xread" ? "xread" : "xreadgroup";
-  const options = readReadOptions(args, name, { nowMs: call.context.nowMs, isForScript: false });
+  const options = readReadOptions(args, name, { keyspace, nowMs, isForScript: false });
   if (typeof options === "string") return 0;
   const count = Number(options.count) || Infinity;
-  return repeated.reduce((steps, { size, dataBytes }) => steps + Math.min(1, count / size) * dataBytes, 0);
+  let steps = 0;
+  for (const { size, dataBytes, groups } of repeated) {
+    steps += Math.min(1, count / size) * dataBytes;
+    // CLAIM passes the pending entries that were deleted from the stream, whatever the count is.
+    if (options.claimIdleMs !== null && options.group !== null)
+      steps += (groups.find(options.group)?.pending.size ?? 0) * stepsPerStaleEntry;
+  }
+  return steps;
+}
+
+/** For XADD with IDMPAUTO. */
+function hashingSteps({ args, context: { keyspace } }: WorkMeter): number {
+  if (keyspace.level < redis8Level || args[2] === "*") return 0;
+  const options = readTrimOptions(args, "xadd", { keyspace, isImported: false });
+  if (typeof options === "string" || options.idempotency?.messageId !== null) return 0;
+  return (
+    Math.max(0, args.length - options.end) * stepsPerHashedText +
+    bytesOfArguments(args, options.end) * stepsPerHashedByte
+  );
 }
 
 /** For the IDs that XCLAIM names more than once. */
@@ -122,7 +171,7 @@ function passedPending({ args, context }: WorkMeter, group: StreamGroup): number
   for (const entry of owner.pending.from(range.from)) {
     if (found >= count || compareIds(entry, range.to) > 0) break;
     passed++;
-    if (idleMs === 0 || context.nowMs - entry.deliveredMs >= idleMs) found++;
+    if (idleMs === 0 || entry.consumer === null || context.nowMs - entry.deliveredMs >= idleMs) found++;
   }
   return passed;
 }

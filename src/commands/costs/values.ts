@@ -91,7 +91,7 @@ function restoredSteps(call: WorkMeter): number {
 function objectSteps(value: Collection): number {
   if (value instanceof HashValue) return (value.deadlines?.size ?? 0) * stepsPerObject;
   if (!(value instanceof StreamValue)) return 0;
-  let objects = 0;
+  let objects = 2 * (value.idempotency?.recordCount ?? 0);
   for (const { consumers, pending } of value.groups.from()) objects += 1 + consumers.size + pending.size;
   return objects * stepsPerObject + value.nodeCount * stepsPerStreamNode;
 }

@@ -6,7 +6,8 @@ export interface SlowCall {
   readonly id: number;
   /** When it was executed, in seconds since 1970. */
   readonly atSeconds: number;
-  /** Time spent in executing it, without waiting for other nodes and for the disk; if it is kept for that, time spent in waiting. */
+  /** Time spent in executing it, without waiting for other nodes and for the disk; if it is kept for that, time spent in waiting.
+   * In the logs of large requests and replies, their size in bytes. */
   readonly micros: number;
   /** As far as they are kept: long ones are cut, passwords are left out. */
   readonly args: readonly string[];
@@ -21,6 +22,21 @@ export interface SlowLogPort {
   /** Up to `count` calls, the newest first. */
   newest(count: number): readonly SlowCall[];
   clear(): void;
+}
+
+/** What the commands of this node's clients have cost, by slot. */
+export interface SlotTraffic {
+  readonly cpuMicros: Float64Array;
+  readonly bytesIn: Float64Array;
+  readonly bytesOut: Float64Array;
+}
+
+/** What is known of the sizes of requests and replies. */
+export interface TrafficPort {
+  readonly largeRequests: SlowLogPort;
+  readonly largeReplies: SlowLogPort;
+  /** Null until cluster-slot-stats-enabled has been on. */
+  readonly bySlot: SlotTraffic | null;
 }
 
 /** The worst that an event has cost within one second. */

@@ -2,8 +2,10 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { Command, LocalCommand } from "../command.ts";
 import { helpSubcommand } from "../help.ts";
+import type { SlowLogPort } from "./ports.ts";
 
 const facts = {
   group: "server",
@@ -28,20 +30,25 @@ const get: LocalCommand = {
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("slowlog", args[1] as string));
     const count = args[2] === undefined ? countByDefault : parseSafeInteger(args[2]);
     if (count === null || count < -1) return reply.error(errors.slowLogCountInvalid);
-    const calls = server.slowLog.newest(count === -1 ? Infinity : count);
-    reply.array(calls.length);
-    for (const call of calls) {
-      reply.array(6);
-      reply.integer(call.id);
-      reply.integer(call.atSeconds);
-      reply.integer(call.micros);
-      reply.array(call.args.length);
-      for (const arg of call.args) reply.bulk(arg);
-      reply.bulk(call.address);
-      reply.bulk(call.name);
-    }
+    answerCalls(reply, server.slowLog, count);
   },
 };
+
+/** The newest `count` calls of a log; all for -1. */
+export function answerCalls(reply: Reply, log: SlowLogPort, count: number): void {
+  const calls = log.newest(count === -1 ? Infinity : count);
+  reply.array(calls.length);
+  for (const call of calls) {
+    reply.array(6);
+    reply.integer(call.id);
+    reply.integer(call.atSeconds);
+    reply.integer(call.micros);
+    reply.array(call.args.length);
+    for (const arg of call.args) reply.bulk(arg);
+    reply.bulk(call.address);
+    reply.bulk(call.name);
+  }
+}
 
 const len: LocalCommand = {
   ...facts,

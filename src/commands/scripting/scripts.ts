@@ -1,7 +1,8 @@
 // SCRIPT: the scripts that EVALSHA knows. They are part of the replicated state, so no failover forgets them.
 
-import { sessionsLevel } from "../../base/version.ts";
+import { redis8Level, sessionsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
+import { valkeyErrors } from "../../resp/valkey-errors.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import type { ArgumentSpec, Command, DataCommand, LocalCommand } from "../command.ts";
 import { helpSubcommand } from "../help.ts";
@@ -71,6 +72,23 @@ const exists: DataCommand = {
       const isKnown = keyspace.definitions.get("script", (args[at] ?? "").toLowerCase()) !== undefined;
       reply.integer(isKnown ? 1 : 0);
     }
+  },
+};
+
+const show: DataCommand = {
+  ...facts,
+  name: "show",
+  summary: "Returns the source of a script that EVALSHA knows.",
+  since: "8.0.0",
+  complexity: "O(N) with N being the length in bytes of the script body.",
+  arity: 3,
+  flags: ["noscript", "stale"],
+  level: redis8Level,
+  arguments: [{ name: "sha1", type: "string" }],
+  run({ reply, keyspace }, args) {
+    const body = keyspace.definitions.get("script", (args[2] ?? "").toLowerCase());
+    if (body === undefined) reply.error(valkeyErrors.noSuchScript);
+    else reply.bulk(body);
   },
 };
 
@@ -166,6 +184,6 @@ export const scriptCommands: readonly Command[] = [
     keySpecs: [],
     arguments: [],
     scope: "container",
-    subcommands: [debug, exists, flush, help, kill, load],
+    subcommands: [debug, exists, flush, help, kill, load, show],
   },
 ];

@@ -76,7 +76,7 @@ const shutdown: LocalCommand = {
 };
 
 // SAVE, NOSAVE and FORCE are understood and change nothing: what was acknowledged is in the log, on disk, already, so
-// there is no save that could fail.
+// there is no save that could fail. Neither does Valkey's FAILOVER: a leader always hands over before it exits.
 function runShutdown(context: LocalContext, args: readonly string[]): void {
   const { reply, server } = context;
   const given = new Set<string>();
@@ -100,6 +100,6 @@ function runShutdown(context: LocalContext, args: readonly string[]): void {
   });
 }
 
-const shutdownWords: ReadonlySet<string> = new Set(["save", "nosave", "now", "force", "abort"]);
+const shutdownWords: ReadonlySet<string> = new Set(["save", "nosave", "now", "force", "failover", "abort"]);
 
 export const serverAdminCommands: readonly Command[] = [info, shutdown, time];

@@ -36,7 +36,7 @@ export function slotOfCall(commands: CommandTable, call: SlottedCall): CallSlot 
 
 function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallSlot {
   // Most commands have no keys but those that they name.
-  if (command.internal !== true && command.group !== "pubsub") {
+  if (command.internal !== true && command.group !== "pubsub" && command.routedBy === undefined) {
     const places = keysOf(command, args);
     let slot: CallSlot = "none";
     for (let i = 0; i < places.length; i++) {
@@ -109,6 +109,8 @@ function* keysTouched(
   for (const at of keysOf(command, args)) yield args[at] ?? "";
   // Shard channels are where a key of their name would be.
   if (command.group === "pubsub" && command.keySpecs.length > 0) yield args[1] ?? "";
+  const routing = command.routedBy?.(args);
+  if (routing !== undefined) yield routing;
   if (command.internal !== true) return;
   const transaction = command.runsOthers === true ? transactionOf(args) : null;
   for (const { key } of transaction?.watched ?? []) yield key;

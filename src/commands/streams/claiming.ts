@@ -1,13 +1,8 @@
 // Pending entries that change hands, since their consumer does not seem to get on with them: XCLAIM and XAUTOCLAIM. Entries
 // that were deleted from the stream are taken out of the pending ones on the way.
 
-import { addToUint64 } from "../../base/numbers/uint64.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import {
-  PendingEntry,
-  type StreamConsumer,
-  type StreamGroup,
-} from "../../keyspace/collections/stream-group.ts";
+import type { PendingEntry, StreamConsumer, StreamGroup } from "../../keyspace/collections/stream-group.ts";
 import { compareIds, idAfter, minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -18,7 +13,7 @@ import { oneKey } from "../key-specs.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { claimsEntries, walksStream } from "../costs/streams.ts";
 import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";
-import { consumerOf } from "./consumers.ts";
+import { consumerOf, countDelivery } from "./consumers.ts";
 import { answerEntry, answerId } from "./entry-reply.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -98,7 +93,7 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
   const options = readClaimOptions(args, nowMs);
   if (typeof options === "string") return reply.error(options);
   if (compareIds(options.lastId, found.lastId) > 0) found.lastId = options.lastId;
-  const claimant = { group: found, consumer: consumerOf(context, keyName, found, consumerName), nowMs };
+  const claimant = { group: found, consumer: consumerOf(context, keyName, found, consumerName), context };
   const claimed: StreamId[] = [];
   for (const id of options.ids) {
     let pending = found.pending.find(id);
@@ -108,8 +103,8 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
     }
     if (pending === undefined) {
       if (!options.isForced) continue;
-      pending = new PendingEntry(id, claimant.consumer, nowMs, 1);
-      found.addPending(pending);
+      pending = found.assign(id, claimant.consumer, nowMs, context.keyspace.level);
+      pending.deliveryCount = 1;
     } else if (!isIdle(pending, options, nowMs)) continue;
     claim(pending, claimant, options);
     claimed.push(id);
@@ -130,7 +125,7 @@ function claimFrom(context: DataContext, args: readonly string[]): void {
   if (entry === undefined || found === undefined)
     return reply.error(errorFor.noSuchKeyOrGroup(keyName, groupName));
   if (isTooMany(options.count)) return reply.error(errors.claimCountTooHigh);
-  const claimant = { group: found, consumer: consumerOf(context, keyName, found, consumerName), nowMs };
+  const claimant = { group: found, consumer: consumerOf(context, keyName, found, consumerName), context };
   const claimed: StreamId[] = [];
   const deleted: StreamId[] = [];
   let next = found.pending.atOrAfter(options.from);
@@ -161,20 +156,24 @@ const lookedAtPerClaim = 10;
 interface Claimant {
   readonly group: StreamGroup;
   readonly consumer: StreamConsumer;
-  readonly nowMs: number;
+  readonly context: DataContext;
 }
 
-function isIdle({ deliveredMs }: PendingEntry, { minIdleMs }: ClaimOptions, nowMs: number): boolean {
-  return minIdleMs <= 0 || nowMs - deliveredMs >= minIdleMs;
+function isIdle(
+  { consumer: owner, deliveredMs }: PendingEntry,
+  { minIdleMs }: ClaimOptions,
+  nowMs: number,
+): boolean {
+  return owner === null || minIdleMs <= 0 || nowMs - deliveredMs >= minIdleMs;
 }
 
 function claim(pending: PendingEntry, claimant: Claimant, options: ClaimOptions): void {
   const { deliveredMs, deliveryCount, isJustId } = options;
-  claimant.group.assign(pending, claimant.consumer);
-  claimant.consumer.activeMs = claimant.nowMs;
-  pending.deliveredMs = deliveredMs;
+  const { keyspace, nowMs } = claimant.context;
+  claimant.group.assign(pending, claimant.consumer, deliveredMs, keyspace.level);
+  claimant.consumer.activeMs = nowMs;
   if (deliveryCount !== null) pending.deliveryCount = deliveryCount;
-  else if (!isJustId) pending.deliveryCount = addToUint64(pending.deliveryCount, 1);
+  else if (!isJustId) countDelivery(pending, keyspace.level);
 }
 
 function answerClaimed(

@@ -1,7 +1,14 @@
-// Consumers come into being when they are first named.
+// Consumers come into being when they are first named, and their deliveries are counted.
 
+import { int64Max } from "../../base/numbers/parse-integer.ts";
+import { addToUint64 } from "../../base/numbers/uint64.ts";
+import { redis8Level } from "../../base/version.ts";
 import type { DataContext } from "../context.ts";
-import { StreamConsumer, type StreamGroup } from "../../keyspace/collections/stream-group.ts";
+import {
+  type PendingEntry,
+  StreamConsumer,
+  type StreamGroup,
+} from "../../keyspace/collections/stream-group.ts";
 
 /** The consumer of that name in a group of the stream `key`, made if there was none; it is seen now. */
 export function consumerOf(
@@ -18,4 +25,10 @@ export function consumerOf(
   }
   consumer.seenMs = nowMs;
   return consumer;
+}
+
+/** From feature `level` 10 on the count stops at the value that XNACK with FATAL sets. */
+export function countDelivery(pending: PendingEntry, level: number): void {
+  if (level >= redis8Level && pending.deliveryCount >= int64Max) return;
+  pending.deliveryCount = addToUint64(pending.deliveryCount, 1);
 }

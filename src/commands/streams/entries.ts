@@ -13,8 +13,17 @@ import { findCollection, keepCollection, readCollection } from "../typed-entry.t
 import { addsEntry, walksStream } from "../costs/streams.ts";
 import { plain } from "../costs/work.ts";
 import { answerId } from "./entry-reply.ts";
+import {
+  contentIdOf,
+  countDuplicate,
+  freeExpiredRecords,
+  type Message,
+  newStream,
+  recordMessage,
+} from "./idempotency.ts";
 import { type OpenId, parseId, parseIds } from "./ids.ts";
-import { readTrimOptions, trimArguments } from "./trim-arguments.ts";
+import { policyArgument } from "./reference-policy.ts";
+import { readTrimOptions, trimArguments, type TrimOptions } from "./trim-arguments.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -26,6 +35,7 @@ const xadd = {
   history: [
     ["6.2.0", "Knows `NOMKSTREAM`, `MINID` and `LIMIT`."],
     ["7.0.0", "Takes an ID of the form `<ms>-*`."],
+    ["8.2.0", "Knows `KEEPREF`, `DELREF` and `ACKED`."],
   ],
   group: "stream",
   complexity: "O(1), and O(N) with N entries to trim",
@@ -37,6 +47,25 @@ const xadd = {
   arguments: [
     key,
     { name: "nomkstream", type: "pure-token", token: "NOMKSTREAM", since: "6.2.0", optional: true },
+    policyArgument,
+    {
+      name: "idmp",
+      type: "oneof",
+      since: "8.6.0",
+      optional: true,
+      arguments: [
+        { name: "pid", type: "string", token: "IDMPAUTO" },
+        {
+          name: "idmp",
+          type: "block",
+          token: "IDMP",
+          arguments: [
+            { name: "pid", type: "string" },
+            { name: "iid", type: "string" },
+          ],
+        },
+      ],
+    },
     { name: "trim", type: "block", optional: true, arguments: trimArguments },
     {
       name: "id-selector",
@@ -92,7 +121,10 @@ const xtrim = {
   scope: "data",
   summary: "Removes the oldest entries of a stream, down to a length or up to an ID, and returns how many.",
   since: "5.0.0",
-  history: [["6.2.0", "Knows `MINID` and `LIMIT`."]],
+  history: [
+    ["6.2.0", "Knows `MINID` and `LIMIT`."],
+    ["8.2.0", "Knows `KEEPREF`, `DELREF` and `ACKED`."],
+  ],
   group: "stream",
   complexity: "O(N) with N entries to remove; they go by the hundred where possible",
   arity: -4,
@@ -100,11 +132,11 @@ const xtrim = {
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "trim", type: "block", arguments: trimArguments }],
+  arguments: [key, { name: "trim", type: "block", arguments: [...trimArguments, policyArgument] }],
   tips: ["nondeterministic_output"],
   run(context, args) {
     const { reply } = context;
-    const options = readTrimOptions(args, "xtrim");
+    const options = readTrimOptions(args, "xtrim", context);
     if (typeof options === "string") return reply.error(options);
     const entry = findCollection(context, args[1] ?? "", StreamValue);
     if (entry === null) return;
@@ -158,7 +190,7 @@ export const streamEntryCommands: readonly Command[] = [xadd, xdel, xtrim, xseti
 
 function addEntry(context: DataContext, args: readonly string[]): void {
   const { reply } = context;
-  const options = readTrimOptions(args, "xadd");
+  const options = readTrimOptions(args, "xadd", context);
   if (typeof options === "string") return reply.error(options);
   const { id: given } = options;
   const fields = args.slice(options.end);
@@ -168,18 +200,36 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   const entry = findCollection(context, keyName, StreamValue);
   if (entry === null) return;
   if (entry === undefined && !options.createsKey) return reply.nil();
-  const stream = entry?.value ?? new StreamValue();
+  const stream = entry?.value ?? newStream(context);
+  const message = messageOf(options, fields);
+  if (message !== null && given === null) {
+    const known = stream.idempotency?.find(message.producer, message.messageId, context.nowMs);
+    // Redis logs a duplicate with `*`, and every other call with the ID that it chose.
+    if (known !== undefined || context.isImported) {
+      countDuplicate(stream);
+      if (entry !== undefined) context.db.changed(entry, "");
+      return known === undefined ? reply.nil() : answerId(reply, known);
+    }
+  }
   const next = idAfter(stream.lastId);
   if (next === null) return reply.error(errors.streamIdsExhausted);
   const id = idFor(given, next, context.nowMs);
   if (compareIds(id, next) < 0) return reply.error(errors.streamIdTooLow);
   if (textBytesOf(fields) > entryBytesMax) return reply.error(errors.streamEntryTooLarge);
   if (context.keyspace.level >= orderedValuesLevel) stream.dropDeletedFrom(id);
-  stream.append(id, fields);
+  stream.append(id, fields, context.keyspace.streamSettings);
+  freeExpiredRecords(stream, context.nowMs);
+  if (message !== null) recordMessage(stream, message, id);
   const trimmed = options.trim === null ? 0 : stream.trim(options.trim);
   keepCollection(context, keyName, entry, stream);
   if (trimmed > 0) context.db.notice(keyName, "xtrim");
   answerId(reply, id);
+}
+
+function messageOf({ idempotency }: TrimOptions, fields: readonly string[]): Message | null {
+  return (
+    idempotency && { producer: idempotency.producer, messageId: idempotency.messageId ?? contentIdOf(fields) }
+  );
 }
 
 /** The ID of a new entry; below `next`, the lowest that is free, when the client asks for one that is not. */

@@ -15,6 +15,7 @@ import { findCollection, keepCollection, type TypedEntry } from "../typed-entry.
 import { removesPending } from "../costs/streams.ts";
 import { changesKeys } from "../costs/values.ts";
 import { consumerOf } from "./consumers.ts";
+import { newStream } from "./idempotency.ts";
 import { parseId, parseIdOrEdge } from "./ids.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
@@ -243,7 +244,7 @@ function createGroup(context: DataContext, args: readonly string[]): void {
   if (args.length > 8) return reply.error(errorFor.subcommandSyntax(args[0]!, args[1]!));
   const id = idText === "$" ? (entry?.value.lastId ?? minStreamId) : parseId(idText);
   if (id === null) return reply.error(errors.streamIdInvalid);
-  const stream = entry?.value ?? new StreamValue();
+  const stream = entry?.value ?? newStream(context);
   if (stream.groups.find({ name }) !== undefined) return reply.error(errors.groupExists);
   stream.addGroup(new StreamGroup(name, id, options.entriesRead));
   keepCollection(context, keyName, entry, stream);

@@ -11,6 +11,7 @@ import {
   type StreamId,
 } from "../../keyspace/collections/stream-id.ts";
 import { errors } from "../../resp/errors.ts";
+import type { ArgumentSpec } from "../command.ts";
 
 const idLengthMax = 127;
 
@@ -83,6 +84,17 @@ export function parseIds(args: readonly string[], at: number): StreamId[] | null
   }
   return ids;
 }
+
+/** `IDS numids id …`, as COMMAND DOCS describes it. */
+export const countedIdsArgument: ArgumentSpec = {
+  name: "ids",
+  type: "block",
+  token: "IDS",
+  arguments: [
+    { name: "numids", type: "integer" },
+    { name: "id", type: "string", multiple: true },
+  ],
+};
 
 /** White space, a sign and digits. */
 const numberPattern = /^[ \t-\r]*([+-]?)([0-9]+)$/;

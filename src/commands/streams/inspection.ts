@@ -3,6 +3,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { signedOf, type Uint64 } from "../../base/numbers/uint64.ts";
 import type { StreamConsumer, StreamGroup } from "../../keyspace/collections/stream-group.ts";
+import { StreamIdempotency } from "../../keyspace/collections/stream-idempotency.ts";
 import { lagOf } from "../../keyspace/collections/stream-progress.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -28,6 +29,8 @@ const stream = {
     ["6.0.0", "Knows `FULL`."],
     ["7.0.0", "Tells what was deleted and added, and how far groups have come."],
     ["7.2.0", "Tells when a consumer last got something."],
+    ["8.6.0", "Tells of idempotent adding, for a stream that uses it."],
+    ["8.8.0", "With `FULL`, tells how many entries `XNACK` has released, for a stream that has any."],
   ],
   group: "stream",
   complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",
@@ -50,14 +53,14 @@ const stream = {
   run(context, args) {
     const entry = findStream(context, args);
     if (entry === null) return;
-    if (args.length === 3) return answerStream(context.reply, entry);
+    if (args.length === 3) return answerStream(context, entry);
     const isSound =
       args[3]!.toLowerCase() === "full" &&
       (args.length === 4 || (args.length === 6 && args[4]!.toLowerCase() === "count"));
     if (!isSound) return context.reply.error(errorFor.subcommandSyntax(args[0]!, args[1]!));
     const count = args.length === 4 ? shownDefault : parseInteger(args[5]!);
     if (count === null) return context.reply.error(errors.notAnInteger);
-    answerAll(context.reply, entry, count < 0 ? shownDefault : count);
+    answerAll(context, entry, count < 0 ? shownDefault : count);
   },
 } as const satisfies DataCommand;
 
@@ -151,6 +154,8 @@ export const streamInspectionCommands: readonly Command[] = [xinfo];
 
 /** How many entries of each list XINFO STREAM FULL shows. */
 const shownDefault = 10;
+/** See keyspace/collections/visits.ts. */
+const visitsPerExpiredRecord = 15;
 
 /** null after an error was answered. */
 function findStream(context: DataContext, args: readonly string[]): StreamValue | null {
@@ -159,9 +164,11 @@ function findStream(context: DataContext, args: readonly string[]): StreamValue 
   return entry?.value ?? null;
 }
 
-function answerStream(reply: Reply, value: StreamValue): void {
-  reply.map(10);
+function answerStream({ reply, nowMs }: DataContext, value: StreamValue): void {
+  const hasRedis8Fields = value.idempotency !== null;
+  reply.map(hasRedis8Fields ? 16 : 10);
   answerCounters(reply, value);
+  if (hasRedis8Fields) answerIdempotency(reply, value, nowMs);
   answerNumber(reply, "groups", value.groups.size);
   for (const name of ["first-entry", "last-entry"]) {
     reply.bulk(name);
@@ -173,25 +180,28 @@ function answerStream(reply: Reply, value: StreamValue): void {
 }
 
 /** Up to `count` of each list, or all with 0. */
-function answerAll(reply: Reply, value: StreamValue, count: number | bigint): void {
-  reply.map(9);
+function answerAll({ reply, nowMs }: DataContext, value: StreamValue, count: number | bigint): void {
+  const hasRedis8Fields = value.idempotency !== null || value.hasReleasedEntries;
+  reply.map(hasRedis8Fields ? 15 : 9);
   answerCounters(reply, value);
+  if (hasRedis8Fields) answerIdempotency(reply, value, nowMs);
   reply.bulk("entries");
   answerEntries(reply, take(value.entries(), count));
   reply.bulk("groups");
   reply.array(value.groups.size);
   for (const group of value.groups.from()) {
-    reply.map(7);
+    reply.map(hasRedis8Fields ? 8 : 7);
     answerText(reply, "name", group.name);
     answerProgress(reply, value, group);
     answerNumber(reply, "pel-count", group.pending.size);
+    if (hasRedis8Fields) answerNumber(reply, "nacked-count", group.releasedCount);
     reply.bulk("pending");
     const pending = take(group.pending.from(), count);
     reply.array(pending.length);
     for (const entry of pending) {
       reply.array(4);
       answerId(reply, entry);
-      reply.bulk(entry.consumer.name);
+      reply.bulk(entry.consumer?.name ?? "");
       reply.integer(entry.deliveredMs);
       reply.integer(signedOf(entry.deliveryCount));
     }
@@ -230,6 +240,19 @@ function answerCounters(reply: Reply, value: StreamValue): void {
   answerNumber(reply, "entries-added", value.entriesAdded);
   reply.bulk("recorded-first-entry-id");
   answerId(reply, value.firstId);
+}
+
+/** Six fields. Streams that use nothing of Redis 8 leave them out, because clients such as go-redis fail on fields that they do not know. */
+function answerIdempotency(reply: Reply, value: StreamValue, nowMs: number): void {
+  const state = value.idempotency ?? new StreamIdempotency();
+  const { producers, records } = state.liveCounts(nowMs);
+  value.addVisits((state.recordCount - records) * visitsPerExpiredRecord);
+  answerNumber(reply, "idmp-duration", state.seconds);
+  answerNumber(reply, "idmp-maxsize", state.recordsMax);
+  answerNumber(reply, "pids-tracked", producers);
+  answerNumber(reply, "iids-tracked", records);
+  answerNumber(reply, "iids-added", state.addedCount);
+  answerNumber(reply, "iids-duplicates", state.duplicateCount);
 }
 
 /** Three fields. */

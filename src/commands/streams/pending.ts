@@ -150,8 +150,8 @@ function answerPending({ reply, nowMs }: DataContext, found: StreamGroup, filter
   for (const entry of entries) {
     reply.array(4);
     answerId(reply, entry);
-    reply.bulk(entry.consumer.name);
-    reply.integer(wideInteger(Math.max(0, nowMs - entry.deliveredMs)));
+    reply.bulk(entry.consumer?.name ?? "");
+    reply.integer(entry.consumer === null ? -1 : wideInteger(Math.max(0, nowMs - entry.deliveredMs)));
     reply.integer(signedOf(entry.deliveryCount));
   }
 }
@@ -163,6 +163,6 @@ function* matching(
 ): Generator<PendingEntry, void, void> {
   for (const entry of entries) {
     if (compareIds(entry, to) > 0) return;
-    if (minIdleMs === 0 || nowMs - entry.deliveredMs >= minIdleMs) yield entry;
+    if (minIdleMs === 0 || entry.consumer === null || nowMs - entry.deliveredMs >= minIdleMs) yield entry;
   }
 }

@@ -1,7 +1,9 @@
 // The arguments of XREAD and XREADGROUP: options, then the keys of streams, then an ID for each.
 
 import { int64Max, parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { streamErrors } from "../../resp/stream-errors.ts";
 import type { DataContext } from "../context.ts";
 
 export interface ReadOptions {
@@ -9,6 +11,8 @@ export interface ReadOptions {
   readonly count: number | bigint;
   /** How long to wait for entries, 0 = for ever; null = not at all. */
   readonly blockMs: number | bigint | null;
+  /** Pending entries that have been idle for so long are claimed first; null = none are. */
+  readonly claimIdleMs: number | null;
   /** null for XREAD. */
   readonly group: { readonly name: string; readonly consumer: string } | null;
   /** Entries are not pending after they were delivered. */
@@ -22,11 +26,12 @@ export interface ReadOptions {
 export function readReadOptions(
   args: readonly string[],
   command: "xread" | "xreadgroup",
-  { nowMs, isForScript }: Pick<DataContext, "nowMs" | "isForScript">,
+  { keyspace, nowMs, isForScript }: Pick<DataContext, "keyspace" | "nowMs" | "isForScript">,
 ): ReadOptions | string {
   let count: number | bigint = 0;
   let blockMs: number | bigint | null = null;
   let group: ReadOptions["group"] = null;
+  let claimIdleMs: number | null = null;
   let isNoAck = false;
   for (let at = 1; at < args.length; at++) {
     const option = args[at]!.toLowerCase();
@@ -47,11 +52,18 @@ export function readReadOptions(
       if (given.length % 2 !== 0) return errorFor.streamsUnbalanced(command, command === "xread" ? "$" : ">");
       if (command === "xreadgroup" && group === null) return errors.readGroupMissing;
       const keys = given.slice(0, given.length / 2);
-      return { count, blockMs, group, isNoAck, keys, ids: given.slice(keys.length) };
+      return { count, blockMs, claimIdleMs, group, isNoAck, keys, ids: given.slice(keys.length) };
     } else if (option === "group" && at + 2 < args.length) {
       if (command === "xread") return errors.readGroupOnly;
       group = { name: args[at + 1]!, consumer: args[at + 2]! };
       at += 2;
+    } else if (option === "claim" && value !== undefined && keyspace.level >= redis8Level) {
+      if (command === "xread") return streamErrors.claimWithoutGroup;
+      const read = parseInteger(value);
+      if (read === null) return streamErrors.claimIdleNotAnInteger;
+      if (read < 0) return streamErrors.claimIdleNegative;
+      claimIdleMs = Number(read);
+      at += 1;
     } else if (option === "noack") {
       if (command === "xread") return errors.readNoAckOnly;
       isNoAck = true;

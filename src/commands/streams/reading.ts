@@ -1,31 +1,37 @@
 // Entries of several streams behind the last that a client has seen: XREAD, and XREADGROUP for one of a group.
 
-import { addToUint64 } from "../../base/numbers/uint64.ts";
-import { collectionsLevel } from "../../base/version.ts";
-import {
-  type StreamConsumer,
-  type StreamGroup,
-  PendingEntry,
-} from "../../keyspace/collections/stream-group.ts";
+import { signedOf } from "../../base/numbers/uint64.ts";
+import { collectionsLevel, redis8Level } from "../../base/version.ts";
+import type { StreamGroup } from "../../keyspace/collections/stream-group.ts";
 import {
   compareIds,
   idAfter,
+  idBefore,
   maxStreamId,
   minStreamId,
   type StreamId,
 } from "../../keyspace/collections/stream-id.ts";
-import { advanceTo } from "../../keyspace/collections/stream-progress.ts";
-import { type StreamEntry, StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { Claim } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { streamErrors } from "../../resp/stream-errors.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { nobody } from "../execution.ts";
 import { readCollection } from "../typed-entry.ts";
 import { deadlineAfter } from "../waiting/timeout.ts";
+import { wideInteger } from "../wide-integer.ts";
 import { readsStreams } from "../costs/streams.ts";
 import { consumerOf } from "./consumers.ts";
-import { answerEntry, answerId, take } from "./entry-reply.ts";
+import {
+  claimAndDeliver,
+  deliver,
+  deliverAgain,
+  type DeliveredEntry,
+  earliestDeliveryMs,
+} from "./delivery.ts";
+import { answerId, take } from "./entry-reply.ts";
 import { parseId } from "./ids.ts";
 import {
   hasBlock,
@@ -89,6 +95,7 @@ const xreadgroup = {
     },
     count,
     milliseconds,
+    { name: "min-idle-time", type: "integer", token: "CLAIM", since: "8.4.0", optional: true },
     { name: "noack", type: "pure-token", token: "NOACK", optional: true },
     streams,
   ],
@@ -106,14 +113,10 @@ function keysBehindStreams(startFrom: number): KeySpec {
   };
 }
 
-/** What one stream has for the client; without fields, an entry that was deleted. */
+/** What one stream has for the client. */
 interface Found {
   readonly key: string;
-  readonly entries: readonly (StreamEntry | DeletedEntry)[];
-}
-
-interface DeletedEntry extends StreamId {
-  readonly fields: null;
+  readonly entries: readonly DeliveredEntry[];
 }
 
 function readEntries(context: DataContext, args: readonly string[]): void {
@@ -126,7 +129,7 @@ function readEntries(context: DataContext, args: readonly string[]): void {
     if (entry === null) return;
     const text = options.ids[at]!;
     if (text === ">") return reply.error(errors.readUndeliveredWithoutGroup);
-    const id = text === "$" ? (entry?.value.lastId ?? minStreamId) : parseId(text);
+    const id = lastSeenId(text, entry?.value, context.keyspace.level);
     if (id === null) return reply.error(errors.streamIdInvalid);
     lastIds.push(id);
   }
@@ -145,6 +148,14 @@ function readEntries(context: DataContext, args: readonly string[]): void {
   waitForEntries(context, options, resolved);
 }
 
+/** The ID behind which XREAD begins: with `$` the last one, with `+` the one before the last entry. Null when `text` is none. */
+function lastSeenId(text: string, stream: StreamValue | undefined, level: number): StreamId | null {
+  if (text === "$") return stream?.lastId ?? minStreamId;
+  if (text !== "+" || level < redis8Level) return parseId(text);
+  const [last] = stream === undefined ? [] : take(stream.entriesBackwards(), 1);
+  return (last && idBefore(last)) ?? minStreamId;
+}
+
 function readAsConsumer(context: DataContext, args: readonly string[]): void {
   const { reply } = context;
   const options = readReadOptions(args, "xreadgroup", context);
@@ -152,6 +163,7 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
   const readers = readersOf(context, options);
   if (readers === null) return;
   const found: Found[] = [];
+  let { claimIdleMs } = options;
   for (const reader of readers) {
     const { key, lastId, group } = reader;
     // Redis looks the key up again, and counts that.
@@ -159,14 +171,31 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     if (entry === undefined || entry === null) continue;
     const consumer = consumerOf(context, key, group, options.group?.consumer ?? "");
     const isHistory = compareIds(lastId, maxStreamId) !== 0;
-    const entries = isHistory
-      ? deliverAgain(entry.value, consumer, { lastId, count: options.count, nowMs: context.nowMs })
-      : deliver(entry.value, group, { consumer, options, nowMs: context.nowMs });
+    const to = { stream: entry.value, group, consumer };
+    // As in Redis, CLAIM no longer counts from the first stream on whose history is read.
+    if (isHistory) claimIdleMs = null;
+    let entries: readonly DeliveredEntry[];
+    if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
+    else if (claimIdleMs === null) entries = deliver(context, to, options);
+    else entries = claimAndDeliver(context, to, options, claimIdleMs);
     if (isHistory || entries.length > 0 || !context.isRetried) context.db.changed(entry);
     if (isHistory || entries.length > 0) found.push({ key, entries });
   }
   if (found.length > 0 || !mayWait(context, options)) answerFound(reply, found);
-  else waitForEntries(context, options, args);
+  else
+    waitForEntries(
+      context,
+      options,
+      args,
+      claimIdleMs === null ? undefined : nextClaim(readers, claimIdleMs),
+    );
+}
+
+function nextClaim(readers: readonly GroupReader[], idleMs: number): Claim {
+  let deliveredMs = Infinity;
+  for (const { stream, group } of readers)
+    deliveredMs = Math.min(deliveredMs, earliestDeliveryMs(stream, group));
+  return { idleMs, atMs: deliveredMs + idleMs };
 }
 
 /**
@@ -182,14 +211,16 @@ function waitForEntries(
   context: DataContext,
   { keys, blockMs, group }: ReadOptions,
   args: readonly string[],
+  claim?: Claim,
 ): void {
   const deadlineMs = deadlineAfter(Number(blockMs), context.nowMs);
   const timeout = { at: placeOfBlock(args) + 1, unitMs: 1 };
-  context.waitFor({ type: "stream", keys, deadlineMs, args, timeout, group: group?.name ?? null });
+  context.waitFor({ type: "stream", keys, deadlineMs, args, timeout, group: group?.name ?? null }, claim);
 }
 
 interface GroupReader {
   readonly key: string;
+  readonly stream: StreamValue;
   readonly group: StreamGroup;
   /** The highest of all for entries that were not delivered yet. */
   readonly lastId: StreamId;
@@ -206,58 +237,17 @@ function readersOf(context: DataContext, { keys, ids, group }: ReadOptions): Gro
     const found = entry?.value.groups.find({ name });
     const text = ids[at]!;
     const lastId = text === ">" ? maxStreamId : parseId(text);
-    if (found !== undefined && text !== "$" && lastId !== null) {
-      readers.push({ key, group: found, lastId });
+    if (entry !== undefined && found !== undefined && text !== "$" && lastId !== null) {
+      readers.push({ key, stream: entry.value, group: found, lastId });
       continue;
     }
     if (found === undefined) reply.error(errorFor.noSuchGroupToRead(key, name));
+    else if (text === "+" && context.keyspace.level >= redis8Level)
+      reply.error(streamErrors.lastEntryInGroup);
     else reply.error(text === "$" ? errors.readNewestInGroup : errors.streamIdInvalid);
     return null;
   }
   return readers;
-}
-
-/** The entries that nobody in the group has got yet; they are pending from now on. */
-function deliver(
-  stream: StreamValue,
-  group: StreamGroup,
-  to: { readonly consumer: StreamConsumer; readonly options: ReadOptions; readonly nowMs: number },
-): StreamEntry[] {
-  const { consumer, options, nowMs } = to;
-  const from = idAfter(group.lastId);
-  const entries = from === null ? [] : take(stream.entries(from), options.count);
-  for (const entry of entries) {
-    advanceTo(stream, group, entry);
-    if (options.isNoAck) continue;
-    consumer.activeMs = nowMs;
-    // XGROUP SETID may have taken the group back to before what it had read.
-    const pending = group.pending.find(entry);
-    if (pending === undefined) {
-      group.addPending(new PendingEntry(entry, consumer, nowMs, 1));
-      continue;
-    }
-    group.assign(pending, consumer);
-    pending.deliveredMs = nowMs;
-    pending.deliveryCount = 1;
-  }
-  return entries;
-}
-
-/** The entries that are pending with the consumer. */
-function deliverAgain(
-  stream: StreamValue,
-  consumer: StreamConsumer,
-  options: { readonly lastId: StreamId; readonly count: number | bigint; readonly nowMs: number },
-): (StreamEntry | DeletedEntry)[] {
-  const from = idAfter(options.lastId);
-  const pending = from === null ? [] : take(consumer.pending.from(from), options.count);
-  return pending.map((entry) => {
-    const found = stream.find(entry);
-    if (found === undefined) return { ms: entry.ms, seq: entry.seq, fields: null };
-    entry.deliveredMs = options.nowMs;
-    entry.deliveryCount = addToUint64(entry.deliveryCount, 1);
-    return found;
-  });
 }
 
 /** Without anything found it is nil, as when the time to wait is over. */
@@ -269,18 +259,18 @@ function answerFound(reply: Reply, found: readonly Found[]): void {
     if (reply.protocol === 2) reply.array(2);
     reply.bulk(key);
     reply.array(entries.length);
-    for (const entry of entries) {
-      if (hasFields(entry)) {
-        answerEntry(reply, entry);
-        continue;
-      }
-      reply.array(2);
-      answerId(reply, entry);
-      reply.nilArray();
-    }
+    for (const entry of entries) answerDelivered(reply, entry);
   }
 }
 
-function hasFields(entry: StreamEntry | DeletedEntry): entry is StreamEntry {
-  return entry.fields !== null;
+function answerDelivered(reply: Reply, entry: DeliveredEntry): void {
+  const { fields, earlier } = entry;
+  reply.array(earlier === undefined ? 2 : 4);
+  answerId(reply, entry);
+  if (fields === null) return reply.nilArray();
+  reply.array(fields.length);
+  for (const text of fields) reply.bulk(text);
+  if (earlier === undefined) return;
+  reply.integer(wideInteger(earlier.idleMs));
+  reply.integer(signedOf(earlier.deliveryCount));
 }

@@ -1,14 +1,22 @@
 // The options of XADD and XTRIM, which share how to trim.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
 import type { StreamId } from "../../keyspace/collections/stream-id.ts";
+import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
 import type { StreamTrim } from "../../keyspace/collections/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
+import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
 import type { ArgumentSpec } from "../command.ts";
+import type { DataContext } from "../context.ts";
 import { type OpenId, parseId, parseOpenId } from "./ids.ts";
+import { isPolicy } from "./reference-policy.ts";
 
-/** How many entries an approximate trimming removes at most when the client does not say: 100 full nodes. */
-const limitDefault = 10_000;
+/** An approximate trimming removes at most so many full nodes when the client gives no limit, and at most so many entries. */
+const limitNodes = 100;
+const limitDefaultMax = 1_000_000;
+/** The same where nodes have no limit on their entries. */
+const limitOfUnlimitedNodes = 10_000;
 
 export const trimArguments: readonly ArgumentSpec[] = [
   {
@@ -38,6 +46,7 @@ export interface TrimOptions {
   readonly createsKey: boolean;
   /** That XADD is to use; null for one that is made here. */
   readonly id: OpenId | null;
+  readonly idempotency: IdempotencyOption | null;
   /** Where the options end, the ID included. */
   readonly end: number;
 }
@@ -48,10 +57,25 @@ interface Strategy {
   readonly end: number;
 }
 
+/** IDMP, or IDMPAUTO, which has no message ID. */
+interface IdempotencyOption {
+  readonly producer: string;
+  readonly messageId: string | null;
+}
+
+type TrimContext = Pick<DataContext, "keyspace" | "isImported">;
+
 /** The options from `args[2]` on; or the text of the error to answer. */
-export function readTrimOptions(args: readonly string[], command: "xadd" | "xtrim"): TrimOptions | string {
+export function readTrimOptions(
+  args: readonly string[],
+  command: "xadd" | "xtrim",
+  context: TrimContext,
+): TrimOptions | string {
+  const hasRedis8Options = context.keyspace.level >= redis8Level;
   let strategy: Strategy | null = null;
   let limit: number | bigint | null = null;
+  let policy: ReferencePolicy | null = null;
+  let idempotency: IdempotencyOption | null = null;
   let createsKey = true;
   let id: OpenId | null = null;
   let at = 2;
@@ -71,18 +95,29 @@ export function readTrimOptions(args: readonly string[], command: "xadd" | "xtri
       limit = parseInteger(args[++at]!);
       if (limit === null) return errors.notAnInteger;
       if (limit < 0) return errors.trimLimitNegative;
+    } else if (hasRedis8Options && policy === null && isPolicy(option)) {
+      policy = option;
     } else if (command === "xtrim") {
       return errors.syntax;
     } else if (option === "nomkstream") {
       createsKey = false;
+    } else if (
+      hasRedis8Options &&
+      ((option === "idmpauto" && hasMore) || (option === "idmp" && at + 2 < args.length))
+    ) {
+      if (idempotency !== null) return streamErrors.idempotencyTwice;
+      idempotency = { producer: args[++at]!, messageId: option === "idmp" ? args[++at]! : null };
+      if (idempotency.producer === "") return streamErrorFor.idempotencyProducerEmpty(option.toUpperCase());
+      if (idempotency.messageId === "") return streamErrors.idempotencyMessageEmpty;
     } else {
       id = parseOpenId(word);
       if (id === null) return errors.streamIdInvalid;
+      if (idempotency !== null && !context.isImported) return streamErrors.idempotencyWithId;
       break;
     }
   }
-  const trim = trimOf(strategy, limit, command);
-  return typeof trim === "string" ? trim : { trim, createsKey, id, end: at + 1 };
+  const trim = trimOf({ strategy, limit, policy }, command, context);
+  return typeof trim === "string" ? trim : { trim, createsKey, id, idempotency, end: at + 1 };
 }
 
 function readStrategy(args: readonly string[], from: number): Strategy | string {
@@ -99,17 +134,29 @@ function readStrategy(args: readonly string[], from: number): Strategy | string 
   return length < 0 ? errors.trimMaxLengthNegative : { threshold: length, isApproximate, end: at + 1 };
 }
 
+interface GivenTrim {
+  readonly strategy: Strategy | null;
+  readonly limit: number | bigint | null;
+  readonly policy: ReferencePolicy | null;
+}
+
 function trimOf(
-  strategy: Strategy | null,
-  limit: number | bigint | null,
+  given: GivenTrim,
   command: "xadd" | "xtrim",
+  { keyspace, isImported }: TrimContext,
 ): StreamTrim | string | null {
+  const { strategy } = given;
+  // Redis logs an approximate trimming as the exact one that it came to, and leaves LIMIT in it.
+  const limit = isImported && keyspace.level >= redis8Level ? null : given.limit;
   if (strategy === null) {
     if (limit !== null && limit !== 0) return errors.trimLimitAlone;
     if (command === "xtrim") return errors.trimWithoutStrategy;
     return limit === null ? null : errors.trimLimitExact;
   }
   const { threshold, isApproximate } = strategy;
-  if (!isApproximate && limit !== null) return errors.trimLimitExact;
-  return { threshold, isApproximate, limit: isApproximate ? (limit ?? limitDefault) : 0 };
+  const policy = given.policy ?? "keepref";
+  if (!isApproximate)
+    return limit === null ? { threshold, isApproximate, limit: 0, policy } : errors.trimLimitExact;
+  const limitDefault = Math.min(limitNodes * keyspace.streamSettings.nodeEntriesMax, limitDefaultMax);
+  return { threshold, isApproximate, limit: limit ?? (limitDefault || limitOfUnlimitedNodes), policy };
 }

@@ -5,15 +5,17 @@ import { redis8Level } from "../../base/version.ts";
 import { compareIds } from "../../keyspace/collections/stream-id.ts";
 import { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import { type Value, valueType } from "../../keyspace/value.ts";
-import type { Wait } from "../../keyspace/waiters.ts";
+import type { Wait, Waiter } from "../../keyspace/waiters.ts";
 
 /** `value` is what one of the keys holds now, undefined when it is gone. O(log groups). */
-export function mayHaveNews({ type, group }: Wait, value: Value | undefined): boolean {
+export function mayHaveNews({ wait: { type, group }, claim }: Waiter, value: Value | undefined): boolean {
   // A consumer is told that its group is gone.
   if (value === undefined || valueType(value) !== type) return group !== null;
   if (group === null || !(value instanceof StreamValue)) return true;
   const found = value.groups.find({ name: group });
-  return found === undefined || compareIds(found.lastId, value.lastId) < 0;
+  if (found === undefined || compareIds(found.lastId, value.lastId) < 0) return true;
+  const idlest = found.byDelivery.first;
+  return claim !== null && idlest !== undefined && idlest.deliveredMs + claim.idleMs < claim.atMs;
 }
 
 /**

@@ -32,3 +32,8 @@ export const fieldExpiryBytes = 250;
 export const streamBytes = 600;
 export const streamReaderBytes = 400;
 export const pendingEntryBytes = 120;
+
+/** From feature level 10 on: a stream's idempotency state when it is empty; a producer beside its name; a record beside its message ID. */
+export const idempotencyBytes = 300;
+export const streamProducerBytes = 300;
+export const idempotencyRecordBytes = 150;

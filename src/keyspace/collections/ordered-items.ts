@@ -94,6 +94,7 @@ export class OrderedItems<Key, Item extends Key> {
     assert(place < row.length && this.#compare(row[place]!, key) === 0, "an item in its place");
     const item = row[place]!;
     if (place === row.length - 1) row.pop();
+    else if (place === 0) row.shift();
     else row.splice(place, 1);
     if (row.length === 0) this.#rows.splice(rowIndex, 1);
     else if (row.length < rowLengthMax / 4) this.#joinWithNext(rowIndex);

@@ -9,14 +9,19 @@
 //     group.pending.from()                              each entry's ms and seq, deliveredMs, deliveryCount
 //     group.consumers.from()                            each consumer's name, seenMs, activeMs
 //       consumer.pending.from()                         each entry's ms and seq
+//     group.byDelivery.from()                           begins with the group.releasedCount entries that have no consumer
+//   stream.idempotency                                  seconds, recordsMax, counters, and the records of each producer
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import { type Uint64, uint64FromHalves } from "../../base/numbers/uint64.ts";
+import { redis8Level } from "../../base/version.ts";
 import { more, type PartReader, type PartSteps } from "./collection.ts";
 import { OrderedItems } from "./ordered-items.ts";
 import { PendingEntry, StreamConsumer, StreamGroup } from "./stream-group.ts";
 import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";
+import { StreamIdempotency } from "./stream-idempotency.ts";
 import { StreamNode } from "./stream-node.ts";
+import { isIdempotencyWindow } from "./stream-settings.ts";
 import { StreamValue } from "./stream-value.ts";
 
 /** What stands behind the nodes. Files of Redis before 7.0 do not have the last two. */
@@ -76,10 +81,10 @@ export class StreamBuilder {
   }
 
   /** An entry that is pending in the last group. */
-  addPending(id: StreamId, deliveredMs: number, deliveryCount: Uint64): void {
+  addPending(id: StreamId, deliveredMs: number, deliveryCount: Uint64, rank = 0): void {
     if (this.#unassigned.find(id) !== undefined) throw this.#damage("an entry is pending twice");
     this.#checkTime(deliveredMs);
-    this.#unassigned.add({ ms: id.ms, seq: id.seq, deliveredMs, deliveryCount });
+    this.#unassigned.add({ ms: id.ms, seq: id.seq, deliveredMs, deliveryCount, rank });
   }
 
   /** A consumer of the last group. `activeMs` is -1 when it never got anything; before 7.2 Redis wrote only `seenMs`. */
@@ -94,26 +99,44 @@ export class StreamBuilder {
     this.#consumer = consumer;
   }
 
-  /** What is assigned next goes to this consumer of the last group, which is made when it is not there. */
-  resumeConsumer(name: string): void {
-    const found = this.#group?.consumers.find({ name });
-    if (found === undefined) this.addConsumer(name, 0, -1);
-    else this.#consumer = found;
-  }
-
   /** The entry `id`, which is pending in the last group, is so with its last consumer. */
   assignPending(id: StreamId): void {
-    const delivery = this.#unassigned.find(id);
-    if (delivery === undefined || this.#group === null || this.#consumer === null)
-      throw this.#damage("a consumer has an entry that is not pending, or another's");
-    this.#unassigned.delete(id);
-    const { deliveredMs, deliveryCount } = delivery;
-    this.#group.addPending(new PendingEntry(id, this.#consumer, deliveredMs, deliveryCount));
+    if (this.#consumer === null) throw this.#damage("a pending entry is assigned without a consumer");
+    const { group, delivery } = this.#takeUnassigned(id);
+    const entry = new PendingEntry(id, this.#consumer, delivery.deliveredMs, delivery.deliveryCount);
+    entry.rank = delivery.rank;
+    group.addPending(entry);
+  }
+
+  /** The entry `id`, which is pending in the last group, has no consumer. Without a `rank` it is the one released last. */
+  releasePending(id: StreamId, rank?: number): void {
+    const { group, delivery } = this.#takeUnassigned(id);
+    if (rank === undefined) {
+      group.assign(id, null, 0, redis8Level).deliveryCount = delivery.deliveryCount;
+      return;
+    }
+    const entry = new PendingEntry(id, null, 0, delivery.deliveryCount);
+    entry.rank = rank;
+    group.addPending(entry);
+  }
+
+  /** Gives the stream idempotency state, to which the caller adds records and counters. */
+  addIdempotency(seconds: number, recordsMax: number): StreamIdempotency {
+    if (!isIdempotencyWindow(seconds, recordsMax))
+      throw this.#damage("the duration or size for idempotency records is out of range");
+    this.#stream.idempotency = new StreamIdempotency(seconds, recordsMax);
+    return this.#stream.idempotency;
   }
 
   finish(): StreamValue {
     this.#endGroup();
     return this.#stream;
+  }
+
+  #takeUnassigned(id: StreamId): { readonly group: StreamGroup; readonly delivery: Delivery } {
+    if (this.#unassigned.find(id) === undefined || this.#group === null)
+      throw this.#damage("a consumer has an entry that is not pending, or another's");
+    return { group: this.#group, delivery: this.#unassigned.delete(id) };
   }
 
   /** A file of Redis may say anything; no command makes other times than these, and no snapshot could hold them. */
@@ -130,12 +153,13 @@ export class StreamBuilder {
 interface Delivery extends StreamId {
   readonly deliveredMs: number;
   readonly deliveryCount: Uint64;
+  readonly rank: number;
 }
 
 const { MAX_SAFE_INTEGER } = Number;
 
-/** What `StreamValue.write` has written. */
-export function* readStream(from: PartReader): PartSteps<StreamValue> {
+/** What `StreamValue.write` has written; `isExtended` as the stream was. */
+export function* readStream(from: PartReader, isExtended = false): PartSteps<StreamValue> {
   let reader = from;
   const builder = new StreamBuilder((finding) => reader.damage(finding));
   for (let left = countFrom(reader); left > 0; left--) {
@@ -153,13 +177,14 @@ export function* readStream(from: PartReader): PartSteps<StreamValue> {
   });
   for (let left = countFrom(reader); left > 0; left--) {
     reader = yield* more(reader);
-    reader = yield* readGroup(reader, builder);
+    reader = yield* readGroup(reader, builder, isExtended);
   }
+  if (isExtended) yield* readIdempotency(reader, builder);
   return builder.finish();
 }
 
 /** Gives the reader to go on with. */
-function* readGroup(from: PartReader, builder: StreamBuilder): PartSteps<PartReader> {
+function* readGroup(from: PartReader, builder: StreamBuilder, isExtended: boolean): PartSteps<PartReader> {
   let reader = from;
   const name = reader.text();
   const lastId = readId(reader);
@@ -170,7 +195,11 @@ function* readGroup(from: PartReader, builder: StreamBuilder): PartSteps<PartRea
     reader = yield* more(reader);
     const id = readId(reader);
     const deliveredMs = timeFrom(reader);
-    builder.addPending(id, deliveredMs, readUint64(reader));
+    const deliveryCount = readUint64(reader);
+    const rank = isExtended ? countFrom(reader) : 0;
+    builder.addPending(id, deliveredMs, deliveryCount, rank);
+    if (isExtended && reader.integer("whether an entry is released", 0, 1) === 1)
+      builder.releasePending(id, rank);
   }
   reader = yield* more(reader);
   for (let consumers = countFrom(reader); consumers > 0; consumers--) {
@@ -184,6 +213,24 @@ function* readGroup(from: PartReader, builder: StreamBuilder): PartSteps<PartRea
     }
   }
   return reader;
+}
+
+function* readIdempotency(from: PartReader, builder: StreamBuilder): PartSteps<void> {
+  let reader = yield* more(from);
+  const seconds = countFrom(reader);
+  if (seconds === 0) return;
+  const state = builder.addIdempotency(seconds, countFrom(reader));
+  const addedCount = readUint64(reader);
+  state.duplicateCount = readUint64(reader);
+  for (let producers = countFrom(reader); producers > 0; producers--) {
+    reader = yield* more(reader);
+    const name = reader.text();
+    for (let left = countFrom(reader); left > 0; left--) {
+      reader = yield* more(reader);
+      state.add(name, reader.text(), readId(reader));
+    }
+  }
+  state.addedCount = addedCount;
 }
 
 function countFrom(reader: PartReader): number {

@@ -1,9 +1,10 @@
 // The consumer groups of a stream: what each has been given, and which of it none of its consumers has acknowledged yet.
 
 import type { Uint64 } from "../../base/numbers/uint64.ts";
+import { redis8Level } from "../../base/version.ts";
 import { pendingEntryBytes, streamReaderBytes } from "./data-size.ts";
 import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
-import { compareIds, type StreamId } from "./stream-id.ts";
+import { compareIds, maxStreamId, type StreamId } from "./stream-id.ts";
 
 export interface Named {
   readonly name: string;
@@ -19,18 +20,34 @@ export function compareNames(a: Named, b: Named): number {
 export class PendingEntry implements StreamId {
   readonly ms: Uint64;
   readonly seq: Uint64;
-  consumer: StreamConsumer;
-  /** Milliseconds since 1970. */
+  /** Null after XNACK has released it. Only its group changes this, `deliveredMs` and `rank`. */
+  consumer: StreamConsumer | null;
+  /** Milliseconds since 1970; 0 while it is released. */
   deliveredMs: number;
   deliveryCount: Uint64;
+  /** Orders the entries that were delivered in the same millisecond, and the released ones, where their IDs do not. */
+  rank = 0;
 
-  constructor(id: StreamId, consumer: StreamConsumer, deliveredMs: number, deliveryCount: Uint64) {
+  constructor(id: StreamId, consumer: StreamConsumer | null, deliveredMs: number, deliveryCount: Uint64) {
     this.ms = id.ms;
     this.seq = id.seq;
     this.consumer = consumer;
     this.deliveredMs = deliveredMs;
     this.deliveryCount = deliveryCount;
   }
+}
+
+type Delivery = Pick<PendingEntry, "ms" | "seq" | "consumer" | "deliveredMs" | "rank">;
+
+/** Released entries come first, then those that have been idle longest. */
+function compareDeliveries(a: Delivery, b: Delivery): number {
+  return compareTimes(a, b) || a.rank - b.rank || compareIds(a, b);
+}
+
+function compareTimes(a: Delivery, b: Delivery): number {
+  if (a.consumer === null || b.consumer === null)
+    return Number(a.consumer !== null) - Number(b.consumer !== null);
+  return a.deliveredMs - b.deliveredMs;
 }
 
 /** Whoever reads from a group under a name of its own. */
@@ -61,6 +78,9 @@ export class StreamGroup implements Named {
   /** How many entries were ever added up to `lastId`; null when that cannot be told. */
   entriesRead: Uint64 | null;
   readonly #pending = new OrderedItems<StreamId, PendingEntry>(compareIds);
+  readonly #byDelivery = new OrderedItems<Delivery, PendingEntry>(compareDeliveries);
+  #releasedCount = 0;
+  #rankedCount = 0;
   readonly #consumers = new OrderedItems<Named, StreamConsumer>(compareNames);
   #dataBytes: number;
   /** The size of all groups of its stream; null until it is in one. */
@@ -75,6 +95,21 @@ export class StreamGroup implements Named {
 
   get pending(): ReadonlyItems<StreamId, PendingEntry> {
     return this.#pending;
+  }
+
+  /** The pending entries in the order in which XREADGROUP claims them. */
+  get byDelivery(): ReadonlyItems<Delivery, PendingEntry> {
+    return this.#byDelivery;
+  }
+
+  /** How many pending entries have no consumer. */
+  get releasedCount(): number {
+    return this.#releasedCount;
+  }
+
+  /** Whether it has state that builds below feature level 10 do not know. */
+  get isExtended(): boolean {
+    return this.#releasedCount + this.#rankedCount > 0;
   }
 
   get consumers(): ReadonlyItems<Named, StreamConsumer> {
@@ -102,27 +137,47 @@ export class StreamGroup implements Named {
   addPending(entry: PendingEntry): void {
     this.#pending.add(entry);
     this.#grow(pendingEntryBytes);
-    entry.consumer.pending.add(entry);
+    entry.consumer?.pending.add(entry);
+    this.#link(entry);
   }
 
   /** Takes out an entry that is pending. */
   deletePending(entry: PendingEntry): void {
     this.#pending.delete(entry);
     this.#grow(-pendingEntryBytes);
-    entry.consumer.pending.delete(entry);
+    entry.consumer?.pending.delete(entry);
+    this.#unlink(entry);
   }
 
-  /** Gives a pending entry to `consumer`, who may have it already. */
-  assign(entry: PendingEntry, consumer: StreamConsumer): void {
-    if (entry.consumer === consumer) return;
-    entry.consumer.pending.delete(entry);
-    entry.consumer = consumer;
-    consumer.pending.add(entry);
+  /**
+   * Makes the entry `id` pending with `consumer`, or with nobody, whether it was pending or not. One that was not has a delivery count
+   * of 0. Below feature `level` 10, entries of the same time stay in the order of their IDs.
+   */
+  assign(id: StreamId, consumer: StreamConsumer | null, deliveredMs: number, level: number): PendingEntry {
+    const found = this.#pending.find(id);
+    const entry = found ?? new PendingEntry(id, null, 0, 0);
+    if (found !== undefined) this.#unlink(found);
+    else {
+      this.#pending.add(entry);
+      this.#grow(pendingEntryBytes);
+    }
+    if (entry.consumer !== consumer) {
+      entry.consumer?.pending.delete(entry);
+      consumer?.pending.add(entry);
+      entry.consumer = consumer;
+    }
+    entry.deliveredMs = deliveredMs;
+    entry.rank = level >= redis8Level ? this.#lastRank(entry) : 0;
+    this.#link(entry);
+    return entry;
   }
 
   /** Removes a consumer that is inside, and what is pending with it. */
   deleteConsumer(consumer: StreamConsumer): void {
-    for (const entry of consumer.pending.from()) this.#pending.delete(entry);
+    for (const entry of consumer.pending.from()) {
+      this.#pending.delete(entry);
+      this.#unlink(entry);
+    }
     this.#consumers.delete(consumer);
     this.#grow(-(streamReaderBytes + consumer.name.length + consumer.pending.size * pendingEntryBytes));
   }
@@ -135,10 +190,33 @@ export class StreamGroup implements Named {
       copy.addConsumer(consumer);
     }
     for (const entry of this.pending.from()) {
-      const consumer = copy.consumers.find(entry.consumer)!;
-      copy.addPending(new PendingEntry(entry, consumer, entry.deliveredMs, entry.deliveryCount));
+      const consumer = entry.consumer && copy.consumers.find(entry.consumer)!;
+      const copied = new PendingEntry(entry, consumer, entry.deliveredMs, entry.deliveryCount);
+      copied.rank = entry.rank;
+      copy.addPending(copied);
     }
     return copy;
+  }
+
+  /** The lowest rank that puts `entry`, which is not linked, behind all entries of the same time. */
+  #lastRank(entry: PendingEntry): number {
+    const { consumer, deliveredMs } = entry;
+    const { ms, seq } = maxStreamId;
+    const last = this.#byDelivery.before({ ms, seq, consumer, deliveredMs, rank: Infinity });
+    if (last === undefined || compareTimes(last, entry) !== 0) return 0;
+    return compareIds(entry, last) > 0 ? last.rank : last.rank + 1;
+  }
+
+  #link(entry: PendingEntry): void {
+    this.#byDelivery.add(entry);
+    if (entry.consumer === null) this.#releasedCount++;
+    if (entry.rank > 0) this.#rankedCount++;
+  }
+
+  #unlink(entry: PendingEntry): void {
+    this.#byDelivery.delete(entry);
+    if (entry.consumer === null) this.#releasedCount--;
+    if (entry.rank > 0) this.#rankedCount--;
   }
 
   #grow(bytes: number): void {

@@ -1,4 +1,4 @@
-// A node of a stream: up to a hundred entries in one listpack, whose bytes are those of Redis (t_stream.c).
+// A node of a stream: by default up to a hundred entries in one listpack, whose bytes are those of Redis (t_stream.c).
 //
 //   the fields of the first entry      entries   deleted   count   field …   0
 //   an entry with these fields         flags     ms   seq   value …                         length
@@ -28,11 +28,8 @@ import {
   replaceEntry,
 } from "./listpack.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
+import type { StreamSettings } from "./stream-settings.ts";
 import type { Visits } from "./visits.ts";
-
-/** Redis' stream-node-max-bytes and -entries: the same on all nodes of the cluster, whatever their configuration. */
-const nodeBytesMax = 4096;
-const nodeEntriesMax = 100;
 
 const isDeletedFlag = 1;
 const hasSameFieldsFlag = 2;
@@ -110,10 +107,9 @@ export class StreamNode implements StreamId {
   }
 
   /** Whether another entry, whose texts have `textBytes`, belongs here and not into a new node. */
-  hasRoom(textBytes: number): boolean {
-    return (
-      bytesOfPack(this.#pack) + textBytes < nodeBytesMax && this.size + this.deletedCount < nodeEntriesMax
-    );
+  hasRoom(textBytes: number, { nodeBytesMax, nodeEntriesMax }: StreamSettings): boolean {
+    if (bytesOfPack(this.#pack) + textBytes >= nodeBytesMax) return false;
+    return nodeEntriesMax === 0 || this.size + this.deletedCount < nodeEntriesMax;
   }
 
   /** Gives the room to grow back. */

@@ -10,7 +10,10 @@ import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { emptyRadixTreeSize, radixNodesFor } from "./radix-tree-size.ts";
 import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./stream-group.ts";
 import { compareIds, maxStreamId, minStreamId, type StreamId } from "./stream-id.ts";
+import type { StreamIdempotency } from "./stream-idempotency.ts";
 import { type EntryPlace, StreamNode } from "./stream-node.ts";
+import { type ReferencePolicy, ReferenceWalk } from "./stream-references.ts";
+import { defaultStreamSettings, type StreamSettings } from "./stream-settings.ts";
 import type { Visits } from "./visits.ts";
 
 /** As in Redis. A node, which may be one entry, is a single text in snapshots. */
@@ -34,6 +37,8 @@ export interface StreamTrim {
   readonly isApproximate: boolean;
   /** The most entries to remove; 0 = any number. */
   readonly limit: number | bigint;
+  /** `keepref` when left out. With the others, `isApproximate` only brings the limit. */
+  readonly policy?: ReferencePolicy;
 }
 
 /** A key's value of type stream. */
@@ -46,6 +51,8 @@ export class StreamValue implements Collection {
   maxDeletedId = minStreamId;
   /** How many entries were ever added, or what XSETID has put in its place. */
   entriesAdded: Uint64 = 0;
+  /** Null until idempotent adding is used or configured. */
+  idempotency: StreamIdempotency | null = null;
   readonly #groups = new OrderedItems<Named, StreamGroup>(compareNames);
   readonly #groupsSize: GroupsSize = { bytes: 0 };
   readonly #nodes = new OrderedItems<StreamId, StreamNode>(compareIds);
@@ -65,12 +72,27 @@ export class StreamValue implements Collection {
   }
 
   get dataBytes(): number {
-    return streamBytes + this.#nodesBytes + this.#groupsSize.bytes;
+    return streamBytes + this.#nodesBytes + this.#groupsSize.bytes + (this.idempotency?.dataBytes ?? 0);
   }
 
   /** See visits.ts. */
   get visits(): number {
     return this.#visits.count;
+  }
+
+  /** Counts work on its groups or idempotency records as visits. */
+  addVisits(count: number): void {
+    this.#visits.count += count;
+  }
+
+  /** Whether it has state that builds below feature level 10 do not know. O(groups). */
+  get isExtended(): boolean {
+    return this.idempotency !== null || this.#groups.from().some((group) => group.isExtended);
+  }
+
+  /** Whether a group has pending entries without a consumer. O(groups). */
+  get hasReleasedEntries(): boolean {
+    return this.#groups.from().some((group) => group.releasedCount > 0);
   }
 
   get groups(): ReadonlyItems<Named, StreamGroup> {
@@ -99,10 +121,10 @@ export class StreamValue implements Collection {
   /**
    * Adds an entry, whose ID is above `lastId`: fields, each followed by its value, of at most {@link entryBytesMax}. O(1).
    */
-  append(id: StreamId, fields: readonly string[]): void {
+  append(id: StreamId, fields: readonly string[], settings: StreamSettings = defaultStreamSettings): void {
     assert(compareIds(id, this.lastId) > 0, "a higher ID than all before");
     let node = this.#nodes.last;
-    if (node === undefined || !node.hasRoom(textBytesOf(fields))) {
+    if (node === undefined || !node.hasRoom(textBytesOf(fields), settings)) {
       node?.close();
       // For `highestId`, which has to walk the node if it becomes the last one again.
       this.#visits.count += visitsPerClosedElement * (node?.elementCount ?? 0);
@@ -201,7 +223,9 @@ export class StreamValue implements Collection {
   }
 
   /** How many entries were removed. */
-  trim({ threshold, isApproximate, limit }: StreamTrim): number {
+  trim(trim: StreamTrim): number {
+    const { threshold, isApproximate, limit, policy = "keepref" } = trim;
+    if (policy !== "keepref") return this.#trimEach(trim, policy);
     const sizeBefore = this.#size;
     const isByLength = typeof threshold !== "object";
     for (let node = this.#nodes.first; node !== undefined; node = this.#nodes.first) {
@@ -228,11 +252,13 @@ export class StreamValue implements Collection {
     copy.lastId = this.lastId;
     copy.maxDeletedId = this.maxDeletedId;
     copy.entriesAdded = this.entriesAdded;
+    copy.idempotency = this.idempotency?.copy() ?? null;
     return copy;
   }
 
   /** In the order that `StreamBuilder` asks for. */
   *write(writer: PartWriter): Generator<void, void, void> {
+    const { isExtended } = this;
     writer.number(this.#nodes.size);
     for (const node of this.#nodes.from()) {
       yield;
@@ -247,8 +273,9 @@ export class StreamValue implements Collection {
     writer.number(this.groups.size);
     for (const group of this.groups.from()) {
       yield;
-      yield* writeGroup(writer, group);
+      yield* writeGroup(writer, group, isExtended);
     }
+    if (isExtended) yield* writeIdempotency(writer, this.idempotency);
   }
 
   /** The node where `id` is, if it is anywhere: the last that begins at or before it, or the first. */
@@ -280,8 +307,8 @@ export class StreamValue implements Collection {
     this.#nodesBytes += node.dataBytes - oldBytes;
   }
 
-  /** Deletes from the beginning of a node what is not to stay; some of it does. */
-  #trimWithin(node: StreamNode, threshold: StreamTrim["threshold"]): void {
+  /** Deletes from the beginning of a node what is not to stay, and what `references` do not keep. */
+  #trimWithin(node: StreamNode, threshold: StreamTrim["threshold"], references?: ReferenceWalk): void {
     const doomed: EntryPlace[] = [];
     for (const entry of node.entries(this.#visits)) {
       const stays =
@@ -289,10 +316,32 @@ export class StreamValue implements Collection {
           ? compareIds(entry, threshold) >= 0
           : this.#size - doomed.length <= threshold;
       if (stays) break;
-      if (!entry.isDeleted) doomed.push(entry);
+      if (!entry.isDeleted && references?.release(entry) !== false) doomed.push(entry);
     }
     this.#deleteFrom(node, doomed);
     this.#size -= doomed.length;
+  }
+
+  /** Trims entry by entry, as the references of groups allow. */
+  #trimEach({ threshold, limit }: StreamTrim, policy: Exclude<ReferencePolicy, "keepref">): number {
+    const sizeBefore = this.#size;
+    const isByLength = typeof threshold !== "object";
+    if (isByLength && this.#size <= threshold) return 0;
+    const references = new ReferenceWalk(this.#groups.from(), policy, this.#firstId, this.#visits);
+    const emptied: StreamNode[] = [];
+    for (const node of this.#nodes.from()) {
+      if ((isByLength && this.#size <= threshold) || references.keepsAllFrom(node)) break;
+      if (limit !== 0 && sizeBefore - this.#size + node.size > limit) break;
+      const mayGoWhole = isByLength
+        ? this.#size - node.size >= threshold
+        : compareIds(lastPlaceOf(node, this.#visits), threshold) < 0;
+      this.#trimWithin(node, threshold, references);
+      if (!mayGoWhole) break;
+      if (node.size === 0) emptied.push(node);
+    }
+    for (const node of emptied) this.#removeNode(node);
+    if (this.#size < sizeBefore) this.#findFirst();
+    return sizeBefore - this.#size;
   }
 
   #findFirst(): void {
@@ -329,7 +378,11 @@ function lastPlaceOf(node: StreamNode, visits: Visits): StreamId {
   return node;
 }
 
-function* writeGroup(writer: PartWriter, group: StreamGroup): Generator<void, void, void> {
+function* writeGroup(
+  writer: PartWriter,
+  group: StreamGroup,
+  isExtended: boolean,
+): Generator<void, void, void> {
   writer.text(group.name);
   writeId(writer, group.lastId);
   writer.number(group.entriesRead === null ? 0 : 1);
@@ -340,6 +393,9 @@ function* writeGroup(writer: PartWriter, group: StreamGroup): Generator<void, vo
     writeId(writer, entry);
     writer.number(entry.deliveredMs);
     writeUint64(writer, entry.deliveryCount);
+    if (!isExtended) continue;
+    writer.number(entry.rank);
+    writer.number(entry.consumer === null ? 1 : 0);
   }
   yield;
   writer.number(group.consumers.size);
@@ -352,6 +408,26 @@ function* writeGroup(writer: PartWriter, group: StreamGroup): Generator<void, vo
     for (const entry of consumer.pending.from()) {
       yield;
       writeId(writer, entry);
+    }
+  }
+}
+
+function* writeIdempotency(writer: PartWriter, state: StreamIdempotency | null): Generator<void, void, void> {
+  yield;
+  writer.number(state?.seconds ?? 0);
+  if (state === null) return;
+  writer.number(state.recordsMax);
+  writeUint64(writer, state.addedCount);
+  writeUint64(writer, state.duplicateCount);
+  writer.number(state.producers.size);
+  for (const { name, records } of state.producers.from()) {
+    yield;
+    writer.text(name);
+    writer.number(records.size);
+    for (const record of records.values()) {
+      yield;
+      writer.text(record.messageId);
+      writeId(writer, record);
     }
   }
 }

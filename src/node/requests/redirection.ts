@@ -19,6 +19,6 @@ export function redirection(
   if (!config.get("cluster-enabled")) return errorFor.answeredElsewhere(formatAddress(leader));
   const key = keysOf(command, args)[0];
   const hidesHost = config.get("cluster-preferred-endpoint-type") === "unknown-endpoint";
-  const slot = key === undefined ? 0 : keySlot(args[key] ?? "");
+  const slot = keySlot((key === undefined ? command.routedBy?.(args) : args[key]) ?? "");
   return errorFor.moved(slot, hidesHost ? "" : leader.host, leader.port);
 }

@@ -10,12 +10,12 @@
 //       string: name; time last seen in 8 bytes; from 21 on: time last active in 8 bytes
 //       count of its pending entries, each: id of 16 bytes
 //     from 27 on: count of pending entries that XNACK took from their consumers, each: id of 16 bytes
-//   from 26 on, of messages that are added once only, which vlot does not know:
+//   from 26 on, for idempotent adding:
 //     for how long and how many of them are remembered
 //     count of producers, each: string: name; count of messages, each: string: its own id; id
 //     count of messages added so, and of those that had been there
 //
-// Where no size is given, an id is two lengths, and a number one. value-writer.ts writes form 19.
+// Where no size is given, an id is two lengths, and a number one. stream-writer.ts writes forms 19, 26 and 27.
 
 import { orderedValuesLevel } from "../../base/version.ts";
 import { type Uint64, uint64FromHalves, uint64Max } from "../../base/numbers/uint64.ts";
@@ -24,18 +24,13 @@ import type { StreamId } from "../../keyspace/collections/stream-id.ts";
 import type { StreamNode } from "../../keyspace/collections/stream-node.ts";
 import type { StreamValue } from "../../keyspace/collections/stream-value.ts";
 import type { RdbInput, Steps } from "../rdb-input.ts";
-import { readBytes, readLength, readString, readUint64, skipString } from "../strings.ts";
+import { readBytes, readLength, readString, readUint64 } from "../strings.ts";
 import { legacyNodes, orderedNodes } from "./stream-order.ts";
 import type { ValueFormat, ValueFormats } from "./value-format.ts";
 
 type Version = 1 | 2 | 3 | 4 | 5;
 
 const idBytes = 16;
-
-/**
- * The consumer of entries that had been taken from theirs: here every pending entry has one, and XAUTOCLAIM finds them there.
- */
-const consumerOfReleased = "xnack";
 
 export const streamFormats: ValueFormats = { 15: readStream(1), 19: readStream(2), 21: readStream(3) };
 
@@ -74,8 +69,12 @@ function readStream(version: Version, sizes: "told" | "counted" = "told"): Value
     }
     for (let groups = yield* readLength(input); groups > 0; groups--)
       yield* readGroup(input, version, builder);
-    if (version >= 4) yield* skipProducers(input);
-    return builder.finish();
+    if (version >= 4) yield* readIdempotency(input, builder);
+    const stream = builder.finish();
+    // Redis writes that part for every stream.
+    if (stream.idempotency?.isDefault === true && stream.idempotency.addedCount === 0)
+      stream.idempotency = null;
+    return stream;
   };
 }
 
@@ -98,23 +97,22 @@ function* readGroup(input: RdbInput, version: Version, builder: StreamBuilder): 
       builder.assignPending(idIn(yield* input.bytes(idBytes), input));
   }
   if (version < 5) return;
-  const released = yield* readLength(input);
-  if (released > 0) builder.resumeConsumer(consumerOfReleased);
-  for (let left = released; left > 0; left--) builder.assignPending(idIn(yield* input.bytes(idBytes), input));
+  for (let left = yield* readLength(input); left > 0; left--)
+    builder.releasePending(idIn(yield* input.bytes(idBytes), input));
 }
 
-function* skipProducers(input: RdbInput): Steps<void> {
-  yield* readLength(input);
-  yield* readLength(input);
+function* readIdempotency(input: RdbInput, builder: StreamBuilder): Steps<void> {
+  const seconds = yield* readLength(input);
+  const state = builder.addIdempotency(seconds, yield* readLength(input));
   for (let producers = yield* readLength(input); producers > 0; producers--) {
-    yield* skipString(input);
+    const producer = yield* readString(input);
     for (let messages = yield* readLength(input); messages > 0; messages--) {
-      yield* skipString(input);
-      yield* readId(input);
+      const messageId = yield* readString(input);
+      state.add(producer, messageId, yield* readId(input));
     }
   }
-  yield* readUint64(input);
-  yield* readUint64(input);
+  state.addedCount = yield* readUint64(input);
+  state.duplicateCount = yield* readUint64(input);
 }
 
 function* readId(input: RdbInput): Steps<StreamId> {

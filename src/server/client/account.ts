@@ -3,6 +3,7 @@
 import type { RunnableCommand } from "../../commands/command.ts";
 import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
+import { requestBytesOf } from "../metrics/traffic.ts";
 import type { Client } from "./client.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
@@ -31,6 +32,7 @@ export class Account {
   /** This node has run the command in `tookMs`, and written the answer. */
   ran(command: RunnableCommand, args: readonly string[], tookMs: number): void {
     const { statistics } = this.#host;
+    if (statistics.traffic.isOn) this.#measure(command, args, tookMs);
     statistics.called(this.#client, command, args, tookMs);
     this.#ended(command, args, this.#out.countErrors());
   }
@@ -60,7 +62,8 @@ export class Account {
       this.#client.inbox.noteTransaction(queued);
       return this.ranInstead(sentExec, request, { isFromHere: false, failed });
     }
-    const { commands } = this.#host.statistics;
+    const { commands, traffic } = this.#host.statistics;
+    if (traffic.isOn) this.#measure(command, args, 0);
     const counters = commands.of(command);
     counters.calls++;
     if (counters.mayNeedOneShard) commands.lookAtSlots(counters, { command, args });
@@ -88,6 +91,8 @@ export class Account {
     if (how.isFromHere) statistics.called(this.#client, command, args, request.tookMs);
     else counters.calls++;
     if (how.failed) counters.failedCalls++;
+    // A transaction counts with all that it has queued.
+    if (statistics.traffic.isOn) this.#measure(request.command, request.args, request.tookMs, args);
     // A transaction, or what is to be watched for one.
     statistics.commands.lookAtSlots(counters, request);
     statistics.commandsProcessed++;
@@ -111,6 +116,22 @@ export class Account {
   refused(args: readonly string[]): void {
     this.#host.statistics.commands.rejected(args);
     this.#out.countErrors();
+    this.skipEarlierReplies();
+  }
+
+  /** What has been written so far does not count for the size of the next reply. */
+  skipEarlierReplies(): void {
+    this.#out.takeReplyBytes();
+  }
+
+  /** `shown` is what the client has sent, where `args` ran in its place. */
+  #measure(command: RunnableCommand, args: readonly string[], tookMs: number, shown = args): void {
+    const { traffic } = this.#host.statistics;
+    const requestBytes = requestBytesOf(args);
+    const replyBytes = this.#out.takeReplyBytes();
+    traffic.note(this.#client, shown, requestBytes, replyBytes);
+    if (traffic.countsSlots && command.scope === "data")
+      traffic.noteSlot({ command, args, tookMs }, requestBytes, replyBytes);
   }
 
   #ended(command: RunnableCommand, args: readonly string[], failed: boolean): void {

@@ -29,6 +29,8 @@ export class ClientOutput {
   #errorsCounted = 0;
   #peakBytes = 0;
   #dropped = false;
+  /** How much of the buffer is older than the reply that is written next. */
+  #earlierBytes = 0;
 
   constructor(socket: ClientSocket, statistics: Statistics, limits: () => BufferLimits, link: ClientLink) {
     this.#socket = socket;
@@ -97,7 +99,16 @@ export class ClientOutput {
 
   /** Adds a message that is encoded already; its bytes must not change. */
   appendMessage(encoded: Uint8Array): void {
-    if (!this.#dropped) this.#buffer.appendRaw(encoded);
+    if (this.#dropped) return;
+    this.#buffer.appendRaw(encoded);
+    this.#earlierBytes += encoded.length;
+  }
+
+  /** The size of what was written since the last call or flush, without messages that came encoded. */
+  takeReplyBytes(): number {
+    const bytes = this.#buffer.sizeBytes - this.#earlierBytes;
+    this.#earlierBytes += bytes;
+    return bytes;
   }
 
   /** Counts the errors written since the last call; true when there are some. */
@@ -116,6 +127,7 @@ export class ClientOutput {
     if (sizeBytes > this.#peakBytes) this.#peakBytes = sizeBytes;
     this.#statistics.writesProcessed++;
     const sent = this.#buffer.flushTo(this.#write);
+    this.#earlierBytes = this.#buffer.sizeBytes;
     if (sent) this.#limit.clear();
     return sent;
   }

@@ -73,6 +73,7 @@ export class Client implements ClientPort, Requester {
   name = "";
   libraryName = "";
   libraryVersion = "";
+  hasRedirectCapability = false;
   dbIndex = 0;
   noEvict = false;
   noTouch = false;
@@ -397,7 +398,7 @@ export class Client implements ClientPort, Requester {
   #consume(): boolean {
     for (let count = 0; count < commandsPerTurnMax; count++) {
       if (this.#closing || this.#closed || this.wait.isForLater || this.#takeover !== null) return false;
-      if (this.#out.isFull || !this.#pace.allows(this.#pendingCount)) return false;
+      if (this.#out.isFull || !this.#pace.allows(pendingCount(this))) return false;
       const args = this.#waiting.length > 0 ? (this.#waiting.shift() as readonly string[]) : this.#parse();
       if (args === null) return this.#parser.error === null && this.replyMode !== "skip";
       if (this.#refusal !== null && !isForGuests(args[0] as string)) {
@@ -435,12 +436,8 @@ export class Client implements ClientPort, Requester {
     this.#hold.update(this.#inputWaits && !this.wait.isForOthers, this.#parser.bufferedBytes);
   }
 
-  get #pendingCount(): number {
-    return pendingCount(this);
-  }
-
   #hasPending(): boolean {
-    return this.#pendingCount > 0 || this.wait.isForLater;
+    return pendingCount(this) > 0 || this.wait.isForLater;
   }
 
   /** The client does not speak the protocol: told so after the answers it is owed, then closed. */

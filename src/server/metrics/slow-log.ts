@@ -45,14 +45,19 @@ export class SlowLog implements SlowLogPort {
     return this.#calls.length;
   }
 
-  add({ caller, args, tookMs, atSeconds, remark }: LoggedCall): void {
+  add(call: LoggedCall): void {
+    this.addMeasured(call, Math.floor(call.tookMs * 1000));
+  }
+
+  /** `amount` is what the log is about: microseconds or bytes. */
+  addMeasured({ caller, args, atSeconds, remark }: Omit<LoggedCall, "tookMs">, amount: number): void {
     if (this.#lengthMax === 0) return;
     const shownArgs = shortenedArguments(shownArguments(args));
     if (remark !== undefined) shownArgs.push(remark);
     this.#calls.unshift({
       id: this.#nextId++,
       atSeconds,
-      micros: Math.floor(tookMs * 1000),
+      micros: amount,
       args: shownArgs,
       address: caller.address,
       name: caller.name,

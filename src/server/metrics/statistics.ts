@@ -7,6 +7,7 @@ import type { Request } from "../../node/requests/request.ts";
 import { CommandLedger } from "./command-statistics.ts";
 import type { SlowCommands } from "./slow-commands.ts";
 import type { Sender } from "./slow-log.ts";
+import type { Traffic } from "./traffic.ts";
 
 /** Samples that a rate averages over, as in Redis. */
 const samplesMax = 16;
@@ -55,12 +56,14 @@ export class Statistics {
   latencyTracked = true;
   readonly commands: CommandLedger;
   readonly slowCommands: SlowCommands;
+  readonly traffic: Traffic;
   readonly commandRate = new Rate();
   readonly inputRate = new Rate();
   readonly outputRate = new Rate();
   #sampledAtMs = 0;
 
-  constructor(table: CommandTable, slowCommands: SlowCommands) {
+  constructor(table: CommandTable, slowCommands: SlowCommands, traffic: Traffic) {
+    this.traffic = traffic;
     this.commands = new CommandLedger(table);
     this.slowCommands = slowCommands;
   }
@@ -114,5 +117,6 @@ export class Statistics {
     this.peakMemoryBytes = 0;
     this.peakProcessBytes = 0;
     this.commands.reset();
+    this.traffic.resetSlots();
   }
 }

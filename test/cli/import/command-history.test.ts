@@ -116,7 +116,8 @@ describe("CommandHistory puts into words of vlot", () => {
       "XADD s IDMP p i 1-1 f v",
       "XADD s IDMP p i * f v",
       "XADD s NOMKSTREAM KEEPREF MAXLEN = 100 IDMPAUTO p 1-2 f v",
-      "XADD s 1-3 f v",
+      "XADD s ACKED MAXLEN = 3 LIMIT 10 1-3 f v",
+      "XTRIM s MINID = 0-1 LIMIT 10",
       "XADD s 1-4 f v",
       "XADD s 1-5 f v",
       "XGROUP CREATE s g 0",
@@ -133,6 +134,24 @@ describe("CommandHistory puts into words of vlot", () => {
     expect(stream instanceof StreamValue && [...stream.entries()].map(({ seq }) => seq)).toEqual([3, 5]);
     const groups = stream instanceof StreamValue ? [...stream.groups.from()] : [];
     expect(groups.map(({ pending }) => [...pending.from()].map(({ seq }) => seq))).toEqual([[3]]);
+  });
+
+  test("idempotency records are those of the server that logged the commands", () => {
+    const { keyspace, history } = after(
+      `XADD s IDMP p i ${nowMs}-1 f v`,
+      "XADD s IDMP p i * f v",
+      // By that server's clock the record had expired.
+      `XADD s IDMP p i ${nowMs}-2 f v`,
+      `XIDMPRECORD s q j ${nowMs}-1`,
+    );
+    expect([...history.missing]).toEqual([]);
+    const stream = keyspace.db(0).peek("s")?.value;
+    const state = stream instanceof StreamValue ? stream.idempotency : null;
+    expect([
+      state?.find("p", "i", nowMs)?.seq,
+      state?.find("q", "j", nowMs)?.seq,
+      state?.duplicateCount,
+    ]).toEqual([2, 1, 1]);
   });
 
   test("payloads of RESTORE", () => {

@@ -112,12 +112,20 @@ const streams = `
   COPY stream new REPLACE; XGROUP DELCONSUMER new group reader | XACK stream group <ids>
   XPENDING stream group | XPENDING stream:readers group | XPENDING stream group - + <all> | XPENDING stream group IDLE 99999 - + 1
   XCLAIM stream group other 0 <ids> | XAUTOCLAIM stream group other 0 0 COUNT 50 | XAUTOCLAIM stream group other 99999 0 COUNT 10
+  XADD new IDMP p m * a 1 | XADD new MAXLEN 1 IDMPAUTO p * <pairs> | XADD new MAXLEN 1 IDMPAUTO p * a <bytes> | XCFGSET stream IDMP-MAXSIZE 5
+  XCFGSET stream IDMP-MAXSIZE 5; XCFGSET stream IDMP-MAXSIZE 6; XIDMPRECORD stream p m 90-1
+  XTRIM stream MAXLEN 1 ACKED | XTRIM stream:readers MAXLEN 0 ACKED | COPY stream new REPLACE; XTRIM new MAXLEN 1 DELREF
+  COPY stream new REPLACE; XDELEX new DELREF IDS 50 <ids> | XDELEX stream:readers DELREF IDS 50 <ids>
+  XACKDEL stream group IDS 50 <ids> | COPY stream new REPLACE; XACKDEL new group ACKED IDS 50 <ids>
+  XNACK stream group FAIL IDS 50 <ids> | XREADGROUP GROUP group other COUNT 100 CLAIM 0 STREAMS stream >
+  XDEL stream <ids>; XREADGROUP GROUP group other COUNT 1 CLAIM 0 STREAMS stream >
   XINFO STREAM stream | XINFO STREAM stream FULL COUNT 100 | XINFO GROUPS stream:readers | XINFO CONSUMERS stream:readers group
 `;
 
 const keys = `
   SET new value; DEL new | DEL <members> | MSET <pairs>; UNLINK <members> | EXISTS <members> | TOUCH <bytes> short | TYPE hash
   EXPIRE short 100 | GET short; PEXPIRE <bytes> 100 | EXPIREAT text 4000000000 | PEXPIREAT short 4000000000000 GT | EXPIRE short 100; PERSIST short
+  [keys] CLUSTERSCAN 0-{06S}-0 COUNT 500 | [keys] CLUSTERSCAN 0-{06S}-0 SLOT 0 | [long names] CLUSTERSCAN 0-{06S}-0 COUNT 100 MATCH *y*
   TTL short | PTTL short | EXPIRETIME short | PEXPIRETIME short | DBSIZE | MEMORY USAGE hash
   RENAME hash new; RENAME new hash | RENAME short <bytes>; RENAMENX <bytes> short | MOVE zset 1; SELECT 1; MOVE zset 0; SELECT 0; MOVE none 1
   COPY zeros new REPLACE | COPY hash new REPLACE | COPY hash:expiring new REPLACE | COPY zset new REPLACE | COPY list:long new REPLACE

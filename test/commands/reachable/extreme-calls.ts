@@ -94,7 +94,7 @@ export class ExtremeCalls {
     const name = () => pick(random, ["", "m", "m", "y".repeat(70)]) + random.below(pick(random, [3, 600]));
     switch (this.#group) {
       case "stream":
-        return this.#streamCall(key);
+        return chance(random, 65) ? this.#streamCall(key) : this.#redis8StreamCall(key);
       case "list":
         if (chance(random, 50)) return ["LREM", key, pick(random, ["0", "2", "-2"]), `m${random.below(3)}`];
         return [pick(random, ["LPUSH", "RPUSH"]), key, ...many(name)];
@@ -196,6 +196,50 @@ export class ExtremeCalls {
           ["STREAM", key, "FULL"],
         ]),
       ],
+    ];
+    return pick(random, calls)();
+  }
+
+  /** Released entries, idempotency records that expire within the run, consumers that wait to claim, and other sizes of nodes. */
+  #redis8StreamCall(key) {
+    const random = this.#random;
+    const stream = this.#database().peek(key, true)?.value;
+    const held = stream instanceof StreamValue ? Array.from(stream.entries().take(8), idText) : [];
+    const id = () => pick(random, [...held, `${random.below(9)}-0`]);
+    const ids = () => ["IDS", "3", id(), id(), id()];
+    const policy = () => pick(random, ["KEEPREF", "DELREF", "ACKED"]);
+    const group = () => pick(random, ["g", "g", "h"]);
+    const message = () => [`p${random.below(2)}`, `m${random.below(5)}`];
+    const claim = () => [
+      "CLAIM",
+      pick(random, [...times, "3", "3", "20"]),
+      "COUNT",
+      "2",
+      "BLOCK",
+      pick(random, ["0", "30"]),
+    ];
+    const calls = [
+      () => ["XADD", key, "IDMP", ...message(), "*", "a", "v"],
+      () => ["XADD", key, "IDMPAUTO", "p0", policy(), "MAXLEN", "5", "*", "a", `v${random.below(4)}`],
+      () => ["XIDMPRECORD", key, ...message(), id()],
+      () => ["XCFGSET", key, "IDMP-DURATION", "1", "IDMP-MAXSIZE", pick(random, ["1", "3", "3", "3"])],
+      () => ["XGROUP", "CREATE", key, group(), "0"],
+      () => ["XNACK", key, group(), pick(random, ["SILENT", "FAIL", "FATAL"]), ...ids(), "FORCE"],
+      () => ["XNACK", key, group(), "FAIL", ...ids(), "RETRYCOUNT", pick(random, counters)],
+      () => ["XREADGROUP", "GROUP", group(), "e", ...claim(), "STREAMS", key, ">"],
+      () => ["XREADGROUP", "GROUP", group(), "e", ...claim(), "STREAMS", key, ">"],
+      () => ["XDELEX", key, policy(), ...ids()],
+      () => ["XACKDEL", key, group(), policy(), ...ids()],
+      () => ["XTRIM", key, "MINID", pick(random, ["~", "="]), id(), policy()],
+      () => [
+        "RAFT.STREAMSETTINGS",
+        pick(random, ["0", "2", "100"]),
+        "4096",
+        pick(random, ["1", "100"]),
+        "100",
+      ],
+      // Automatic IDs are far above those of the other calls.
+      () => ["DEL", key],
     ];
     return pick(random, calls)();
   }

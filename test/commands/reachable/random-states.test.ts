@@ -10,7 +10,7 @@ import { Execution, nobody } from "../../../src/commands/execution.ts";
 import { ArrivedKeys, pieceWith } from "../../../src/commands/shards/key-copies.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { SortedSetValue } from "../../../src/keyspace/collections/sorted-set-value.ts";
-import { compareIds } from "../../../src/keyspace/collections/stream-id.ts";
+import { compareIds, idText } from "../../../src/keyspace/collections/stream-id.ts";
 import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
 import { sizeOfKey } from "../../../src/keyspace/key-memory.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
@@ -28,7 +28,7 @@ import { ExtremeCalls, groups } from "./extreme-calls.ts";
 const firstSeed = Number(process.env["SEED"] ?? 2);
 const seeds = Array.from({ length: Number(process.env["SEEDS"] ?? 1) }, (_, at) => firstSeed + at);
 /** Streams have by far the most states, and their commands are cheap. */
-const countFor = (group) => Number(process.env["COUNT"] ?? (group === "stream" ? 2000 : 200));
+const countFor = (group) => Number(process.env["COUNT"] ?? (group === "stream" ? 3000 : 200));
 const commandsPerCheck = 50;
 const table = new CommandTable();
 const caller = { ...nobody, mayRunLong: true };
@@ -63,6 +63,8 @@ function runHistory(group, seed, levelAt) {
     const args = calls.next();
     const found = table.lookup(args);
     if (found.kind === "error" || found.command.scope !== "data") continue;
+    // The leader does not log it.
+    if (found.command.level > levelAt(index)) continue;
     try {
       const call = { command: found.command, args, dbIndex: 0, caller };
       const [reply, otherReply] = [steady, restarted].map((each) => each.apply(index, levelAt(index), call));
@@ -151,19 +153,35 @@ function contentOf(value) {
       .join();
   const digest = digestOfValue({ value, expireAtMs: 0 });
   if (!(value instanceof StreamValue)) return digest;
-  const groupsOf = Array.from(value.groups.from(), ({ name, lastId, pending, consumers }) => [
+  const groupsOf = Array.from(value.groups.from(), ({ name, lastId, pending, consumers, byDelivery }) => [
     [name, lastId.ms, lastId.seq],
     Array.from(pending.from(), (each) => [
       each.ms,
       each.seq,
-      each.consumer.name,
+      each.consumer?.name,
       each.deliveredMs,
       each.deliveryCount,
     ]),
     Array.from(consumers.from(), (each) => [each.name, each.seenMs]),
+    Array.from(
+      byDelivery.from().filter((each) => each.consumer === null),
+      idText,
+    ),
   ]);
   const { size, lastId, maxDeletedId, entriesAdded } = value;
-  return [digest, size, lastId.ms, lastId.seq, maxDeletedId.ms, maxDeletedId.seq, entriesAdded, groupsOf];
+  const counters = [size, lastId.ms, lastId.seq, maxDeletedId.ms, maxDeletedId.seq, entriesAdded];
+  return [digest, counters, groupsOf, idempotencyOf(value)];
+}
+
+const recordsOf = ({ name, records }) => [
+  name,
+  Array.from(records, ([message, id]) => [message, idText(id)]),
+];
+
+function idempotencyOf({ idempotency }) {
+  if (idempotency === null || idempotency.isDefault) return null;
+  const { seconds, recordsMax, addedCount, duplicateCount, producers } = idempotency;
+  return [seconds, recordsMax, addedCount, duplicateCount, Array.from(producers.from(), recordsOf)];
 }
 
 function isScrambled(value) {

@@ -218,3 +218,49 @@ describe("commands that wait", () => {
     );
   });
 });
+
+describe("XREADGROUP with CLAIM and BLOCK", () => {
+  const waiting = "XREADGROUP GROUP g b CLAIM 100 BLOCK 1000 STREAMS s >";
+
+  /** Consumer `a` has got the entry 1-0 at time 0. */
+  function withPendingEntry(): Node {
+    const node = new Node();
+    node.run(["XADD s 1-0 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g a STREAMS s >"]);
+    return node;
+  }
+
+  test("is served when an entry has been idle long enough, also after a snapshot, and the next one waits its turn", () => {
+    const node = withPendingEntry();
+    expect(node.run([waiting, waiting.replace(" b ", " c ")], { atMs: 10 })).toBe("waits");
+    node.reload();
+    expect(node.keyspace.waiters.nextDeadlineMs).toBe(startMs + 100);
+    node.run([], { atMs: 99 });
+    expect(node.ends).toEqual([]);
+    node.run([], { atMs: 105 });
+    expect(node.ends).toEqual([expect.stringMatching(/ g b .*"1-0".*\(integer\) 105.*\(integer\) 1$/s)]);
+    expect(node.keyspace.waiters.nextDeadlineMs).toBe(startMs + 205);
+  });
+
+  test("is served at once by XNACK", () => {
+    const node = withPendingEntry();
+    node.run([waiting, "XNACK s g FAIL IDS 1 1-0"]);
+    expect(node.ends).toEqual([expect.stringContaining('"1-0"')]);
+  });
+
+  test("learns of an entry that another consumer gets while it waits", () => {
+    const node = withPendingEntry();
+    node.run(["XACK s g 1-0", "XREADGROUP GROUP g a BLOCK 0 STREAMS s >", waiting]);
+    expect(node.keyspace.waiters.nextDeadlineMs).toBe(startMs + 1000);
+    node.run("XADD s 2-0 f v", { atMs: 50 });
+    expect([node.ends.length, node.keyspace.waiters.nextDeadlineMs]).toEqual([1, startMs + 150]);
+  });
+
+  test.each(["XACK s g 1-0", "XDEL s 1-0"])("times out as usual after %s", (line) => {
+    const node = withPendingEntry();
+    node.run([waiting, line]);
+    node.run([], { atMs: 100 });
+    expect([node.ends, node.keyspace.waiters.nextDeadlineMs]).toEqual([[], startMs + 1000]);
+    node.run([], { atMs: 1000 });
+    expect(node.ends).toEqual([`${waiting}: (nil)`]);
+  });
+});

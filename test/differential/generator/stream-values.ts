@@ -91,10 +91,14 @@ export function isIncomparable(commandName: string, args: Args): boolean {
       return args.slice(2, -2).includes("*");
     case "xread":
     case "xreadgroup":
+      // The ID `+` is of Redis 7.4: see ../redis8-streams.test.ts.
+      if (args.includes("+")) return true;
       return args.some(
         (arg, at) => arg.toLowerCase() === "block" && /^(0|[1-9][0-9]+|[2-9])$/.test(args[at + 1] ?? ""),
       );
     case "xclaim":
+      // The highest count of deliveries stays, as in Redis 8.8; in Redis 7.2 the next delivery makes it negative.
+      return passesDuringRun(args[4]) || /retrycount 9223372036854775807/i.test(args.join(" "));
     case "xautoclaim":
       return passesDuringRun(args[4]);
     case "xpending":

@@ -7,6 +7,7 @@ import type { Release } from "./real-servers.ts";
 /** Data commands that Valkey has and Redis lacks, or whose later options are Valkey's. */
 const ofValkey: ReadonlySet<string> = new Set([
   "bitcount",
+  "clusterscan",
   "delifeq",
   "geosearch",
   "geosearchstore",

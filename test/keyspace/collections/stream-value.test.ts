@@ -31,7 +31,7 @@ function shown(stream: StreamValue): unknown {
       head: [group.name, group.lastId, group.entriesRead],
       pending: [...group.pending.from()].map((entry) => [
         idText(entry),
-        entry.consumer.name,
+        entry.consumer?.name,
         entry.deliveredMs,
         entry.deliveryCount,
       ]),

@@ -1,0 +1,77 @@
+// The cursor of CLUSTERSCAN, and the slots that one step covers.
+//
+//   fingerprint-{tag}-position
+//
+// The tag is in the slot at which the step begins, so that clients and nodes route the cursor like a key. A step walks a run of slots that
+// one shard owns, with the position of SCAN. The fingerprint names the shard, the run and the epochs of its slots: when one of them has
+// moved since the last step, the position means nothing and the run starts over.
+
+import { keySlot } from "../../base/key-slot.ts";
+import { lazily } from "../../base/lazily.ts";
+import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { Shard } from "../../shards/shard.ts";
+import { slotCount, type SlotRange } from "../../shards/slots.ts";
+import { parseCursor } from "../scan-arguments.ts";
+
+export interface ClusterCursor {
+  readonly fingerprint: string;
+  readonly slot: number;
+  readonly position: number;
+}
+
+/** The walk of a run passes all keys of the shard, so shorter runs go slot by slot: no scan passes a key more than 64 times. */
+const runLengthMin = slotCount / 64;
+
+const tagLetters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+
+/** By slot. Three letters reach all slots. */
+const tags = lazily((): readonly string[] => {
+  const found = Array.from({ length: slotCount }, () => "");
+  let level = [""];
+  for (let length = 1; length <= 3; length++) {
+    level = level.flatMap((start) => Array.from(tagLetters, (letter) => start + letter));
+    for (const tag of level) found[keySlot(tag)] ||= tag;
+  }
+  return found;
+});
+
+/** Null when `text` is no slot. */
+export function parseSlot(text: string): number | null {
+  const slot = parseInteger(text);
+  return slot === null || slot < 0 || slot >= slotCount ? null : Number(slot);
+}
+
+/** Null when `text` is none, as the `0` that begins a scan. */
+export function parseClusterCursor(text: string): ClusterCursor | null {
+  const [fingerprint = "", tag, positionText, ...rest] = text.split("-", 4);
+  const position = positionText === undefined || rest.length > 0 ? null : parseCursor(positionText);
+  return tag === undefined || position === null ? null : { fingerprint, slot: keySlot(text), position };
+}
+
+/** Without a position it is the beginning of the slot; behind the last slot, the end of the scan. */
+export function cursorText(slot: number, fingerprint = "0", position = 0): string {
+  return slot === slotCount ? "0" : `${fingerprint}-{${tags()[slot]}}-${position}`;
+}
+
+/** The slots from `first` on that one walk covers; `first` is the shard's own. */
+export function runFrom(shard: Shard | null, first: number): SlotRange {
+  let last = shard === null ? slotCount - 1 : first;
+  while (last + 1 < slotCount && shard?.table.isOwn(last + 1) === true) last++;
+  return { first, last: last - first + 1 < runLengthMin ? first : last };
+}
+
+/** Changes when a slot of `run` moves, also if it comes back. */
+export function fingerprintOf(shard: Shard | null, { first, last }: SlotRange): string {
+  let epochs = 0;
+  if (shard !== null) for (let slot = first; slot <= last; slot++) epochs += shard.table.epochOf(slot);
+  return Bun.hash.xxHash64(`${shard?.id ?? ""} ${first} ${last} ${epochs}`).toString(36);
+}
+
+/** The slot of all keys that a glob pattern can match; null when they may be in several. */
+export function slotOfPattern(pattern: string): number | null {
+  const wildcardAt = pattern.search(/[*?[\\]/);
+  if (wildcardAt < 0) return keySlot(pattern);
+  const open = pattern.indexOf("{");
+  const close = pattern.indexOf("}", open);
+  return open >= 0 && close > open + 1 && close < wildcardAt ? keySlot(pattern) : null;
+}

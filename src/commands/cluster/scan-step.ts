@@ -1,0 +1,113 @@
+// One step of CLUSTERSCAN: what its arguments ask for, and the keys that it passes.
+
+import { keySlot } from "../../base/key-slot.ts";
+import { redis8Level } from "../../base/version.ts";
+import type { Database, ScanStep } from "../../keyspace/database.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
+import type { Shard } from "../../shards/shard.ts";
+import { slotCount, type SlotRange } from "../../shards/slots.ts";
+import { readScanOptions, type ScanOptions } from "../scan-arguments.ts";
+import {
+  cursorText,
+  fingerprintOf,
+  parseClusterCursor,
+  parseSlot,
+  runFrom,
+  slotOfPattern,
+} from "./scan-cursor.ts";
+
+const typeNames: ReadonlySet<string> = new Set(["string", "list", "set", "zset", "hash", "stream"]);
+/** A slot with less than one in so many keys of its database is listed directly, in so many steps at most. */
+const listedShare = 64;
+
+interface ClusterScanOptions extends ScanOptions {
+  readonly slot: number | null;
+}
+
+export interface ScanWalk {
+  readonly kind: "walk";
+  readonly options: ScanOptions;
+  readonly run: SlotRange;
+  readonly fingerprint: string;
+  readonly position: number;
+  /** Where the scan continues behind the run; `slotCount` when it ends there. */
+  readonly nextSlot: number;
+}
+
+/** An error to answer, a cursor to answer without any keys, or keys to walk. */
+export type ScanPlan = { readonly kind: "error" | "cursor"; readonly text: string } | ScanWalk;
+
+/** What a call with these arguments does on a shard. */
+export function planScan(args: readonly string[], shard: Shard | null): ScanPlan {
+  const options = readOptions(args);
+  if (typeof options === "string") return { kind: "error", text: options };
+  const matchedSlot = options.pattern === null ? null : slotOfPattern(options.pattern);
+  const onlySlot = options.slot ?? matchedSlot;
+  const cursor = parseClusterCursor(args[1]!);
+  if (cursor === null && args[1] !== "0") return { kind: "error", text: valkeyErrors.clusterCursorInvalid };
+  if (cursor !== null && options.slot !== null && cursor.slot !== options.slot)
+    return { kind: "error", text: valkeyErrors.clusterCursorOfOtherSlot };
+  if (matchedSlot !== null && matchedSlot !== onlySlot) return { kind: "cursor", text: "0" };
+  if (cursor === null) return { kind: "cursor", text: cursorText(onlySlot ?? 0) };
+  const { slot } = cursor;
+  if (onlySlot !== null && onlySlot !== slot)
+    return { kind: "cursor", text: cursorText(onlySlot > slot ? onlySlot : slotCount) };
+  // Only a script gets here with a slot of another shard.
+  if (shard !== null && shard.standingOf(slot) !== "served")
+    return { kind: "error", text: shardErrors.keyOfOtherShard };
+  const run = onlySlot === null ? runFrom(shard, slot) : { first: slot, last: slot };
+  const fingerprint = fingerprintOf(shard, run);
+  const position = fingerprint === cursor.fingerprint ? cursor.position : 0;
+  return {
+    kind: "walk",
+    options,
+    run,
+    fingerprint,
+    position,
+    nextSlot: onlySlot === null ? run.last + 1 : slotCount,
+  };
+}
+
+/** The options from `args[2]` on; or the text of the error to answer. */
+function readOptions(args: readonly string[]): ClusterScanOptions | string {
+  let slot: number | null = null;
+  const others: string[] = [];
+  for (let at = 2; at < args.length; at += 2) {
+    const pair = args.slice(at, at + 2);
+    const option = pair[0]!.toLowerCase();
+    if (option === "slot" && pair.length === 2) {
+      if (slot !== null) return valkeyErrors.slotOptionTwice;
+      slot = parseSlot(pair[1]!);
+      if (slot === null) return shardErrors.slotOutOfRange;
+      continue;
+    }
+    const read = readScanOptions([args[0]!, ...pair], 1, "keys", redis8Level);
+    if (typeof read === "string") return read;
+    if (read.type !== null && !typeNames.has(read.type)) return valkeyErrorFor.typeUnknown(pair[1]!);
+    others.push(...pair);
+  }
+  const options = readScanOptions(others, 0, "keys", redis8Level);
+  return typeof options === "string" ? options : { ...options, slot };
+}
+
+/** How many keys a walk has to list to find those of its slot; null when it passes the keys of all slots instead. */
+export function listedCount(db: Database, { run }: ScanWalk): number | null {
+  const count = run.first === run.last ? db.countInSlot(run.first) : Infinity;
+  return count * listedShare <= db.size ? count : null;
+}
+
+/** The next keys of the run, newest first, and the position behind them: 0 at the end. */
+export function stepOf(db: Database, walk: ScanWalk): ScanStep {
+  const { run, position, options } = walk;
+  const listed = listedCount(db, walk);
+  if (listed === null) {
+    const { cursor, entries } = db.scan(position, options.count);
+    const isInRun = (slot: number): boolean => slot >= run.first && slot <= run.last;
+    return { cursor, entries: entries.filter(({ key }) => isInRun(keySlot(key))) };
+  }
+  const left = [...db.entriesInSlots(run)].filter(({ sequence }) => position === 0 || sequence <= position);
+  left.sort((a, b) => b.sequence - a.sequence);
+  const count = Math.max(options.count, Math.ceil(listed / listedShare));
+  return { cursor: left[count]?.sequence ?? 0, entries: left.slice(0, count) };
+}

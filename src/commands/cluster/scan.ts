@@ -1,0 +1,62 @@
+// CLUSTERSCAN: SCAN over all shards, with a cursor that says which shard is next (scan-cursor.ts).
+
+import { matchesGlob } from "../../base/glob.ts";
+import { redis8Level } from "../../base/version.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { Command, DataCommand } from "../command.ts";
+import { scansSlots } from "../costs/scans.ts";
+import { oneKey } from "../key-specs.ts";
+import { cursorText } from "./scan-cursor.ts";
+import { planScan, stepOf } from "./scan-step.ts";
+
+const clusterScan = {
+  name: "clusterscan",
+  scope: "data",
+  summary: "Walks over the keys of all shards step by step; the cursor is routed like a key.",
+  since: "9.1.0",
+  group: "cluster",
+  complexity:
+    "O(log N + COUNT) a step with N keys in the database; for a single slot, O(M log M) with M keys in it",
+  arity: -2,
+  flags: ["readonly"],
+  categories: ["keyspace"],
+  work: scansSlots,
+  level: redis8Level,
+  keySpecs: [oneKey(1, "not_key")],
+  arguments: [
+    { name: "cursor", type: "string" },
+    { name: "match-pattern", type: "pattern", token: "MATCH", optional: true },
+    { name: "count", type: "integer", token: "COUNT", optional: true },
+    { name: "type", type: "string", token: "TYPE", optional: true },
+    { name: "slot", type: "integer", token: "SLOT", optional: true },
+  ],
+  tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
+  routedBy: (args) => (args[1] === "0" ? undefined : args[1]),
+  run({ reply, keyspace, db }, args) {
+    const plan = planScan(args, keyspace.shard);
+    if (plan.kind !== "walk")
+      return plan.kind === "error" ? reply.error(plan.text) : answerStep(reply, plan.text, []);
+    const { pattern, type } = plan.options;
+    const step = stepOf(db, plan);
+    const names = step.entries
+      .filter(
+        (entry) =>
+          (pattern === null || matchesGlob(pattern, entry.key)) && (type === null || entry.type === type),
+      )
+      .map(({ key }) => key);
+    const cursor =
+      step.cursor === 0
+        ? cursorText(plan.nextSlot)
+        : cursorText(plan.run.first, plan.fingerprint, step.cursor);
+    answerStep(reply, cursor, names);
+  },
+} as const satisfies DataCommand;
+
+export const clusterScanCommands: readonly Command[] = [clusterScan];
+
+function answerStep(reply: Reply, cursor: string, names: readonly string[]): void {
+  reply.array(2);
+  reply.bulk(cursor);
+  reply.array(names.length);
+  for (const name of names) reply.bulk(name);
+}

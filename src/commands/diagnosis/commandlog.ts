@@ -1,0 +1,124 @@
+// COMMANDLOG: this node's logs of slow commands (the same as SLOWLOG), of large requests and of large replies.
+
+import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { redis8Level } from "../../base/version.ts";
+import { errors } from "../../resp/errors.ts";
+import { valkeyErrors } from "../../resp/valkey-errors.ts";
+import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
+import type { LocalContext } from "../context.ts";
+import { helpSubcommand } from "../help.ts";
+import type { SlowLogPort } from "./ports.ts";
+import { answerCalls } from "./slowlog.ts";
+
+const facts = {
+  group: "server",
+  since: "8.1.0",
+  level: redis8Level,
+  keySpecs: [],
+  scope: "local",
+  flags: ["admin", "loading", "stale"],
+} as const;
+
+const type: ArgumentSpec = {
+  name: "type",
+  type: "oneof",
+  arguments: [
+    { name: "slow", type: "pure-token", token: "SLOW" },
+    { name: "large-request", type: "pure-token", token: "LARGE-REQUEST" },
+    { name: "large-reply", type: "pure-token", token: "LARGE-REPLY" },
+  ],
+};
+
+const get: LocalCommand = {
+  ...facts,
+  name: "get",
+  summary:
+    "Returns the newest commands of a log, each with its duration or size, its arguments and its client.",
+  complexity: "O(N) with N commands returned",
+  arity: 4,
+  arguments: [{ name: "count", type: "integer" }, type],
+  tips: ["request_policy:all_nodes", "nondeterministic_output"],
+  run(context, args) {
+    const count = parseInteger(args[2]!);
+    if (count === null || count < -1) return context.reply.error(errors.slowLogCountInvalid);
+    const log = logOf(context, args[3]!);
+    if (log !== null) answerCalls(context.reply, log, Number(count));
+  },
+};
+
+const len: LocalCommand = {
+  ...facts,
+  name: "len",
+  summary: "Returns how many commands a log has.",
+  complexity: "O(1)",
+  arity: 3,
+  arguments: [type],
+  tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
+  run(context, args) {
+    const log = logOf(context, args[2]!);
+    if (log !== null) context.reply.integer(log.length);
+  },
+};
+
+const reset: LocalCommand = {
+  ...facts,
+  name: "reset",
+  summary: "Empties a log.",
+  complexity: "O(1)",
+  arity: 3,
+  arguments: [type],
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  run(context, args) {
+    const log = logOf(context, args[2]!);
+    if (log === null) return;
+    log.clear();
+    context.reply.ok();
+  },
+};
+
+const help: LocalCommand = {
+  ...helpSubcommand({
+    container: "commandlog",
+    group: "server",
+    lines: [
+      "GET <count> <type>",
+      "    Return the newest <count> commands of a log, or all for -1. Each has an id, a Unix time,",
+      "    its duration in microseconds or its size in bytes, its arguments, and the address",
+      "    and name of its client. <type> is SLOW, LARGE-REQUEST or LARGE-REPLY.",
+      "LEN <type>",
+      "    Return how many commands a log has.",
+      "RESET <type>",
+      "    Empty a log.",
+    ],
+  }),
+  since: facts.since,
+};
+
+export const commandLogCommands: readonly Command[] = [
+  {
+    ...facts,
+    name: "commandlog",
+    scope: "container",
+    summary: "A container for the commands on the logs of slow and large commands.",
+    complexity: "Depends on subcommand.",
+    arity: -2,
+    flags: [],
+    arguments: [],
+    subcommands: [get, len, reset, help],
+  },
+];
+
+/** Null after an error was answered. */
+function logOf({ reply, server }: LocalContext, word: string): SlowLogPort | null {
+  switch (word.toLowerCase()) {
+    case "slow":
+      return server.slowLog;
+    case "large-request":
+      return server.traffic.largeRequests;
+    case "large-reply":
+      return server.traffic.largeReplies;
+    default:
+      reply.error(valkeyErrors.commandLogTypeUnknown);
+      return null;
+  }
+}

@@ -1,0 +1,128 @@
+// XDELEX and XACKDEL: deleting entries with regard to the consumer groups that refer to them.
+
+import { redis8Level } from "../../base/version.ts";
+import { compareIds, type StreamId } from "../../keyspace/collections/stream-id.ts";
+import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
+import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { errors } from "../../resp/errors.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { deletesEntries } from "../costs/streams.ts";
+import { oneKey } from "../key-specs.ts";
+import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
+import { readDeletionOptions } from "./deletion-arguments.ts";
+import { countedIdsArgument, parseIds } from "./ids.ts";
+import { policyArgument } from "./reference-policy.ts";
+
+const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
+
+/** What the reply says of each ID. */
+const outcomes = { missing: -1, deleted: 1, referenced: 2 } as const;
+
+const xdelex = {
+  name: "xdelex",
+  scope: "data",
+  event: "xdel",
+  summary:
+    "Deletes entries of a stream; can remove them from all groups too, or keep those that a group still needs.",
+  since: "8.2.0",
+  group: "stream",
+  complexity:
+    "O(log N) for each ID with N entries of the stream; with `DELREF` or `ACKED`, that for each group",
+  arity: -5,
+  flags: ["write", "fast"],
+  work: deletesEntries(2),
+  level: redis8Level,
+  keySpecs: [oneKey(1, "RW", "delete")],
+  arguments: [key, policyArgument, countedIdsArgument],
+  run(context, args) {
+    const { reply } = context;
+    const entry = findCollection(context, args[1]!, StreamValue);
+    if (entry === null) return;
+    const options = readDeletionOptions(args, 2);
+    if (typeof options === "string") return reply.error(options);
+    if (entry === undefined) return answerAllMissing(reply, options.ids.length);
+    const ids = parseIds(options.ids, 0);
+    if (ids === null) return reply.error(errors.streamIdInvalid);
+    const stream = entry.value;
+    const { size, dataBytes } = stream;
+    reply.array(ids.length);
+    for (const id of ids) {
+      if (!applyPolicy(stream, id, options.policy)) reply.integer(outcomes.referenced);
+      else reply.integer(stream.delete(id) ? outcomes.deleted : outcomes.missing);
+    }
+    noteChange(context, entry, { size, dataBytes });
+  },
+} as const satisfies DataCommand;
+
+const xackdel = {
+  name: "xackdel",
+  scope: "data",
+  event: "xdel",
+  summary: "Acknowledges pending entries of a group and deletes them from the stream.",
+  since: "8.2.0",
+  group: "stream",
+  complexity:
+    "O(log N) for each ID with N entries of the stream; with `DELREF` or `ACKED`, that for each group",
+  arity: -6,
+  flags: ["write", "fast"],
+  work: deletesEntries(3),
+  level: redis8Level,
+  keySpecs: [oneKey(1, "RW", "update", "delete")],
+  arguments: [key, { name: "group", type: "string" }, policyArgument, countedIdsArgument],
+  run(context, args) {
+    const { reply } = context;
+    const entry = readCollection(context, args[1]!, StreamValue);
+    if (entry === null) return;
+    const options = readDeletionOptions(args, 3);
+    if (typeof options === "string") return reply.error(options);
+    const group = entry?.value.groups.find({ name: args[2]! });
+    if (entry === undefined || group === undefined) return answerAllMissing(reply, options.ids.length);
+    const ids = parseIds(options.ids, 0);
+    if (ids === null) return reply.error(errors.streamIdInvalid);
+    const stream = entry.value;
+    const { size, dataBytes } = stream;
+    reply.array(ids.length);
+    for (const id of ids) {
+      const pending = group.pending.find(id);
+      if (pending === undefined) {
+        reply.integer(outcomes.missing);
+        continue;
+      }
+      group.deletePending(pending);
+      const mayDelete = applyPolicy(stream, id, options.policy);
+      if (mayDelete) stream.delete(id);
+      reply.integer(mayDelete ? outcomes.deleted : outcomes.referenced);
+    }
+    noteChange(context, entry, { size, dataBytes });
+  },
+} as const satisfies DataCommand;
+
+export const streamDeletionCommands: readonly Command[] = [xdelex, xackdel];
+
+function answerAllMissing(reply: Reply, count: number): void {
+  reply.array(count);
+  for (let left = count; left > 0; left--) reply.integer(outcomes.missing);
+}
+
+/** Whether the entry `id` may be deleted. With DELREF it may, and is no longer pending in any group. */
+function applyPolicy(stream: StreamValue, id: StreamId, policy: ReferencePolicy): boolean {
+  if (policy === "keepref") return true;
+  for (const group of stream.groups.from()) {
+    const pending = group.pending.find(id);
+    if (policy === "acked" && (pending !== undefined || compareIds(group.lastId, id) < 0)) return false;
+    if (pending !== undefined) group.deletePending(pending);
+  }
+  return true;
+}
+
+/** When only pending entries were removed, the key has changed without a keyspace event. */
+function noteChange(
+  { db }: DataContext,
+  entry: TypedEntry<StreamValue>,
+  before: Pick<StreamValue, "size" | "dataBytes">,
+): void {
+  if (entry.value.size < before.size) db.changed(entry);
+  else if (entry.value.dataBytes < before.dataBytes) db.changed(entry, "");
+}

@@ -1,0 +1,103 @@
+// What XREADGROUP gives a consumer from one stream: idle entries of others, new entries, or its own pending entries again.
+
+import type { Uint64 } from "../../base/numbers/uint64.ts";
+import type { PendingEntry, StreamConsumer, StreamGroup } from "../../keyspace/collections/stream-group.ts";
+import { idAfter, type StreamId } from "../../keyspace/collections/stream-id.ts";
+import { advanceTo } from "../../keyspace/collections/stream-progress.ts";
+import type { StreamEntry, StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { DataContext } from "../context.ts";
+import { countDelivery } from "./consumers.ts";
+import { take } from "./entry-reply.ts";
+import type { ReadOptions } from "./read-arguments.ts";
+
+/** What it takes to pass a pending entry; see keyspace/collections/visits.ts. */
+const visitsPerPendingEntry = 30;
+
+export interface Recipient {
+  readonly stream: StreamValue;
+  readonly group: StreamGroup;
+  readonly consumer: StreamConsumer;
+}
+
+export interface DeliveredEntry extends StreamId {
+  /** Null for an entry that was deleted. */
+  readonly fields: readonly string[] | null;
+  /** With CLAIM: for how long it had been idle, and how often it had been delivered. */
+  readonly earlier?: { readonly idleMs: number; readonly deliveryCount: Uint64 };
+}
+
+const neverDelivered = { idleMs: 0, deliveryCount: 0 } as const;
+
+/** The entries that nobody in the group has got yet; they are pending from now on. */
+export function deliver(
+  { keyspace, nowMs }: DataContext,
+  { stream, group, consumer }: Recipient,
+  { count, isNoAck }: Pick<ReadOptions, "count" | "isNoAck">,
+): StreamEntry[] {
+  const from = idAfter(group.lastId);
+  const entries = from === null ? [] : take(stream.entries(from), count);
+  for (const entry of entries) {
+    advanceTo(stream, group, entry);
+    if (isNoAck) continue;
+    consumer.activeMs = nowMs;
+    // It is pending already if XGROUP SETID has taken the group back to before what it had read.
+    group.assign(entry, consumer, nowMs, keyspace.level).deliveryCount = 1;
+  }
+  return entries;
+}
+
+/** The entries behind `lastId` that are pending with the consumer. */
+export function deliverAgain(
+  { keyspace, nowMs }: DataContext,
+  { stream, group, consumer }: Recipient,
+  lastId: StreamId,
+  count: number | bigint,
+): DeliveredEntry[] {
+  const from = idAfter(lastId);
+  const pending = from === null ? [] : take(consumer.pending.from(from), count);
+  return pending.map((entry) => {
+    const found = stream.find(entry);
+    if (found === undefined) return { ms: entry.ms, seq: entry.seq, fields: null };
+    countDelivery(group.assign(entry, consumer, nowMs, keyspace.level), keyspace.level);
+    return found;
+  });
+}
+
+/** The pending entries that have been idle for `idleMs`, longest first, and then new ones as far as the count allows. */
+export function claimAndDeliver(
+  context: DataContext,
+  to: Recipient,
+  { count, isNoAck }: ReadOptions,
+  idleMs: number,
+): DeliveredEntry[] {
+  const { keyspace, nowMs } = context;
+  const { stream, group, consumer } = to;
+  const claimed = take(claimable(stream, group, nowMs - idleMs), count).map((pending): DeliveredEntry => {
+    const earlier = { idleMs: nowMs - pending.deliveredMs, deliveryCount: pending.deliveryCount };
+    countDelivery(group.assign(pending, consumer, nowMs, keyspace.level), keyspace.level);
+    consumer.activeMs = nowMs;
+    return { ms: pending.ms, seq: pending.seq, fields: stream.find(pending)!.fields, earlier };
+  });
+  if (count > 0 && claimed.length === count) return claimed;
+  const fresh = deliver(context, to, { count: count > 0 ? Number(count) - claimed.length : 0, isNoAck });
+  return claimed.concat(fresh.map(({ ms, seq, fields }) => ({ ms, seq, fields, earlier: neverDelivered })));
+}
+
+/** When the entry was delivered that can be claimed first; Infinity when there is none. */
+export function earliestDeliveryMs(stream: StreamValue, group: StreamGroup): number {
+  for (const { deliveredMs } of claimable(stream, group, Infinity)) return deliveredMs;
+  return Infinity;
+}
+
+/** The pending entries that were delivered by `latestMs` and are still in the stream. */
+function* claimable(
+  stream: StreamValue,
+  group: StreamGroup,
+  latestMs: number,
+): Generator<PendingEntry, void, void> {
+  for (const pending of group.byDelivery.from()) {
+    if (pending.deliveredMs > latestMs) return;
+    stream.addVisits(visitsPerPendingEntry);
+    if (stream.has(pending)) yield pending;
+  }
+}

@@ -1,0 +1,21 @@
+// The options KEEPREF, DELREF and ACKED of the commands that delete entries.
+
+import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
+import type { ArgumentSpec } from "../command.ts";
+
+export const policyArgument: ArgumentSpec = {
+  name: "condition",
+  type: "oneof",
+  since: "8.2.0",
+  optional: true,
+  arguments: [
+    { name: "keepref", type: "pure-token", token: "KEEPREF" },
+    { name: "delref", type: "pure-token", token: "DELREF" },
+    { name: "acked", type: "pure-token", token: "ACKED" },
+  ],
+};
+
+/** `word` is in lower case. */
+export function isPolicy(word: string): word is ReferencePolicy {
+  return word === "keepref" || word === "delref" || word === "acked";
+}

@@ -1,0 +1,112 @@
+// XNACK: a consumer releases pending entries, so that another one can claim them at once.
+
+import { int64Max, parseInteger } from "../../base/numbers/parse-integer.ts";
+import { addToUint64, type Uint64 } from "../../base/numbers/uint64.ts";
+import { redis8Level } from "../../base/version.ts";
+import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
+import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
+import type { Command, DataCommand } from "../command.ts";
+import { releasesPending } from "../costs/streams.ts";
+import { oneKey } from "../key-specs.ts";
+import { findCollection } from "../typed-entry.ts";
+import { countedIdsArgument, parseIds } from "./ids.ts";
+
+const idCountMax = 0x7fff_ffff;
+
+const xnack = {
+  name: "xnack",
+  scope: "data",
+  event: "",
+  summary: "Takes pending entries from their consumers without acknowledging them, and returns how many.",
+  since: "8.8.0",
+  group: "stream",
+  complexity: "O(log N) for each ID with N entries pending in the group",
+  arity: -7,
+  flags: ["write", "fast"],
+  work: releasesPending,
+  level: redis8Level,
+  keySpecs: [oneKey(1, "RW", "update")],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "group", type: "string" },
+    {
+      name: "mode",
+      type: "oneof",
+      arguments: [
+        { name: "silent", type: "pure-token", token: "SILENT" },
+        { name: "fail", type: "pure-token", token: "FAIL" },
+        { name: "fatal", type: "pure-token", token: "FATAL" },
+      ],
+    },
+    countedIdsArgument,
+    { name: "count", type: "integer", token: "RETRYCOUNT", optional: true },
+    { name: "force", type: "pure-token", token: "FORCE", optional: true },
+  ],
+  run(context, args) {
+    const { reply, keyspace } = context;
+    const [, keyName = "", name = ""] = args;
+    const entry = findCollection(context, keyName, StreamValue);
+    if (entry === null) return;
+    const group = entry?.value.groups.find({ name });
+    if (entry === undefined || group === undefined)
+      return reply.error(errorFor.noSuchKeyOrGroup(keyName, name));
+    const options = readReleaseOptions(args);
+    if (typeof options === "string") return reply.error(options);
+    const ids = parseIds(options.ids, 0);
+    if (ids === null) return reply.error(errors.streamIdInvalid);
+    let count = 0;
+    for (const id of ids) {
+      if (group.pending.find(id) === undefined && !(options.isForced && entry.value.has(id))) continue;
+      const pending = group.assign(id, null, 0, keyspace.level);
+      pending.deliveryCount = options.retryCount ?? deliveryCountAfter(options.mode, pending.deliveryCount);
+      count += 1;
+    }
+    if (count > 0) context.db.changed(entry);
+    reply.integer(count);
+  },
+} as const satisfies DataCommand;
+
+export const streamReleaseCommands: readonly Command[] = [xnack];
+
+interface ReleaseOptions {
+  readonly mode: "silent" | "fail" | "fatal";
+  /** As the client wrote them. */
+  readonly ids: readonly string[];
+  /** The delivery count to set, whatever the mode. */
+  readonly retryCount: Uint64 | null;
+  /** Entries that are not pending become so. */
+  readonly isForced: boolean;
+}
+
+/** The arguments from `args[3]` on; or the text of the error to answer. */
+function readReleaseOptions(args: readonly string[]): ReleaseOptions | string {
+  const mode = args[3]!.toLowerCase();
+  if (mode !== "silent" && mode !== "fail" && mode !== "fatal") return streamErrors.releaseModeUnknown;
+  let ids: readonly string[] | null = null;
+  let retryCount: Uint64 | null = null;
+  let isForced = false;
+  for (let at = 4; at < args.length; at++) {
+    const option = args[at]!.toLowerCase();
+    const hasValue = at + 1 < args.length;
+    if (option === "force") isForced = true;
+    else if (option === "ids" && hasValue) {
+      const count = parseInteger(args[++at]!);
+      if (count === null || count < 1 || count > idCountMax) return streamErrors.releaseCountNotPositive;
+      if (count >= args.length - at) return streamErrors.releaseCountTooHigh;
+      ids = args.slice(at + 1, at + 1 + Number(count));
+      at += ids.length;
+    } else if (option === "retrycount" && hasValue) {
+      retryCount = parseInteger(args[++at]!);
+      if (retryCount === null) return errors.notAnInteger;
+      if (retryCount < 0) return streamErrors.retryCountNegative;
+    } else return streamErrorFor.releaseOptionUnknown(args[at]!);
+  }
+  return ids === null ? streamErrors.releaseIdsMissing : { mode, ids, retryCount, isForced };
+}
+
+/** SILENT takes the last delivery back, and FATAL marks the entry as one that can never be processed. */
+function deliveryCountAfter(mode: ReleaseOptions["mode"], count: Uint64): Uint64 {
+  if (mode === "fatal") return int64Max;
+  return mode === "silent" && count > 0 ? addToUint64(count, -1) : count;
+}

@@ -1,0 +1,109 @@
+// The sizes of requests and replies: the logs of large ones for COMMANDLOG, and the sums by slot for CLUSTER SLOT-STATS. While all three
+// are switched off, a command costs one look at `isOn`.
+
+import { slotCount } from "../../commands/cluster/members.ts";
+import type { DataCommand } from "../../commands/command.ts";
+import type { SlotTraffic, TrafficPort } from "../../commands/diagnosis/ports.ts";
+import { slotOfCall } from "../../commands/shards/ownership.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import type { Config } from "../../config/config.ts";
+import { type Sender, SlowLog } from "./slow-log.ts";
+
+const optionNames = [
+  "commandlog-request-larger-than",
+  "commandlog-reply-larger-than",
+  "commandlog-large-request-max-len",
+  "commandlog-large-reply-max-len",
+  "cluster-slot-stats-enabled",
+] as const;
+
+/** A data command that has been answered. */
+export interface AnsweredCall {
+  readonly command: DataCommand;
+  readonly args: readonly string[];
+  readonly tookMs: number;
+}
+
+/** Of the commands of this node's clients, wherever they ran. */
+export class Traffic implements TrafficPort {
+  /** Commands are to be told of. */
+  isOn = false;
+  /** Data commands are to be told of with `noteSlot` as well. */
+  countsSlots = false;
+  readonly largeRequests = new SlowLog(0);
+  readonly largeReplies = new SlowLog(0);
+  bySlot: SlotTraffic | null = null;
+  readonly #commands: CommandTable;
+  readonly #wallMs: () => number;
+  #requestBytesMin = Infinity;
+  #replyBytesMin = Infinity;
+
+  /** `switchedOn` is called when commands are to be told of again: the replies that were written until then belong to none of them. */
+  constructor(config: Config, commands: CommandTable, wallMs: () => number, switchedOn: () => void) {
+    this.#commands = commands;
+    this.#wallMs = wallMs;
+    for (const name of optionNames) {
+      config.onChange(name, () => {
+        const wasOn = this.isOn;
+        this.#adopt(config);
+        if (this.isOn && !wasOn) switchedOn();
+      });
+    }
+    this.#adopt(config);
+  }
+
+  /** A command has been answered. */
+  note(caller: Sender, args: readonly string[], requestBytes: number, replyBytes: number): void {
+    if (requestBytes < this.#requestBytesMin && replyBytes < this.#replyBytesMin) return;
+    const call = { caller, args, atSeconds: Math.floor(this.#wallMs() / 1000) };
+    if (requestBytes >= this.#requestBytesMin) this.largeRequests.addMeasured(call, requestBytes);
+    if (replyBytes >= this.#replyBytesMin) this.largeReplies.addMeasured(call, replyBytes);
+  }
+
+  /** Counts a call for the slot of its keys, if they have exactly one. */
+  noteSlot(call: AnsweredCall, requestBytes: number, replyBytes: number): void {
+    const slot = slotOfCall(this.#commands, call);
+    if (typeof slot !== "number" || this.bySlot === null) return;
+    this.bySlot.cpuMicros[slot]! += call.tookMs * 1000;
+    this.bySlot.bytesIn[slot]! += requestBytes;
+    this.bySlot.bytesOut[slot]! += replyBytes;
+  }
+
+  /** CONFIG RESETSTAT. */
+  resetSlots(): void {
+    if (this.bySlot !== null) this.bySlot = noSlotTraffic();
+  }
+
+  #adopt(config: Config): void {
+    const requestBytes = config.get("commandlog-request-larger-than");
+    const replyBytes = config.get("commandlog-reply-larger-than");
+    this.#requestBytesMin = requestBytes < 0 ? Infinity : requestBytes;
+    this.#replyBytesMin = replyBytes < 0 ? Infinity : replyBytes;
+    this.largeRequests.lengthMax = config.get("commandlog-large-request-max-len");
+    this.largeReplies.lengthMax = config.get("commandlog-large-reply-max-len");
+    this.countsSlots = /yes|cpu|net/i.test(config.get("cluster-slot-stats-enabled"));
+    if (this.countsSlots) this.bySlot ??= noSlotTraffic();
+    this.isOn = requestBytes >= 0 || replyBytes >= 0 || this.countsSlots;
+  }
+}
+
+function noSlotTraffic(): SlotTraffic {
+  return {
+    cpuMicros: new Float64Array(slotCount),
+    bytesIn: new Float64Array(slotCount),
+    bytesOut: new Float64Array(slotCount),
+  };
+}
+
+/** The length of a request as an array of bulk strings. */
+export function requestBytesOf(args: readonly string[]): number {
+  let bytes = 3 + digitsOf(args.length);
+  for (let at = 0; at < args.length; at++) bytes += 5 + digitsOf(args[at]!.length) + args[at]!.length;
+  return bytes;
+}
+
+function digitsOf(count: number): number {
+  let digits = 1;
+  for (let bound = 10; bound <= count; bound *= 10) digits++;
+  return digits;
+}

@@ -6,6 +6,7 @@ import { certs } from "./cli/certs.ts";
 import { check } from "./cli/check.ts";
 import { demo } from "./cli/demo.ts";
 import { doctor } from "./cli/doctor.ts";
+import { tellUnexpectedErrors } from "./cli/failures.ts";
 import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground, StarterFiles } from "./cli/background.ts";
 import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cli/snapshot-process.ts";
@@ -38,22 +39,22 @@ interface Subcommand {
 const subcommands: Readonly<Record<string, Subcommand>> = {
   demo: { usage: "demo [--nodes 3] [--shards 1]", summary: "run a whole cluster here, to try it", run: demo },
   status: {
-    usage: "status [host:port] [--json]",
+    usage: "status [NODE] [--json]",
     summary: "show all nodes: role, term, index, lag",
     run: status,
   },
   top: {
-    usage: "top [host:port]",
+    usage: "top [NODE]",
     summary: "the same, renewed every second, with what each node does",
     run: top,
   },
   doctor: {
-    usage: "doctor [host:port]",
+    usage: "doctor [NODE]",
     summary: "say what is wrong with a cluster, and what to do",
     run: doctor,
   },
   wait: {
-    usage: "wait [host:port] --leader",
+    usage: "wait [NODE] --leader",
     summary: "wait until a leader serves (--timeout 30)",
     run: wait,
   },
@@ -63,7 +64,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: check,
   },
   backup: {
-    usage: "backup host:port FILE [--rdb]",
+    usage: "backup NODE FILE [--rdb]",
     summary: "write all data of a running cluster to a file",
     run: backup,
   },
@@ -83,7 +84,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: certs,
   },
   skip: {
-    usage: "skip [host:port] [--yes]",
+    usage: "skip [NODE] [--yes]",
     summary: "skip a command that crashes all nodes",
     run: skip,
   },
@@ -93,6 +94,23 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: recover,
   },
 };
+
+async function runSubcommand(name: string, args: readonly string[], env: Environment): Promise<never> {
+  const tell = tellUnexpectedErrors(name);
+  try {
+    process.exit(await subcommands[name]?.run(args, env));
+  } catch (error) {
+    if (error instanceof ConfigError) throw error;
+    return tell(error);
+  }
+}
+
+/** `vlot help` is `vlot --help`, and `vlot help status` is `vlot status --help`. */
+function withHelpAsFlag(argv: readonly string[]): readonly string[] {
+  const [first, name = ""] = argv;
+  if (first !== "help") return argv;
+  return Object.hasOwn(subcommands, name) ? [...argv.slice(1), "--help"] : ["--help"];
+}
 
 async function main(argv: readonly string[], env: Environment): Promise<void> {
   seedStringHash(systemRandom().below(2 ** 32));
@@ -122,8 +140,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       process.stdout.write(printedConfig(invocation.config));
       return;
     case "subcommand":
-      process.exit(await subcommands[invocation.name]?.run(invocation.args, env));
-      return;
+      return runSubcommand(invocation.name, invocation.args, env);
     case "serve": {
       if (host !== null) {
         // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
@@ -146,7 +163,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
 }
 
 try {
-  await main(process.argv.slice(2), process.env);
+  await main(withHelpAsFlag(process.argv.slice(2)), process.env);
 } catch (error) {
   if (!(error instanceof ConfigError)) throw error;
   for (const line of error.message.split("\n")) console.error(`vlot: ${line}`);

@@ -29,6 +29,11 @@ export function bytesOf(text: string): Buffer {
   return bytes;
 }
 
+/** The text that a byte string holds as UTF-8, for messages. */
+export function textOf(bytes: string): string {
+  return Buffer.from(bytes, "latin1").toString("utf8");
+}
+
 /** `text`, or of a longer one the first `bytesMax` bytes with a word on how many are missing; those are not kept in memory. */
 export function shortened(text: string, bytesMax: number): string {
   if (text.length <= bytesMax) return text;

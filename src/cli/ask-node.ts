@@ -77,8 +77,3 @@ export function otherAddresses(report: NodeReport): Address[] {
   }
   return addresses;
 }
-
-/** The login for a password given by flag or environment; null without one. */
-export function loginFor(password: string | undefined, user = "default"): Credentials | null {
-  return password === undefined || password === "" ? null : { user, password };
-}

@@ -1,5 +1,6 @@
 // What can go wrong in a subcommand that works with data: one line for people, and the exit status that docs/operations.md lists.
 
+import { messageOf } from "../base/message-of.ts";
 import {
   damagedExitStatus,
   diskExitStatus,
@@ -12,6 +13,7 @@ import { isDamage, StorageError } from "../storage/errors.ts";
 import { FollowError } from "./import/follow-error.ts";
 import { RedisSourceError } from "./import/redis-source-error.ts";
 import { DownloadError } from "./backup/snapshot-download.ts";
+import { printable } from "./printable.ts";
 
 /** Runs `work`; what the world does wrong becomes a line that begins with the subcommand's name, and a status. */
 export async function withFailuresTold(name: string, work: () => Promise<number>): Promise<number> {
@@ -24,6 +26,23 @@ export async function withFailuresTold(name: string, work: () => Promise<number>
     console.error(`vlot ${name}: ${text}`);
     return status;
   }
+}
+
+/** Makes any other error of this process one line and exit status 1, also one that is thrown in a callback. */
+export function tellUnexpectedErrors(name: string): (error: unknown) => never {
+  const tell = (error: unknown): never => {
+    const isOfSystem = error instanceof Error && "syscall" in error;
+    // With EPIPE the reader of the output has gone, as `head` does.
+    if (!isOfSystem || !("code" in error) || error.code !== "EPIPE") {
+      const text = messageOf(error).split("\n", 1)[0] ?? "";
+      const isBug = !isOfSystem && statusOf(error) === null;
+      console.error(printable(`vlot ${name}: ${isBug ? `internal error, please report it: ${text}` : text}`));
+    }
+    process.exit(statusOf(error) ?? startExitStatus);
+  };
+  process.on("uncaughtException", tell);
+  process.on("unhandledRejection", tell);
+  return tell;
 }
 
 /** Null for what is no fault of the world's. */

@@ -1,11 +1,10 @@
 // `vlot status`: the cluster at a glance, one line a node, or the same as JSON.
 
-import { loginFor, type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
-import { encryptConnections, encryptionFlags, encryptionUsage } from "./encryption.ts";
-import { addressArgument, subcommandFlags } from "./flags.ts";
+import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
+import { addressArgument } from "./flags.ts";
 import { shardLines } from "./shards-table.ts";
 import { tableOf } from "./table.ts";
-import { clusterWatch } from "./watched-cluster.ts";
+import { watchedCluster } from "./watched-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
@@ -36,22 +35,16 @@ export async function status(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags } = subcommandFlags(
-    "status",
+  const watched = watchedCluster(
+    { name: "status", flags: { json: "--json" }, readsSettings: false },
     args,
-    ["json", "password", ...encryptionFlags, "help"],
-    1,
+    env,
   );
-  if (flags.has("help")) {
-    console.log(`Usage: vlot status [host:port] [--json] [--password word] [--tls]\n\n${encryptionUsage}`);
-    return 0;
-  }
-  encryptConnections(flags, env);
-  const login = loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"]);
-  const start = addressArgument(words[0] ?? "");
+  if (watched === null) return 0;
+  const { address: start, flags, login, watch } = watched;
   const nodes = await statusOf(start, login);
   const isAnswering = (nodes[0]?.id ?? null) !== null || nodes[0]?.problem === null;
-  const whole = isAnswering ? await clusterWatch(start, login).lookIfSeveral() : null;
+  const whole = isAnswering ? await watch.lookIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   if (flags.has("json")) console.log(JSON.stringify({ nodes }, null, 2));
   else console.log([table(nodes), ...mixedNote(nodes)].join("\n"));

@@ -4,9 +4,12 @@ import type { Credentials } from "../peer/hello.ts";
 import { redirectionOf } from "../node/membership/join.ts";
 import { systemClock } from "../node/system-clock.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import { askNode, loginFor, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
-import { encryptConnections, encryptionFlags, encryptionUsage } from "./encryption.ts";
-import { addressArgument, numberFlag, subcommandFlags } from "./flags.ts";
+import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
+import { numberFlag } from "./flags.ts";
+import { watchedCluster } from "./watched-cluster.ts";
+
+const about =
+  "Waits until the node's shard has a leader that serves. Exits with status 1 when the timeout, in seconds, has passed.";
 
 const pauseMs = 100;
 
@@ -18,21 +21,10 @@ export async function wait(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags } = subcommandFlags(
-    "wait",
-    args,
-    ["leader", "timeout", "password", ...encryptionFlags, "help"],
-    1,
-  );
-  if (flags.has("help")) {
-    console.log(
-      `Usage: vlot wait [host:port] [--leader] [--timeout seconds] [--password word] [--tls]\n\n${encryptionUsage}`,
-    );
-    return 0;
-  }
-  encryptConnections(flags, env);
-  const login = loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"]);
-  const address = addressArgument(words[0] ?? "");
+  const own = { leader: "--leader", timeout: "--timeout 30" };
+  const watched = watchedCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
+  if (watched === null) return 0;
+  const { address, flags, login } = watched;
   const seconds = numberFlag("timeout", (flags.get("timeout") ?? "30").replace(/s$/, ""), 0, 86_400);
   const deadlineMs = systemClock.monotonicMs() + seconds * 1000;
   for (;;) {

@@ -4,9 +4,10 @@ import { systemClock } from "../node/system-clock.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { ShardsWatch } from "../watch/shards-watch.ts";
-import { askNode, loginFor } from "./ask-node.ts";
-import { encryptConnections, encryptionFlags, encryptionUsage, isEncrypting } from "./encryption.ts";
-import { addressArgument, subcommandFlags } from "./flags.ts";
+import { askNode } from "./ask-node.ts";
+import { connectionFlags, connectionUsage, nodeTarget } from "./connection-flags.ts";
+import { isEncrypting } from "./encryption.ts";
+import { subcommandFlags } from "./flags.ts";
 
 export interface WatchCommand {
   readonly name: string;
@@ -19,6 +20,8 @@ export interface WatchCommand {
 
 export interface WatchedCluster {
   readonly watch: ShardsWatch;
+  /** The node that was named. */
+  readonly address: Address;
   readonly login: Credentials | null;
   /** Text by name. */
   readonly flags: ReadonlyMap<string, string>;
@@ -30,18 +33,17 @@ export function watchedCluster(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): WatchedCluster | null {
-  const known = [...Object.keys(own), "user", "password", ...encryptionFlags, "help"];
+  const known = [...Object.keys(own), ...connectionFlags, "help"];
   const { words, flags } = subcommandFlags(name, args, known, 1);
   if (flags.has("help")) {
     const shown = Object.values(own).map((flag) => `[${flag}]`);
     console.log(
-      `Usage: vlot ${name} [host:port] ${shown.join(" ")} [--user name] [--password word] [--tls]\n\n${about === undefined ? "" : `${about}\n\n`}${encryptionUsage}`,
+      `Usage: vlot ${name} [NODE] ${shown.join(" ")}\n\n${about === undefined ? "" : `${about}\n\n`}${connectionUsage}`,
     );
     return null;
   }
-  encryptConnections(flags, env);
-  const login = loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"], flags.get("user"));
-  return { watch: clusterWatch(addressArgument(words[0] ?? ""), login, readsSettings), login, flags };
+  const { address, login } = nodeTarget(words[0] ?? "", flags, env);
+  return { watch: clusterWatch(address, login, readsSettings), address, login, flags };
 }
 
 /** Looks from the node at `start` on, as `login`. */

@@ -79,7 +79,12 @@ class Reading implements ConfigurationText {
         throw lineError("BAD_FILE", at, `more than ${directivesMax} directives`);
       }
       if (name.toLowerCase() === "include") this.#include(args, at, depth);
-      else this.directives.push({ name: name.toLowerCase(), args, ...at });
+      else
+        this.directives.push({
+          name: name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()),
+          args,
+          ...at,
+        });
       if (name.toLowerCase() === "dir") this.#folder = this.#pathOf(args[0] ?? "");
     }
   }

@@ -24,6 +24,12 @@ export function helpText(frame: HelpFrame, width = widthDefault): string {
     ...frame.subcommands.map(([usage, summary]) => `       vlot ${usage.padEnd(usageWidth)}   ${summary}`),
     "",
     ...wrap(
+      "NODE is host:port, or a redis:// or rediss:// URL. vlot help <subcommand> lists the flags of each.",
+      width,
+      0,
+    ),
+    "",
+    ...wrap(
       "Every option can also be set by an environment variable (--follower-proxy yes is VLOT_FOLLOWER_PROXY=yes) or a line of the file (follower-proxy yes). A flag goes before the environment, and that before the file. RedisRaft's options may be written raft.<name>.",
       width,
       0,

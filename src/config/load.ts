@@ -1,6 +1,7 @@
 // From command line, environment and file to a configuration: a flag goes before the environment, that before the file,
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
+import { textOf } from "../base/byte-strings.ts";
 import { Config, type Origin } from "./config.ts";
 import { combined, ConfigError, startExitStatus, usageExitStatus } from "./config-error.ts";
 import {
@@ -115,9 +116,10 @@ class Loader {
   }
 
   #loadDirective(directive: Directive, texts: Map<OptionName, string>): void {
-    const { name, args } = directive;
+    const { name } = directive;
     const blame: Blame = (what) => lineError("BAD_VALUE", directive, what);
     const row = findOption(name);
+    const args = row === undefined ? directive.args : withoutComment(directive.args, row);
     if (row !== undefined) {
       if (args.length !== 1 && !takesManyWords(row)) {
         this.#problems.push(blame(`'${name}' takes one value, not ${args.length}`));
@@ -349,6 +351,12 @@ function toByteString(text: string): string {
   return Buffer.from(text, "utf8").toString("latin1");
 }
 
+/** The values of an option's line, up to a word that begins with `#`. A single value may begin so, as a password may. */
+function withoutComment(args: readonly string[], row: OptionRow): readonly string[] {
+  const end = args.findIndex((arg, at) => arg.startsWith("#") && (at > 0 || takesManyWords(row)));
+  return end < 0 ? args : args.slice(0, end);
+}
+
 function printable(text: string): string {
-  return text.replace(/[^\x20-\x7e]/g, "?");
+  return textOf(text).replace(/[\p{Cc}\ufffd]/gu, "?");
 }

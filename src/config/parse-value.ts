@@ -128,6 +128,7 @@ function parsePath(typed: string, isShownWhole: boolean): Parsed {
 
 function parseWords(text: string): Parsed {
   const words = text.split(" ").filter((word) => word !== "");
+  if (words.some((word) => word.includes("#"))) return { error: "an address cannot contain #" };
   if (words.length > bindAddressesMax) return { error: "Too many bind addresses specified." };
   return { text: words.join(" "), value: words };
 }
@@ -200,7 +201,7 @@ const hostLengthMax = 255;
 
 /** `host:port`, `[v6]:port`, and without a port when `portIfNone` is given; null for anything else. */
 export function parseAddress(text: string, portIfNone: number | null): Address | null {
-  const parts = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^\s:[\],/]+))(?::(\d{1,5}))?$/.exec(text);
+  const parts = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^\s:[\],/#]+))(?::(\d{1,5}))?$/.exec(text);
   const host = parts?.[1] ?? parts?.[2];
   if (host === undefined || host.length > hostLengthMax) return null;
   const port = parts?.[3] === undefined ? portIfNone : Number(parts[3]);

@@ -3,7 +3,7 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Address } from "../config/option.ts";
-import { formatAddress, parseAddress } from "../config/parse-value.ts";
+import { formatAddress } from "../config/parse-value.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { type Election, electionsIn } from "./elections.ts";
 import type { Finding } from "./finding.ts";
@@ -31,7 +31,7 @@ export interface ClusterWatchOptions {
 /** What each node is asked again and again: no more than somebody here reads, as it all costs time there. */
 export const question: readonly string[] = [
   "INFO",
-  ...["server", "clients", "memory", "persistence", "stats", "commandstats", "keyspace"],
+  ...["server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace"],
   ...["raft_machine", "raft_general", "raft_leaders", "raft_log"],
 ];
 
@@ -60,14 +60,26 @@ export class ClusterWatch {
   async look(members: readonly Address[] = []): Promise<ClusterView> {
     const known = [...[...this.#answers.values()].map(({ address }) => address), ...members];
     const first = await this.#answerOf(members[0] ?? this.#options.start);
+    const named = this.#membersIn(first);
     const others = new Map<string, Address>();
     // Who does not answer may be the one to begin with.
-    for (const address of [...this.#othersIn(first), ...(first.problem === null ? [] : known)])
+    for (const address of [
+      ...named.map((member) => member.address),
+      ...(first.problem === null ? [] : known),
+    ])
       others.set(formatAddress(address), address);
     others.delete(formatAddress(first.address));
+    const asked = await Promise.all([...others.values()].map((address) => this.#answerOf(address)));
+    // A member that is listed at the first node's address cannot answer there.
+    const hidden = named.filter(
+      ({ address, id }) =>
+        formatAddress(address) === formatAddress(first.address) &&
+        String(id) !== first.info.get("raft_node_id"),
+    );
     const answers = [
       first,
-      ...(await Promise.all([...others.values()].map((address) => this.#answerOf(address)))),
+      ...asked.map((answer) => ofMember(answer, named)),
+      ...hidden.map(() => ofMember(first, hidden)),
     ];
     return this.#compare(answers);
   }
@@ -77,16 +89,17 @@ export class ClusterWatch {
     const leaderIndex = leader === undefined ? null : numberOf(leader.info.get("raft_current_index"));
     const before = new Map(this.#answers);
     this.#answers.clear();
-    const ids = new Map(answers.flatMap((answer) => this.#membersIn(answer)));
+    const members = answers.flatMap((answer) => this.#membersIn(answer));
     const nodes = answers.map((answer) => {
       const name = formatAddress(answer.address);
       this.#answers.set(name, answer);
       const view = nodeView(answer, before.get(name), leaderIndex);
       if (answer.problem === null) return view;
-      const id = ids.get(name) ?? null;
+      const member = members.find(({ address }) => formatAddress(address) === name);
+      const id = member?.id ?? null;
       // The others know what it does not say.
       const leads = answer.isRefusal && answers.some(({ info }) => info.get("raft_leader_id") === String(id));
-      return { ...view, id, role: leads ? "leader" : view.role };
+      return { ...view, id, isVoter: member?.isVoter ?? true, role: leads ? "leader" : view.role };
     });
     nodes.sort((a, b) => Number(b.role === "leader") - Number(a.role === "leader"));
     return { nodes, findings: findingsIn(nodes, answers), elections: electionsIn(answers, nodes) };
@@ -106,23 +119,41 @@ export class ClusterWatch {
     return { address, problem, isRefusal, info, settings, askedAtMs, askedWallMs, answeredAtMs };
   }
 
-  #othersIn(answer: NodeAnswer): Address[] {
-    return this.#membersIn(answer).flatMap(([address]) => parseAddress(address, null) ?? []);
-  }
-
   /** The other members that a node names, with their ids. */
-  #membersIn({ info }: NodeAnswer): (readonly [address: string, id: number])[] {
-    const members: (readonly [string, number])[] = [];
+  #membersIn({ info }: NodeAnswer): NamedMember[] {
+    const members: NamedMember[] = [];
     for (const [name, value] of info.section("raft_general")) {
       if (!/^raft_node\d+$/.test(name)) continue;
       const parts = partsOf(value);
       const host = parts.get("addr");
       const port = (this.#options.isEncrypted ? parts.get("tls_port") : undefined) ?? parts.get("port");
       if (host !== undefined && port !== undefined)
-        members.push([formatAddress({ host, port: Number(port) }), Number(parts.get("id"))]);
+        members.push({
+          address: { host, port: Number(port) },
+          id: Number(parts.get("id")),
+          isVoter: parts.get("voting") !== "no",
+        });
     }
     return members;
   }
+}
+
+/** A member as another node lists it. */
+interface NamedMember {
+  readonly address: Address;
+  readonly id: number;
+  readonly isVoter: boolean;
+}
+
+/** The answer from a member's address; none, if it is another node's. */
+function ofMember(answer: NodeAnswer, members: readonly NamedMember[]): NodeAnswer {
+  const there = members.filter(({ address }) => formatAddress(address) === formatAddress(answer.address));
+  const id = Number(answer.info.get("raft_node_id"));
+  if (answer.problem !== null || there.length === 0 || there.some((member) => member.id === id))
+    return answer;
+  const who = id > 0 ? `node ${id}` : "a node without a cluster";
+  const problem = `${who} is at this address, and not node ${there[0]?.id}`;
+  return { ...answer, problem, isRefusal: false, info: new InfoSections(""), settings: null };
 }
 
 /** Null when the user may not know them. */

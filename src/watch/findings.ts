@@ -3,6 +3,8 @@
 
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { accessProblem } from "./access-problems.ts";
+import { evenVoters, nodesAway, selfRedirects } from "./membership-rules.ts";
 import type { Finding, Severity } from "./finding.ts";
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
@@ -14,9 +16,12 @@ export const severityOrder: readonly Severity[] = ["down", "risk", "hint"];
 
 /** The worst first. `answers` are those from which `nodes` were made. */
 export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAnswer[]): readonly Finding[] {
+  const unknown = accessProblem(nodes);
+  if (unknown !== null) return [unknown];
   const findings = [
     ...clusterRules.flatMap((rule) => rule(nodes)),
     ...nodeRules(nodes, answers),
+    ...selfRedirects(answers),
     ...differentOptions(answers),
   ];
   return findings.sort((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
@@ -27,27 +32,19 @@ type ClusterRule = (nodes: readonly NodeView[]) => readonly Finding[];
 const clusterRules: readonly ClusterRule[] = [
   haltedNodes,
   leaderMissing,
-  nodesAway,
+  (nodes) => nodesAway(nodes, (node) => busyNote([node])),
   nodesRefusing,
   mixedVersions,
   clocksApart,
   followersBehind,
   writesWaiting,
   majorityFull,
+  evenVoters,
 ];
 
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
-  if (nodes.every(({ problem, isAway }) => !isAway && /^(NOAUTH|WRONGPASS|NOPERM)/.test(problem ?? "")))
-    return [
-      {
-        severity: "down",
-        text: "The state of the cluster is not known: the login was refused.",
-        advice: "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default.",
-        command: "",
-      },
-    ];
   const members = nodes.filter(({ role }) => role !== "uninitialized");
   if (members.length === 0)
     return [
@@ -99,21 +96,6 @@ function electionPending(members: readonly NodeView[]): Finding {
       "Each vote is synced to disk before it counts. Stop other writers on these disks, or use faster ones. If a sync takes more than four election timeouts, raise election-timeout on all nodes.",
     command: "iostat -x 1",
   };
-}
-
-/** One node that is away costs nothing but safety. */
-function nodesAway(nodes: readonly NodeView[]): readonly Finding[] {
-  if (!nodes.some(({ role }) => role === "leader")) return [];
-  const away = nodes.filter(({ isAway }) => isAway);
-  const majority = Math.floor(nodes.length / 2) + 1;
-  const spare = nodes.length - away.length - majority;
-  const outlook = spare > 0 ? "The cluster can do without it." : "One more such node, and writes fail.";
-  return away.map((node) => ({
-    severity: "risk",
-    text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
-    advice: `Start it again; it catches up by itself. If its disk is lost, let a new node take its place.${busyNote([node])}`,
-    command: "systemctl start vlot",
-  }));
 }
 
 /** It runs, and lets nobody in, or not who asks here. */

@@ -49,6 +49,10 @@ export interface NodeView {
   readonly id: number | null;
   /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, a state such as `loading`, or `unreachable`. */
   readonly role: string;
+  /** Of one that gives no answer, as the others know it. */
+  readonly isVoter: boolean;
+  /** Its option `processes`; null when its options are not known. */
+  readonly processes: number | null;
   readonly version: string;
   readonly term: number | null;
   readonly index: number | null;
@@ -97,6 +101,8 @@ export function nodeView(
     isAway: problem !== null && !isRefusal,
     id: number("raft_node_id"),
     role: state === "up" ? role : state,
+    isVoter: role !== "learner" && state !== "uninitialized",
+    processes: numberOf(answer.settings?.get("processes") ?? ""),
     version: info.get("vlot_version"),
     term: number("raft_current_term"),
     index,

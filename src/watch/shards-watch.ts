@@ -3,18 +3,17 @@
 
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import {
-  formatSlots,
-  hasSlot,
-  parseSlots,
-  rangesOf,
-  slotCount,
-  type SlotRange,
-  slotsOf,
-} from "../shards/slots.ts";
+import { formatSlots, hasSlot, parseSlots, rangesOf, slotCount, type SlotRange } from "../shards/slots.ts";
 import { type ClusterView, ClusterWatch, type ClusterWatchOptions } from "./cluster-watch.ts";
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
+import {
+  contestedSlots,
+  missingShards,
+  shardWithoutSlots,
+  type SlotClaim,
+  vacantSlots,
+} from "./slot-rules.ts";
 import { departuresIn, isUnderWay, type KnownMove, type ShardPlace, shardPlacesIn } from "./shard-places.ts";
 
 export interface ShardView extends ClusterView {
@@ -48,6 +47,7 @@ export class ShardsWatch {
   readonly #watches = new Map<string, ClusterWatch>();
   /** Nodes that have been seen, in case the first one does not answer. */
   #known: readonly Address[] = [];
+  #contestedBefore: ReadonlySet<string> = new Set();
 
   constructor(options: ClusterWatchOptions) {
     this.#options = options;
@@ -58,7 +58,8 @@ export class ShardsWatch {
   async look(): Promise<WholeView> {
     const several = await this.lookIfSeveral();
     if (several !== null) return several;
-    const view = await this.#alone.look();
+    const seen = await this.#alone.look();
+    const view = { ...seen, findings: worstFirst([...seen.findings, ...missingShards(seen.nodes, 1)]) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
   }
 
@@ -70,10 +71,17 @@ export class ShardsWatch {
     const ordered = places.toSorted((a, b) => compareAddresses(firstOf(a), firstOf(b)));
     const shards = await Promise.all(ordered.map((place) => this.#lookAt(place)));
     const moves = await Promise.all(shards.map((shard) => this.#movesFrom(shard)));
-    const findings = [...vacantSlots(ordered), ...shards.flatMap(findingsOf)];
-    findings.sort((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
+    const nodes = shards.flatMap((shard) => shard.nodes);
+    const idle = shards.filter(({ id, slots }) => slots === "" && !moves.flat().some(({ to }) => to === id));
+    const findings = worstFirst([
+      ...vacantSlots(ordered),
+      ...(await this.#contested(ordered, moves.flat())),
+      ...missingShards(nodes, shards.length),
+      ...idle.flatMap((shard) => shard.nodes.slice(0, 1).map(shardWithoutSlots)),
+      ...shards.flatMap(findingsOf),
+    ]);
     const cluster = {
-      nodes: shards.flatMap(({ nodes }) => nodes),
+      nodes,
       findings,
       elections: shards.flatMap(({ elections }) => elections).sort((a, b) => b.atSeconds - a.atSeconds),
     };
@@ -89,6 +97,26 @@ export class ShardsWatch {
       if (places !== null) return places;
     }
     return [];
+  }
+
+  /** Two shards are asked at two moments, between which a slot may move: only what the last look has found as well counts. */
+  async #contested(places: readonly ShardPlace[], moves: readonly MoveView[]): Promise<readonly Finding[]> {
+    const claims = await Promise.all(places.map(({ nodes }) => this.#claimOf(nodes[0]!)));
+    const moving = moves.flatMap(({ slots }) => parseSlots(slots) ?? []);
+    const found = contestedSlots(claims.flat(), (slot) => hasSlot(moving, slot));
+    const before = this.#contestedBefore;
+    this.#contestedBefore = new Set(found.map(({ text }) => text));
+    return found.filter(({ text }) => before.has(text));
+  }
+
+  /** None if the node does not tell. */
+  async #claimOf(node: Address): Promise<readonly SlotClaim[]> {
+    const { ask, isEncrypted } = this.#options;
+    const address = formatAddress(node);
+    const reply = await ask(node, ["CLUSTER", "SHARDS"]);
+    const places = reply.kind === "unreachable" ? null : shardPlacesIn(reply, isEncrypted);
+    const own = places?.find(({ nodes }) => nodes.some((each) => formatAddress(each) === address));
+    return own === undefined ? [] : [{ address, slots: own.slots }];
   }
 
   async #lookAt({ id, slots, nodes }: ShardPlace): Promise<ShardView> {
@@ -110,6 +138,10 @@ export class ShardsWatch {
 }
 
 const allSlots = [{ first: 0, last: slotCount - 1 }];
+
+function worstFirst(findings: readonly Finding[]): readonly Finding[] {
+  return findings.toSorted((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
+}
 
 function firstOf({ nodes }: ShardPlace): Address {
   return nodes.toSorted(compareAddresses)[0] ?? { host: "", port: 0 };
@@ -136,20 +168,6 @@ function moveView(
   const sum = (count: (move: KnownMove) => number): number =>
     jobs.reduce((total, move) => total + count(move), 0);
   return [{ ...way, slots, partsDone: sum(({ partsDone }) => partsDone), parts: sum(({ parts }) => parts) }];
-}
-
-function vacantSlots(places: readonly ShardPlace[]): readonly Finding[] {
-  const owned = new Set(places.flatMap(({ slots }) => [...slotsOf(slots)]));
-  if (owned.size === slotCount) return [];
-  const vacant = rangesOf((slot) => !owned.has(slot));
-  return [
-    {
-      severity: "down",
-      text: `Nobody owns the slots ${formatSlots(vacant)}: commands with their keys fail.`,
-      advice: "Give them to a shard, by any of its nodes.",
-      command: `redis-cli CLUSTER ADDSLOTSRANGE ${vacant.map(({ first, last }) => `${first} ${last}`).join(" ")}`,
-    },
-  ];
 }
 
 /** Those that name no node say which shard they are about. */

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { firstUsers } from "../../src/commands/acl/first-users.ts";
 import { ConfigError } from "../../src/config/config-error.ts";
 import { parseArguments } from "../../src/config/load.ts";
 import { served, surroundingsOf } from "./in-memory-files.ts";
@@ -319,4 +320,22 @@ test("a line of a file keeps bytes that only other alphabets count as blanks, an
   const { config } = served(["v.conf"], { "v.conf": file["v.conf"].slice(0, -1) });
   expect(config.get("requirepass")).toBe("voil\xc3\xa0");
   expect(config.get("cluster-name")).toBe("a\vb");
+});
+
+test("a comment may follow the values of an option, and a single value may begin with #", () => {
+  const text =
+    "join 127.0.0.1:6379 # first\nbind 127.0.0.1 #local only\ntimeout 5 # s\nrequirepass #word # old\n";
+  const { config } = served(["v.conf"], { "v.conf": text });
+  const names = ["join", "bind", "timeout", "requirepass"] as const;
+  expect(names.map((name) => config.text(name))).toEqual(["127.0.0.1:6379", "127.0.0.1", "5", "#word"]);
+  for (const flag of ["--join", "--bind"])
+    expect(() => served([flag, "127.0.0.1 #x"])).toThrow("is not a value of");
+});
+
+test("messages show the UTF-8 of a file as text", () => {
+  const bytes = (text: string): string => Buffer.from(text).toString("latin1");
+  const files = { "v.conf": bytes("größe 1\naclfile /d/u.acl"), "/d/u.acl": bytes("user zoë on +gét") };
+  const load = (): unknown => parseArguments(["v.conf"], { ...surroundingsOf(files), readUsers: firstUsers });
+  expect(load).toThrow("unknown option 'größe'");
+  expect(load).toThrow(/user 'zoë': .*'\+gét'/);
 });

@@ -130,9 +130,9 @@ test("who makes writes wait is named, with what for", async () => {
   const own = await seen([waiting("node=1,total=300,disk=10,network=0,processor=290,ago=0"), well]);
   expect(own.findings[0]?.text).toStartWith("Writes wait for the leader itself");
   expect(own.findings[0]?.command).toBe("redis-cli -h 10.0.0.1 -p 1 SLOWLOG GET");
-  expect(await findings(waiting("node=2,total=512,disk=500,network=10,processor=2,ago=10001"), well)).toEqual(
-    [],
-  );
+  expect(
+    await findings(waiting("node=2,total=512,disk=500,network=10,processor=2,ago=10001"), well, well),
+  ).toEqual([]);
 });
 
 test("options that differ are named by the node that has another value", async () => {

@@ -21,6 +21,8 @@ interface MadeUpShard {
   /** The first leads if a majority of them is there. */
   readonly ports: readonly number[];
   readonly away?: readonly number[];
+  /** What it says of its own slots, if the others know it otherwise. */
+  readonly claimed?: readonly number[];
   /** State, target and slots of moves that it began at one time. */
   readonly moves?: readonly (readonly [state: string, target: string, slots: string])[];
 }
@@ -35,7 +37,8 @@ function answerOf(shards: readonly MadeUpShard[], port: number, args: readonly s
   const own = shards.find(({ ports }) => ports.includes(port))!;
   if (args[1] === "SHARDS")
     return reply(
-      shards.map(({ id, slots, ports }) => {
+      shards.map(({ id, slots: known, claimed, ports }) => {
+        const slots = (id === own.id && claimed) || known;
         const nodes = ports.map((at) => ["id", name(id, at), "port", at, "ip", "10.0.0.1"]);
         return ["slots", slots, "nodes", nodes];
       }),
@@ -67,6 +70,10 @@ function answerOf(shards: readonly MadeUpShard[], port: number, args: readonly s
 }
 
 function look(shards: readonly MadeUpShard[]): Promise<WholeView> {
+  return watchOf(shards).look();
+}
+
+function watchOf(shards: readonly MadeUpShard[]): ShardsWatch {
   const away = shards.flatMap((shard) => shard.away ?? []);
   return new ShardsWatch({
     start: { host: "10.0.0.1", port: shards[0]!.ports[0]! },
@@ -77,7 +84,7 @@ function look(shards: readonly MadeUpShard[]): Promise<WholeView> {
     clock,
     isEncrypted: false,
     readsSettings: false,
-  }).look();
+  });
 }
 
 test("each shard has a line, and so have slots on their way", async () => {
@@ -96,7 +103,10 @@ test("each shard has a line, and so have slots on their way", async () => {
     "2      0-99,9000-16383  7001  1.00 MB  10.0.0.1:7001  10.0.0.1:7011 (lag 10)",
     "201 slots move from shard 1 to shard 2, 1 of 3 parts are there: 100-300",
   ]);
-  expect(view.cluster.findings).toEqual([]);
+  expect(view.cluster.findings.map(({ text }) => text)).toEqual([
+    "Slots 100-8999: There are two voters: if either fails, reads and writes stop.",
+    "Slots 0-99,9000-16383: There are two voters: if either fails, reads and writes stop.",
+  ]);
 });
 
 test("a shard without a majority is told from the others, and so are slots that nobody owns", async () => {
@@ -129,4 +139,19 @@ test("one shard is looked at as a cluster", async () => {
   const view = await look([{ id: "a", slots: [0, 16383], ports: [1, 2, 3] }]);
   expect(view.shards.map(({ slots }) => slots)).toEqual(["0-16383"]);
   expect(view.cluster.nodes.map(({ role }) => role)).toEqual(["leader", "follower", "follower"]);
+});
+
+test("two shards that claim one slot are found at the second look, and a shard without slots at once", async () => {
+  const watch = watchOf([
+    { id: "a", slots: [0, 8000], ports: [1] },
+    { id: "b", slots: [8001, 16383], claimed: [0, 16383], ports: [2] },
+    { id: "c", slots: [], ports: [3] },
+  ]);
+  const texts = async () => (await watch.look()).cluster.findings.map(({ text }) => text);
+  const idle = "The shard of 10.0.0.1:3 owns no slots, so it holds no data.";
+  expect(await texts()).toEqual([idle]);
+  expect(await texts()).toEqual([
+    "The shards of 10.0.0.1:1 and 10.0.0.1:2 both claim the slots 0-8000: a key can have two values.",
+    idle,
+  ]);
 });

@@ -6,16 +6,15 @@ import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
-import { loginFor } from "../ask-node.ts";
-import { encryptConnections, encryptionFlags, encryptionUsage } from "../encryption.ts";
+import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
-import { addressArgument, subcommandFlags } from "../flags.ts";
+import { subcommandFlags } from "../flags.ts";
 import { megabytes, Progress } from "../progress.ts";
 import { backupShards, shardNodes } from "./shard-backups.ts";
 import { copySnapshot, type SnapshotSource } from "./snapshot-copy.ts";
 import { DownloadError } from "./snapshot-download.ts";
 
-const usage = `Usage: vlot backup host:port FILE [--rdb] [--quiet] [--password word]
+const usage = `Usage: vlot backup NODE FILE [--rdb] [--quiet]
 
 Writes a snapshot of a running cluster to FILE. It covers every write that was acknowledged before the backup began, and
 holds nobody up. Any node will do: the one that leads is found. A broken connection is taken up again. Of several shards FILE becomes
@@ -23,8 +22,8 @@ a folder, with a snapshot of each.
 
   --rdb        write a file that Redis loads, rather than one for vlot restore
   --quiet      say nothing unless something is wrong
-  --password   the cluster's requirepass; better in the environment, as VLOT_REQUIREPASS
-${encryptionUsage}`;
+
+${connectionUsage}`;
 
 const partialEnd = ".partial";
 
@@ -33,12 +32,7 @@ export async function backup(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags } = subcommandFlags(
-    "backup",
-    args,
-    ["rdb", "quiet", "password", ...encryptionFlags, "help"],
-    2,
-  );
+  const { words, flags } = subcommandFlags("backup", args, ["rdb", "quiet", ...connectionFlags, "help"], 2);
   if (flags.has("help")) {
     console.log(usage);
     return 0;
@@ -46,10 +40,8 @@ export async function backup(
   const [node, file] = words;
   if (node === undefined || file === undefined)
     throw new ConfigError("BAD_ARGUMENTS", "vlot backup takes host:port and a file", usageExitStatus);
-  encryptConnections(flags, env);
   const source = {
-    address: addressArgument(node),
-    login: loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"]),
+    ...nodeTarget(node, flags, env),
     format: flags.has("rdb") ? "rdb" : "snapshot",
   } as const;
   return withFailuresTold("backup", async () => {
@@ -68,6 +60,7 @@ async function writeBackup(
   const path = resolve(file);
   const progress = new Progress(isQuiet);
   const { address, login, format } = source;
+  if (!existsSync(dirname(path))) throw new DownloadError(`the folder ${dirname(path)} does not exist`);
   const nodes = await shardNodes(address, login);
   if (nodes.length > 0 && format === "rdb")
     throw new DownloadError(

@@ -2,10 +2,9 @@
 
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { loginFor } from "../ask-node.ts";
-import { encryptConnections, encryptionFlags, encryptionUsage } from "../encryption.ts";
+import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
-import { addressArgument, subcommandFlags } from "../flags.ts";
+import { subcommandFlags } from "../flags.ts";
 import { Progress } from "../progress.ts";
 import { isOneOfMany } from "./cluster-view.ts";
 import { FedCluster } from "./fed-cluster.ts";
@@ -15,7 +14,7 @@ import { Follower, type FollowerOptions } from "./follower.ts";
 import { Promotion } from "./promotion.ts";
 import { type RedisAddress, redisAddress } from "./redis-address.ts";
 
-const usage = `Usage: vlot import --follow redis://[user:password@]host:port --into host:port [--promote]
+const usage = `Usage: vlot import --follow redis://[user:password@]host:port --into NODE [--promote]
 
 Takes over the data of a running Redis or Valkey into a running cluster without any, and everything that is written there from then
 on. The cluster takes no other writes meanwhile. Interrupted, the same command goes on where it was; a second one takes over from the
@@ -26,11 +25,10 @@ first. The RDB file with which it begins needs room in the directory for tempora
   --pause-source       with --promote: have the server hold back all writes, from shortly before that on (Redis 6.2 and later)
   --as-is              with --promote: go on with what the cluster has, as when the server is gone
   --skip-unsupported   leave out what vlot has no place for; without it the import ends there
-  --password           the cluster's requirepass; better in the environment, as VLOT_REQUIREPASS
   --quiet              show no progress
 
-A server that speaks TLS is written rediss://, and for a cluster that does there is --tls. For both these count:
-${encryptionUsage}`;
+The login flags and --tls are for the cluster. A source that uses TLS is written rediss://; the certificate flags count for both.
+${connectionUsage}`;
 
 const known = [
   "follow",
@@ -39,10 +37,9 @@ const known = [
   "pause-source",
   "as-is",
   "skip-unsupported",
-  "password",
   "quiet",
   "help",
-  ...encryptionFlags,
+  ...connectionFlags,
 ];
 
 /** Whether the arguments of `vlot import` ask for this. */
@@ -67,11 +64,8 @@ export async function followData(
   if (source.database !== null) throw misused("it takes all databases");
   for (const flag of ["pause-source", "as-is"])
     if (flags.has(flag) && !flags.has("promote")) throw misused(`--${flag} goes with --promote`);
-  encryptConnections(flags, env, source.isEncrypted);
-  const cluster = new FedCluster(
-    addressArgument(into),
-    loginFor(flags.get("password") ?? env["VLOT_REQUIREPASS"]),
-  );
+  const { address, login } = nodeTarget(into, flags, env, source.isEncrypted);
+  const cluster = new FedCluster(address, login);
   const promotion = flags.has("promote") ? new Promotion(source, flags.has("pause-source")) : null;
   return withFailuresTold("import", async () => {
     if (flags.has("as-is")) await promoteAsIs(cluster);

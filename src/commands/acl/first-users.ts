@@ -4,6 +4,7 @@
 //
 // `rename-command` closes a command to everybody there. Here each user gets the rule that does so.
 
+import { textOf } from "../../base/byte-strings.ts";
 import type {
   DeclaredAccess,
   DeclaredUser,
@@ -30,7 +31,7 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
     if (access.allChannels) user.apply("allchannels", table);
     const error =
       userNameProblem(name) ?? (users.has(name) ? "is defined twice" : user.applyAll(known.rules, table));
-    if (error !== null) problems.push(`${place}: user '${name}': ${error.replace(/^ERR /, "")}`);
+    if (error !== null) problems.push(`${place}: ${textOf(`user '${name}': ${error.replace(/^ERR /, "")}`)}`);
     if (known.others.length > 0)
       notes.push(
         `The rules ${known.others.join(" ")} of user '${name}' say nothing: vlot has no such commands`,
@@ -39,7 +40,7 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
   }
   for (const { place, name } of access.renamed) {
     if (table.find(name) === undefined && !isOfOtherServers(name))
-      problems.push(`${place}: there is no command '${name}' to rename`);
+      problems.push(`${place}: there is no command '${textOf(name)}' to rename`);
   }
   if (problems.length > 0) return { problems };
   followNodePassword(users, access.nodePassword, table);
@@ -48,7 +49,7 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
   const isGuarded =
     first !== undefined && !first.hasNodePassword && !(first.isEnabled && first.needsNoPassword);
   const definitions = [...users].map(([name, user]) => [name, user.keptText] as const);
-  return { definitions, notes, guardsDefault: isGuarded };
+  return { definitions, notes: notes.map(textOf), guardsDefault: isGuarded };
 }
 
 /** What vlot can read of the rules, and those about commands and categories that it does not have. */

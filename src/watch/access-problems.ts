@@ -1,0 +1,47 @@
+// Why a tool could not look at a cluster at all. That says nothing about whether the cluster works.
+
+import type { Finding } from "./finding.ts";
+import type { NodeView } from "./node-view.ts";
+
+const loginRefusal = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)/;
+
+/** The one finding when no node has told its state because of how it was asked, or no other node is known; otherwise null. */
+export function accessProblem(nodes: readonly NodeView[]): Finding | null {
+  if (nodes.some(({ problem }) => problem === null)) return null;
+  const refusing = nodes.find(({ problem }) => loginRefusal.test(problem ?? ""));
+  const [first] = nodes;
+  if (refusing !== undefined)
+    return unknown(
+      refusing,
+      "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default. The user needs INFO, CONFIG GET and CLUSTER.",
+    );
+  if (first === undefined || !first.isAway) return null;
+  const problem = first.problem ?? "";
+  if (problem.startsWith("no TLS"))
+    return unknown(
+      first,
+      "Check that this is its TLS port, that --cacert names the authority of its certificate, and that the certificate is for this host.",
+    );
+  if (/connection closed|ECONNRESET|Protocol error/i.test(problem))
+    return unknown(
+      first,
+      "It accepts connections and closes them. If it expects TLS, add --tls with --cacert, and --cert and --key for a client certificate.",
+    );
+  if (nodes.length > 1) return null;
+  return {
+    ...unknown(
+      first,
+      "Check the address, ask another node, or start this one. A node that times out may be busy with a long script.",
+    ),
+    severity: "down",
+  };
+}
+
+function unknown({ address, problem }: NodeView, advice: string): Finding {
+  return {
+    severity: "risk",
+    text: `The state of the cluster is not known, as ${address} could not be asked: ${problem}`,
+    advice,
+    command: "",
+  };
+}

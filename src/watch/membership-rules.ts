@@ -1,0 +1,72 @@
+// What is wrong with the members of one shard: their number, and their addresses.
+
+import { formatAddress } from "../config/parse-value.ts";
+import type { Finding } from "./finding.ts";
+import type { NodeAnswer, NodeView } from "./node-view.ts";
+import { cliAddress } from "./phrases.ts";
+
+/** Voters whose answers are missing. `busyNote` adds to the advice about one of them. */
+export function nodesAway(
+  nodes: readonly NodeView[],
+  busyNote: (node: NodeView) => string,
+): readonly Finding[] {
+  const leader = nodes.find(({ role }) => role === "leader");
+  if (leader === undefined) return [];
+  const voters = nodes.filter(({ isVoter }) => isVoter);
+  const spare = voters.filter(({ isAway }) => !isAway).length - (Math.floor(voters.length / 2) + 1);
+  const outlook = spare > 0 ? "The cluster can do without it." : "One more such node, and writes fail.";
+  return nodes
+    .filter(({ isAway }) => isAway)
+    .map((node) => ({
+      severity: "risk",
+      text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
+      advice:
+        `Start it again; it catches up by itself. If its disk is lost, let a new node take its place.${busyNote(node)}` +
+        (node.id === null ? "" : " If it is gone for good, remove it, or it counts against the majority:"),
+      command: node.id === null ? "" : `redis-cli ${cliAddress(leader)} RAFT.NODE REMOVE ${node.id}`,
+    }));
+}
+
+/** An even number of voters survives no more failures than one voter less, and two survive none. */
+export function evenVoters(nodes: readonly NodeView[]): readonly Finding[] {
+  const count = nodes.filter(({ isVoter }) => isVoter).length;
+  // A node that is joining is about to make the number odd.
+  if (count === 0 || count % 2 === 1 || count < nodes.length || nodes.some(({ isAway }) => isAway)) return [];
+  return [
+    {
+      severity: count === 2 ? "risk" : "hint",
+      text:
+        count === 2
+          ? "There are two voters: if either fails, reads and writes stop."
+          : `There are ${count} voters, which survive no more failures than ${count - 1}.`,
+      advice: `Add a node by starting it with --join ${nodes[0]?.address}${count === 2 ? "" : ", or remove one"}.`,
+      command: "",
+    },
+  ];
+}
+
+/** Followers whose MOVED names an address of their own. */
+export function selfRedirects(answers: readonly NodeAnswer[]): readonly Finding[] {
+  return answers.flatMap(({ address, info, settings }): readonly Finding[] => {
+    const mode = settings?.get("follower-mode") ?? "redirect";
+    if (info.get("master_host") === "" || (mode !== "redirect" && mode !== "auto")) return [];
+    const leader = formatAddress({ host: info.get("master_host"), port: Number(info.get("master_port")) });
+    const announced = formatAddress({
+      host:
+        settings?.get("cluster-announce-client-ipv4") ||
+        settings?.get("cluster-announce-client-ipv6") ||
+        address.host,
+      port: Number(settings?.get("cluster-announce-client-port")) || address.port,
+    });
+    if (leader !== formatAddress(address) && leader !== announced) return [];
+    return [
+      {
+        severity: "down",
+        text: `${formatAddress(address)} redirects clients to ${leader}, which is an address of its own: they never reach the leader.`,
+        advice:
+          "Give each node an address that only it has, with addr or the cluster-announce options. Behind one load balancer, use follower-mode standalone.",
+        command: "",
+      },
+    ];
+  });
+}

@@ -1,0 +1,81 @@
+// What is wrong with how shards share the slots.
+
+import { formatSlots, hasSlot, rangesOf, slotCount, type SlotRange, slotsOf } from "../shards/slots.ts";
+import type { Finding } from "./finding.ts";
+import type { NodeView } from "./node-view.ts";
+import { cliAddress } from "./phrases.ts";
+
+/** The slots that a shard owns by its own account, and one of its nodes. */
+export interface SlotClaim {
+  readonly address: string;
+  readonly slots: readonly SlotRange[];
+}
+
+/** Slots that none of the shards owns. */
+export function vacantSlots(shards: readonly Pick<SlotClaim, "slots">[]): readonly Finding[] {
+  const owned = new Set(shards.flatMap(({ slots }) => [...slotsOf(slots)]));
+  if (owned.size === slotCount) return [];
+  const vacant = rangesOf((slot) => !owned.has(slot));
+  return [
+    {
+      severity: "down",
+      text: `Nobody owns the slots ${formatSlots(vacant)}: commands with their keys fail.`,
+      advice: "Give them to a shard, by any of its nodes.",
+      command: `redis-cli CLUSTER ADDSLOTSRANGE ${vacant.map(({ first, last }) => `${first} ${last}`).join(" ")}`,
+    },
+  ];
+}
+
+/** One finding for each two shards that claim the same slots, other than those that `isMigrating`. */
+export function contestedSlots(
+  claims: readonly SlotClaim[],
+  isMigrating: (slot: number) => boolean,
+): readonly Finding[] {
+  return claims.flatMap((one, at) =>
+    claims.slice(at + 1).flatMap((other): readonly Finding[] => {
+      if (!overlap(one.slots, other.slots)) return [];
+      const both = rangesOf(
+        (slot) => hasSlot(one.slots, slot) && hasSlot(other.slots, slot) && !isMigrating(slot),
+      );
+      if (both.length === 0) return [];
+      return [
+        {
+          severity: "down",
+          text: `The shards of ${one.address} and ${other.address} both claim the slots ${formatSlots(both)}: a key can have two values.`,
+          advice:
+            "Stop the shard that was founded or restored last, before clients write to it. To bring back a lost shard, restore the backup of all shards as a new cluster.",
+          command: "",
+        },
+      ];
+    }),
+  );
+}
+
+function overlap(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
+  return a.some((x) => b.some((y) => x.first <= y.last && y.first <= x.last));
+}
+
+/** Of a shard that owns no slots and is not about to get any. */
+export function shardWithoutSlots(node: NodeView): Finding {
+  return {
+    severity: "hint",
+    text: `The shard of ${node.address} owns no slots, so it holds no data.`,
+    advice: "Move slots to it, or remove its nodes.",
+    command: `redis-cli --cluster rebalance ${node.address} --cluster-use-empty-masters`,
+  };
+}
+
+/** `processes` has started more shards than the cluster has. */
+export function missingShards(nodes: readonly NodeView[], shardCount: number): readonly Finding[] {
+  const node = nodes.find(({ processes }) => (processes ?? 1) > shardCount);
+  if (node === undefined) return [];
+  return [
+    {
+      severity: "risk",
+      text: `${node.address} runs with processes ${node.processes}, but its cluster has ${shardCount === 1 ? "only one shard" : `only ${shardCount} shards`}.`,
+      advice:
+        "The shards meet within seconds of having leaders. If this stays, the log of the first shard's leader says why; check that all machines have the same processes and passwords.",
+      command: `redis-cli ${cliAddress(node)} CLUSTER SHARDS`,
+    },
+  ];
+}

@@ -75,7 +75,7 @@ if ! getent passwd vlot >/dev/null; then
   useradd --system --home-dir /var/lib/vlot --shell /usr/sbin/nologin vlot
 fi
 # The first time. Later it is the administrator's.
-[ -n "$2" ] || chown -R vlot:vlot /etc/vlot
+[ -n "$2" ] || chown vlot:vlot /etc/vlot /etc/vlot/vlot.conf
 [ ! -d /run/systemd/system ] || systemctl daemon-reload
 `;
 
@@ -83,6 +83,15 @@ fi
 const beforeRemoval = `#!/bin/sh
 set -e
 if [ "$1" = remove ] && [ -d /run/systemd/system ]; then systemctl disable --now vlot; fi
+`;
+
+/** What lintian would report as errors, and why it has to be so. */
+const lintianOverrides = `# The program is stored in a section of the executable that strip removes.
+vlot: unstripped-binary-or-object [usr/bin/vlot]
+# The executable contains the Bun runtime with its libraries.
+vlot: embedded-library * [usr/bin/vlot]
+# It holds passwords.
+vlot: non-standard-file-perm 0640 != 0644 [etc/vlot/vlot.conf]
 `;
 
 const flags = minimist<{
@@ -197,33 +206,45 @@ function writePackage(executable: string, platform: string): void {
   if (architecture === undefined) return console.log(`no package: Debian has no ${platform}`);
   const source = (name: string): string => readFileSync(join(import.meta.dir, name), "utf8");
   const program = readFileSync(executable);
-  const data = packed([
-    ["etc/logrotate.d/vlot", 0o644, source("docs/vlot.logrotate")],
-    ["etc/vlot/vlot.conf", 0o640, source("docs/vlot.conf")],
+  const maintainer = `vlot authors <${process.env["DEBEMAIL"] ?? "maintainer@vlot.invalid"}>`;
+  const date = new Date().toUTCString().replace("GMT", "+0000");
+  const changelog = `vlot (${vlotVersion}) unstable; urgency=medium\n\n  * Built from commit ${commit()}.\n\n -- ${maintainer}  ${date}\n`;
+  const files: readonly PackedFile[] = [
+    ["etc/logrotate.d/vlot", 0o644, source("docs/deploy/vlot.logrotate")],
+    ["etc/vlot/vlot.conf", 0o640, source("docs/deploy/vlot.conf")],
     ["usr/bin/vlot", 0o755, program],
     [
       "usr/lib/systemd/system/vlot.service",
       0o644,
-      source("docs/vlot.service").replaceAll("/usr/local/bin/", "/usr/bin/"),
+      source("docs/deploy/vlot.service").replaceAll("/usr/local/bin/", "/usr/bin/"),
     ],
+    ["usr/share/doc/vlot/changelog.gz", 0o644, Bun.gzipSync(changelog, { level: 9 })],
     ["usr/share/doc/vlot/copyright", 0o644, source("LICENSE")],
-  ]);
+    ["usr/share/lintian/overrides/vlot", 0o644, lintianOverrides],
+  ];
+  const data = packed(files);
+  const sums = files
+    .filter(([path]) => !path.startsWith("etc/"))
+    .map(([path, , content]) => `${createHash("md5").update(content).digest("hex")}  ${path}\n`);
   const facts = [
     "Package: vlot",
     `Version: ${vlotVersion}`,
     `Architecture: ${architecture}`,
-    "Maintainer: vlot authors",
+    `Maintainer: ${maintainer}`,
     `Installed-Size: ${Math.ceil(program.length / 1024)}`,
     "Depends: libc6 (>= 2.17), passwd",
     "Section: database",
     "Priority: optional",
     "Description: strongly consistent, Redis-compatible server",
-    " Nodes form a cluster by Raft: an acknowledged write is on the disks of a majority.",
+    " Nodes form a cluster by Raft: an acknowledged write is on the disks of a",
+    " majority, and every read is the newest committed value. Any Redis client",
+    " works with it.",
     "",
   ];
   const control = packed([
     ["control", 0o644, facts.join("\n")],
     ["conffiles", 0o644, "/etc/logrotate.d/vlot\n/etc/vlot/vlot.conf\n"],
+    ["md5sums", 0o644, sums.join("")],
     ["postinst", 0o755, afterInstallation],
     ["prerm", 0o755, beforeRemoval],
   ]);

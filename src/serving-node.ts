@@ -12,6 +12,7 @@ import type { ClusterNodeOptions } from "./node/node-options.ts";
 import { usersBeforeCluster, usersOverruled } from "./node/membership/first-state.ts";
 import { pendingCount } from "./node/requests/pending-work.ts";
 import { PastEntries } from "./node/replica/past-entries.ts";
+import { leaveIfAsked } from "./server/leave-on-shutdown.ts";
 import { Router } from "./server/router.ts";
 import { Server } from "./server/server.ts";
 import type { ServerOptions } from "./server/server-options.ts";
@@ -173,7 +174,8 @@ export class ServingNode {
       clientCount: () => this.server.clientCount,
       openRequests: () => this.node.openRequests,
       isLeading: () => this.node.leading,
-      prepare: (done) => this.node.prepareShutdown(done),
+      prepare: (done) =>
+        this.node.prepareShutdown(() => leaveIfAsked({ clock, config, logger, node: this.node }, done)),
       end: () => {
         this.server.close();
         this.node.stop();

@@ -4,6 +4,7 @@ import { realServers, type RealServer } from "./differential/targets/real-server
 import { redisServerPath } from "./differential/targets/redis-server.ts";
 import { chromiumPath } from "./support/browser.ts";
 import { goWithRedis } from "./support/go-redis.ts";
+import { haproxyPath } from "./support/haproxy.ts";
 import { promtoolPath } from "./support/promtool.ts";
 import { redisCliPath } from "./support/redis-cli.ts";
 import { pythonWithRedis } from "./support/redis-py.ts";
@@ -43,6 +44,7 @@ export const otherPrograms: readonly OtherProgram[] = [
     package: "golang-go golang-gopkg-redis.v5-dev",
     comparisons: "Go's cluster client",
   },
+  { name: "haproxy", path: haproxyPath, package: "haproxy", comparisons: "the example for a load balancer" },
   {
     name: "promtool",
     path: promtoolPath,

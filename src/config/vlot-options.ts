@@ -172,6 +172,14 @@ export const vlotOptions = [
     help: "How long commands are held while no leader is known, before they fail with CLUSTERDOWN. Covers an election, which most clients do not retry by themselves; 0 fails at once.",
   },
   {
+    name: "leave-on-shutdown",
+    group: "raft timing",
+    type: "boolean",
+    default: "no",
+    when: "runtime",
+    help: "A node that is stopped first leaves its cluster, unless fewer voters than bootstrap-expect would be left. Its files are archived as those of any removed node, and at its next start it joins as a new one. For nodes that an orchestrator adds and takes away.",
+  },
+  {
     name: "shutdown-drain-timeout",
     group: "raft timing",
     type: "integer",

@@ -4,7 +4,7 @@ import type { Logger } from "../base/logger.ts";
 import type { ClusterPort, ServerPort } from "../commands/context.ts";
 import type { Config } from "../config/config.ts";
 import type { StatusSource } from "../node/status.ts";
-import { type JudgedNode, leadership, readiness } from "./health.ts";
+import { leadership, readiness } from "./health.ts";
 import { MetricsPage } from "./metrics/metrics-page.ts";
 import { Console, type ConsoleOptions } from "./console/console.ts";
 import { consolePages } from "./console/page-files.ts";
@@ -16,7 +16,7 @@ export interface OperatorsOptions extends Omit<ConsoleOptions, "access"> {
   readonly config: Config;
   readonly logger: Logger;
   readonly server: Pick<ServerPort, "info" | "slowLog"> & { readonly access: ConsoleOptions["access"] };
-  readonly node: JudgedNode & Pick<StatusSource, "raftStatus"> & Pick<ClusterPort, "slots">;
+  readonly node: ClusterPort & Pick<StatusSource, "raftStatus">;
   /** Of a node whose clients all come by TLS; null for others. */
   readonly certificate: () => WebCertificate | null;
   /** Of the node's certificate; null without one. */

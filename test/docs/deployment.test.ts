@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Config } from "../../src/config/config.ts";
 import { root } from "./pages.ts";
 
-const read = (name: string): string => readFileSync(join(root, "docs", name), "utf8");
+const read = (name: string): string => readFileSync(join(root, "docs", "deploy", name), "utf8");
 
 /** What is wrong with options as the environment gives them. */
 function faultsIn(variables: readonly (readonly [name: string, value: string])[]): string[] {
@@ -33,7 +33,9 @@ interface ClusterObject {
 }
 
 test("the options in kubernetes.yml and in the Containerfile are options", () => {
-  const objects = Bun.YAML.parse(read("kubernetes.yml")) as readonly ClusterObject[];
+  const objects = ["kubernetes.yml", "kubernetes-tls.yml"].flatMap((name) =>
+    Bun.YAML.parse(read(name)),
+  ) as readonly ClusterObject[];
   const env = objects.flatMap(({ spec }) => spec.template?.spec.containers[0]?.env ?? []);
   const given = env
     .filter(({ name }) => name.startsWith("VLOT_"))
@@ -61,7 +63,7 @@ test("install.sh puts everything in its place, and leaves options that are there
   writeFileSync(executable, "#!/bin/sh\necho vlot 1.2.3\n");
   chmodSync(executable, 0o755);
   const install = (): string => {
-    const run = Bun.spawnSync(["sh", join(root, "docs", "install.sh"), executable], {
+    const run = Bun.spawnSync(["sh", join(root, "docs", "deploy", "install.sh"), executable], {
       env: { ...process.env, ROOT: join(folder, "root") },
     });
     expect(run.exitCode).toBe(0);

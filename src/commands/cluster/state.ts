@@ -2,7 +2,7 @@
 
 import { errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { ClusterPort, LocalContext } from "../context.ts";
 import { clusterFacts, nameIn, shardIdOf, slotCount } from "./members.ts";
 import { shardsAround } from "./shard-views.ts";
 
@@ -11,33 +11,41 @@ const info: LocalCommand = {
   name: "info",
   summary: "Returns information about the state of a node.",
   tips: ["nondeterministic_output"],
-  run(context) {
-    const { cluster } = context;
-    const members = cluster.clusterId === "" ? [] : cluster.slots();
-    const shards = members.length === 0 ? [] : shardsAround(cluster, members, {});
-    const assigned = shards.reduce(
-      (sum, { slots }) => slots.reduce((ofShard, { first, last }) => ofShard + last - first + 1, sum),
-      0,
+  run({ cluster, reply }) {
+    reply.verbatim(
+      "txt",
+      clusterFields(cluster)
+        .map(([name, value]) => `${name}:${value}\r\n`)
+        .join(""),
     );
-    // Redis' meaning of ok: this node can take queries for every slot, here or by sending the client on.
-    const isWhole = assigned === slotCount;
-    const ok = isWhole && cluster.stateError() === null && members.some((member) => member.leader);
-    const known = shards.reduce((sum, { nodes }) => sum + nodes.length, 0);
-    const fields: readonly (readonly [string, string | number])[] = [
-      ["cluster_enabled", 1],
-      ["cluster_state", ok ? "ok" : "fail"],
-      ["cluster_slots_assigned", assigned],
-      ["cluster_slots_ok", ok ? assigned : 0],
-      ["cluster_slots_pfail", 0],
-      ["cluster_slots_fail", ok ? 0 : assigned],
-      ["cluster_known_nodes", Math.max(1, known)],
-      ["cluster_size", shards.filter(({ slots }) => slots.length > 0).length],
-      ["cluster_current_epoch", cluster.currentTerm],
-      ["cluster_my_epoch", cluster.currentTerm],
-    ];
-    context.reply.verbatim("txt", fields.map(([name, value]) => `${name}:${value}\r\n`).join(""));
   },
 };
+
+/** The fields of CLUSTER INFO. */
+export function clusterFields(cluster: ClusterPort): readonly (readonly [string, string | number])[] {
+  const members = cluster.clusterId === "" ? [] : cluster.slots();
+  const shards = members.length === 0 ? [] : shardsAround(cluster, members, {});
+  const assigned = shards.reduce(
+    (sum, { slots }) => slots.reduce((ofShard, { first, last }) => ofShard + last - first + 1, sum),
+    0,
+  );
+  // Redis' meaning of ok: this node can take queries for every slot, here or by sending the client on.
+  const isWhole = assigned === slotCount;
+  const ok = isWhole && cluster.stateError() === null && members.some((member) => member.leader);
+  const known = shards.reduce((sum, { nodes }) => sum + nodes.length, 0);
+  return [
+    ["cluster_enabled", 1],
+    ["cluster_state", ok ? "ok" : "fail"],
+    ["cluster_slots_assigned", assigned],
+    ["cluster_slots_ok", ok ? assigned : 0],
+    ["cluster_slots_pfail", 0],
+    ["cluster_slots_fail", ok ? 0 : assigned],
+    ["cluster_known_nodes", Math.max(1, known)],
+    ["cluster_size", shards.filter(({ slots }) => slots.length > 0).length],
+    ["cluster_current_epoch", cluster.currentTerm],
+    ["cluster_my_epoch", cluster.currentTerm],
+  ];
+}
 
 const myId: LocalCommand = {
   ...clusterFacts,

@@ -2,9 +2,10 @@
 // second at most.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ServerPort } from "../../commands/context.ts";
+import type { ClusterPort, ServerPort } from "../../commands/context.ts";
 import type { StatusSource } from "../../node/status.ts";
 import { InfoSections } from "../../watch/info-fields.ts";
+import { addClusterMetrics } from "./cluster-metrics.ts";
 import { MetricText } from "./metric-text.ts";
 import { addCertificateMetrics, addRaftMetrics } from "./raft-metrics.ts";
 import { addRedisMetrics } from "./redis-metrics.ts";
@@ -13,7 +14,7 @@ import { addSlowCommands } from "./slow-metrics.ts";
 export interface MetricSources {
   readonly clock: Clock;
   readonly server: Pick<ServerPort, "info" | "slowLog">;
-  readonly status: Pick<StatusSource, "raftStatus">;
+  readonly status: Pick<StatusSource, "raftStatus"> & ClusterPort;
   /** Of the node's certificate; null without one. */
   readonly certificateExpiresInSeconds: () => number | null;
 }
@@ -46,6 +47,7 @@ function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSo
   addRedisMetrics(text, new InfoSections(server.info(["everything"])));
   addSlowCommands(text, server.slowLog);
   addRaftMetrics(text, status.raftStatus(), Math.floor(clock.wallMs() / 1000));
+  addClusterMetrics(text, status);
   addCertificateMetrics(text, { expiresInSeconds: certificateExpiresInSeconds() });
   return text.text;
 }

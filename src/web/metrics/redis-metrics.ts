@@ -163,6 +163,7 @@ const rows: readonly Row[] = [
     "Processor time that the system has spent for the process.",
   ],
   ["used_cpu_user", "cpu_user_seconds_total", "counter", "Processor time of the process itself."],
+  ["total_system_memory", "total_system_memory_bytes", "gauge", "Memory of the machine."],
   ["cluster_enabled", "cluster_enabled", "gauge", "1 when clients see a node of Redis Cluster."],
 ];
 
@@ -213,6 +214,12 @@ function addFollowers(text: MetricText, info: InfoSections): void {
     const labels = { master_host: info.get("master_host"), master_port: info.get("master_port") };
     const help = "1 while this follower is connected to its leader.";
     text.single({ name: "redis_master_link_up", kind: "gauge", help }, link === "up" ? 1 : 0, labels);
+    const silence = metric(
+      "master_last_io_seconds_ago",
+      "gauge",
+      "Seconds since this follower last heard from its leader.",
+    );
+    text.single(silence, numberOf(info.get("master_last_io_seconds_ago")) ?? -1, labels);
     const about = { name: "redis_slave_info", kind: "gauge", help: "Always 1, on followers." } as const;
     text.single(about, 1, { ...labels, read_only: info.get("slave_read_only") });
   }

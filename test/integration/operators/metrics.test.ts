@@ -1,8 +1,8 @@
 // metrics-port on the built executable: what Prometheus and load balancers see of a cluster whose leader is killed.
 
 import { expect } from "bun:test";
-import dashboard from "../../../docs/vlot-dashboard.json";
-import alerts from "../../../docs/vlot-alerts.yml" with { type: "text" };
+import dashboard from "../../../docs/deploy/vlot-dashboard.json";
+import alerts from "../../../docs/deploy/vlot-alerts.yml" with { type: "text" };
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { promtool, promtoolPath } from "../../support/promtool.ts";

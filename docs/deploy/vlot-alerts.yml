@@ -3,13 +3,43 @@
 groups:
   - name: vlot
     rules:
+      - alert: VlotAllNodesDown
+        # A job is known by its name, or by having had nodes within the last day.
+        expr: |
+          max by (job) (up{job=~"vlot.*"}) == 0
+          or (group by (job) (max_over_time(vlot_raft_term[1d])) unless group by (job) (vlot_raft_term))
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "No node of {{ $labels.job }} answers."
+
+      - alert: VlotShardDown
+        expr: |
+          (group by (job, shard) (max_over_time(vlot_raft_info[1d]) and on (job, instance) up == 0) unless group by (job, shard) (vlot_raft_info))
+          and on (job) vlot_raft_info
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "No node of shard {{ $labels.shard }} of {{ $labels.job }} answers."
+
       - alert: VlotNoLeader
-        expr: max by (job) (vlot_raft_leader) == 0
+        # The second line is for nodes that belong to no shard yet.
+        expr: |
+          max by (job, shard) (vlot_raft_leader * on (job, instance) group_left (shard) vlot_raft_info) == 0
+          or on (job) max by (job) (vlot_raft_leader) == 0
         for: 10s
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.job }} takes no writes: there is no leader."
+          summary: "{{ $labels.job }} takes no writes{{ with $labels.shard }} in shard {{ . }}{{ end }}: there is no leader."
           description: A majority of the nodes has to run and reach each other. `vlot status` says which do not.
+
+      - alert: VlotSlotsNotServed
+        expr: min by (job) (redis_cluster_slots_assigned and on (job, instance) vlot_raft_has_leader == 1) < 16384
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "Some slots of {{ $labels.job }} have no owner, so commands with their keys fail."
+          description: "`vlot doctor` names the slots."
 
       - alert: VlotHalted
         expr: vlot_raft_halted == 1
@@ -28,11 +58,15 @@ groups:
           description: The cluster goes on while a majority runs. Its log says why it has stopped.
 
       - alert: VlotMajorityAtRisk
-        expr: (sum by (job) (vlot_raft_peer_connected * on (instance, job) group_left () (vlot_raft_leader == 1)) + 1) <= on (job) floor(max by (job) (vlot_raft_voting_nodes) / 2) + 1 and on (job) max by (job) (vlot_raft_voting_nodes) > 2
+        # Each leader speaks for its shard.
+        expr: |
+          sum by (job, instance) (vlot_raft_peer_connected) <= on (job, instance) floor(vlot_raft_voting_nodes / 2)
+          and on (job, instance) vlot_raft_leader == 1
+          and on (job, instance) vlot_raft_voting_nodes > 2
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.job }} has a majority left and no node to spare: one more that stops, stops the writes."
+          summary: "The shard that {{ $labels.instance }} leads has no node to spare: if one more stops, writes fail."
 
       - alert: VlotDiskFull
         expr: vlot_raft_disk_full == 1
@@ -42,7 +76,7 @@ groups:
           description: Free space, and it goes on by itself.
 
       - alert: VlotSlowDisk
-        expr: histogram_quantile(0.9, sum by (instance, le) (rate(vlot_raft_sync_seconds_bucket[5m]))) > 0.05
+        expr: histogram_quantile(0.9, sum by (job, instance, le) (rate(vlot_raft_sync_seconds_bucket[5m]))) > 0.05
         for: 10m
         labels: { severity: ticket }
         annotations:
@@ -64,7 +98,8 @@ groups:
           description: A network that loses messages, or machines without processor time, do that.
 
       - alert: VlotMemoryNearlyFull
-        expr: redis_memory_used_bytes > 0.9 * (redis_memory_max_bytes > 0)
+        # A cache that evicts any key is meant to be full.
+        expr: redis_memory_used_bytes > 0.9 * (redis_memory_max_bytes > 0) unless on (job, instance) redis_instance_info{maxmemory_policy=~"allkeys-.*"}
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs vlot as a service of systemd, from an executable that you have: sh docs/install.sh dist/vlot
+# Installs vlot as a service of systemd, from an executable that you have: sh docs/deploy/install.sh dist/vlot
 #
 # It writes the files that it names, makes a user called vlot, and neither starts anything nor loads anything from elsewhere.
 # Options that are there already stay. Run as root; with ROOT=/some/folder the files go below that, and no user is made.

@@ -60,16 +60,28 @@ spec:
         runAsGroup: 10001
         fsGroup: 10001
         seccompProfile: { type: RuntimeDefault }
-      # Machines fail, and with two nodes on one the majority would go with it.
+      # One pod on each machine: with two on one, the majority would fail with that machine.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app: vlot }
+      # In different zones where there are any. To insist on three zones, use DoNotSchedule and add minDomains: 3.
       topologySpreadConstraints:
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: vlot }
       containers:
         - name: vlot
           image: registry.example/vlot:0.1.0
+          # Pods beyond the first three leave the cluster when they stop, so that scaling down leaves no voters behind.
+          command:
+            - sh
+            - -c
+            - case $POD in *-[012]) ;; *) export VLOT_LEAVE_ON_SHUTDOWN=yes ;; esac; exec vlot
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: operators, containerPort: 9121 }

@@ -1,0 +1,51 @@
+// `leave-on-shutdown`: a node that is stopped first has itself removed from its cluster, so that the voters of a cluster that is scaled
+// down do not count against its majority.
+
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/logger.ts";
+import type { ClusterPort } from "../commands/context.ts";
+import type { Config } from "../config/config.ts";
+
+export interface LeavingOptions {
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly node: Pick<ClusterPort, "leave" | "nodeId" | "slots">;
+}
+
+/** Members change one at a time, and several nodes may be leaving. */
+const retryMs = 200;
+const patienceMs = 20_000;
+
+/** Calls `done` once: when the node has left, has to stay, or has tried for too long. */
+export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, done: () => void): void {
+  const { nodeId } = node;
+  if (!config.get("leave-on-shutdown") || nodeId === 0) return done();
+  let isOver = false;
+  let problem = "the leader has not answered";
+  const end = (hasLeft: boolean): void => {
+    if (isOver) return;
+    isOver = true;
+    timer.cancel();
+    if (!hasLeft)
+      logger.warning(
+        `This node stays a member: ${problem}. If it is not started again, run RAFT.NODE REMOVE ${nodeId}.`,
+      );
+    done();
+  };
+  const timer = clock.after(patienceMs, () => end(false));
+  const attempt = (): void => {
+    if (isOver) return;
+    const votersMin = Math.max(1, config.get("bootstrap-expect"));
+    if (node.slots().filter(({ myself, voting }) => voting && !myself).length < votersMin) {
+      problem = `fewer than ${votersMin} voters would be left`;
+      return end(false);
+    }
+    node.leave((error) => {
+      if (error === null) return end(true);
+      problem = error;
+      clock.after(retryMs, attempt);
+    });
+  };
+  attempt();
+}

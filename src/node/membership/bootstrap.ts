@@ -3,6 +3,7 @@
 //   · one is a member already: join its cluster (also what a node with a wiped disk does);
 //   · as many empty nodes as expected see each other: the one with the lowest address founds the cluster once all the
 //     others have promised to join it and nobody else; the rest find it a member in their next round.
+// A node need not be listed to be the founder, so a node that somebody has promised to join is asked as well.
 //
 // Two clusters can never come of it, as long as the expected number is a majority of the nodes there are. A founder needs
 // the promise of all it counts, its own included, so two founders would share a node that promised itself to both. But
@@ -14,6 +15,7 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Address } from "../../config/option.ts";
+import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { callRemote } from "../requests/remote-call.ts";
@@ -89,15 +91,30 @@ export class Bootstrap {
   }
 
   #round(): void {
-    const { addresses } = this.#options;
+    this.#askStates(this.#options.addresses, (listed) => {
+      if (listed.some(({ state }) => state.member)) return this.#decide(listed);
+      this.#askStates(this.#unlistedCandidates(listed), (unlisted) => this.#decide([...listed, ...unlisted]));
+    });
+  }
+
+  /** The nodes that this one or a listed one has promised to join, and that are not listed themselves. */
+  #unlistedCandidates(listed: readonly SeenNode[]): Address[] {
+    const states = [this.#options.self(), ...listed.map(({ state }) => state)];
+    const candidates = new Set(states.map(({ promisedTo }) => promisedTo));
+    for (const { address } of states) candidates.delete(address);
+    for (const address of this.#options.addresses) candidates.delete(formatAddress(address));
+    return [...candidates].flatMap((text) => parseAddress(text, null) ?? []);
+  }
+
+  #askStates(addresses: readonly Address[], done: (found: readonly SeenNode[]) => void): void {
     const found: SeenNode[] = [];
     let open = addresses.length;
-    if (open === 0) return this.#decide(found);
+    if (open === 0) return done(found);
     for (const address of addresses) {
       this.#call(address, ["RAFT.BOOTSTRAP", "STATE"], (value) => {
         const state = stateOf(value);
         if (state !== null) found.push({ address, state });
-        if (--open === 0) this.#decide(found);
+        if (--open === 0) done(found);
       });
     }
   }

@@ -6,8 +6,10 @@ import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { type Counts, testHistories } from "../histories.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 
-function selfStarting(seed: number, machines: number, expect: number): Counts {
-  const addresses = Array.from({ length: machines }, (_, at) => `n${at + 1}:6379`).join(",");
+function selfStarting(seed: number, machines: number, expect: number, listedCount = machines): Counts {
+  const addresses = Array.from({ length: listedCount }, (_, at) => `n${machines - at}:6379`)
+    .reverse()
+    .join(",");
   const settings = { "bootstrap-expect": String(expect), join: addresses };
   const world = new VirtualWorld({ seed, machines, settings });
   const faults = new ChosenFaults(world, ["kill", "power-cut", "power-cut-in-operation", "isolate"]);
@@ -30,3 +32,6 @@ function isComplete(world: VirtualWorld, machines: number): boolean {
 testHistories("three nodes that expect three", 15, (seed) => selfStarting(seed, 3, 3));
 testHistories("three nodes that expect two", 15, (seed) => selfStarting(seed, 3, 2));
 testHistories("five nodes that expect three", 15, (seed) => selfStarting(seed, 5, 3));
+testHistories("five nodes of which the two with the lowest addresses are not listed", 6, (seed) =>
+  selfStarting(seed, 5, 3, 3),
+);

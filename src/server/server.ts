@@ -47,6 +47,7 @@ import { TlsEntrance } from "./tls-entrance.ts";
 import { SlowCommands } from "./metrics/slow-commands.ts";
 import { Messaging } from "./messaging/messaging.ts";
 import { PlainRedirects } from "./metrics/plain-redirects.ts";
+import { WorkloadHistory } from "./metrics/workload-history.ts";
 import { Statistics } from "./metrics/statistics.ts";
 import { Traffic } from "./metrics/traffic.ts";
 import type { ServerOptions } from "./server-options.ts";
@@ -67,6 +68,7 @@ const commandBytesMax = 1024 * 1024 * 1024;
 export class Server implements ServerPort, ClientHost {
   readonly statistics: Statistics;
   readonly plainRedirects: PlainRedirects;
+  readonly #history: WorkloadHistory;
   readonly traffic: Traffic;
   readonly access: AccessControl;
   readonly clock: Clock;
@@ -118,6 +120,7 @@ export class Server implements ServerPort, ClientHost {
       },
     );
     this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
+    this.#history = new WorkloadHistory(this.statistics.commands, options.status);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
@@ -244,7 +247,13 @@ export class Server implements ServerPort, ClientHost {
     const { statistics } = this;
     const { cluster, status } = this.#options;
     return infoText(
-      { statistics, status, figures: () => this.#figures(), nodes: () => cluster.slots(link) },
+      {
+        statistics,
+        status,
+        history: this.#history.fields,
+        figures: () => this.#figures(),
+        nodes: () => cluster.slots(link),
+      },
       sections,
     );
   }
@@ -507,6 +516,7 @@ export class Server implements ServerPort, ClientHost {
       const { used, files, rss } = this.#memoryUsage();
       this.#memory.collectOld(used - (this.#options.cluster.keyspace?.storedBytes ?? 0));
       this.statistics.sample(nowMs);
+      this.#history.look(this.clock.wallMs());
       this.statistics.noteMemory(this.#usedMemory, used);
       this.messaging.tellOfNodes();
       this.statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);

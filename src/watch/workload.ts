@@ -1,6 +1,7 @@
 // What clients have a node do: its commands without those by which people and other nodes look at it, so that nothing seems to happen
 // where somebody only watches.
 
+import { isObserving } from "../base/observing-commands.ts";
 import { type InfoFields, partsOf } from "./info-fields.ts";
 
 export interface Workload {
@@ -9,15 +10,12 @@ export interface Workload {
   readonly micros: number;
 }
 
-const lookingOn =
-  /^cmdstat_(?:auth|hello|ping|info|(?:acl|client|command|config|slowlog|latency|raft\..*)\b.*)$/;
-
 /** Since the node's start, from the fields of its section Commandstats; null without any. */
 export function workloadIn(statistics: InfoFields): Workload | null {
   if (statistics.size === 0) return null;
   let [calls, micros] = [0, 0];
   for (const [name, value] of statistics) {
-    if (lookingOn.test(name)) continue;
+    if (isObserving(name.slice("cmdstat_".length))) continue;
     const parts = partsOf(value);
     calls += Number(parts.get("calls"));
     micros += Number(parts.get("usec"));

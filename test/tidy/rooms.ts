@@ -114,6 +114,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "node/status.ts",
       "node/requests/remote-call.ts",
       "commands/context.ts",
+      "commands/cluster/state.ts",
       "commands/diagnosis/ports.ts",
       "server/bound-addresses.ts",
       "server/client/access-control.ts",

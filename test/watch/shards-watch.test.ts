@@ -128,8 +128,10 @@ test("the console has a row for each shard, and says that others can be written 
     { id: "a", slots: [0, 8000], ports: [1, 2, 3] },
     { id: "b", slots: [8001, 16383], ports: [4, 5, 6], away: [4, 5] },
   ]);
-  const table = textOf(shardTable(shardSummaries(shards), "10.0.0.1:2"));
-  expect(table).toContain("0-8000 (this one) 10.0.0.1:1 3 of 3 1 1.0 MB");
+  const table = textOf(
+    shardTable({ shards: shardSummaries(shards), shardNumber: 1, ownShardNumber: 1 }, () => undefined),
+  );
+  expect(table).toContain("0-8000 (this node's) 10.0.0.1:1 3 of 3 1 1.0 MB");
   expect(table).toContain("8001-16383 no majority 1 of 3");
   const { text, detail } = headlineOf(cluster.nodes, cluster.findings, shards.length);
   expect([text, detail]).toEqual(["Some writes fail", "1 of 2 shards have a leader, 4 of 6 nodes answer."]);

@@ -9,8 +9,8 @@ export interface Section {
   readonly title: string;
   /** Selected also by this name. */
   readonly family?: string;
-  /** `default`: in a plain INFO; `all`: also in INFO all; `everything`: only there. */
-  readonly level: "default" | "all" | "everything";
+  /** `default`: in a plain INFO; `all`: also in INFO all; `everything`: only there; `named`: only by its name. */
+  readonly level: "default" | "all" | "everything" | "named";
   /** Null while there is nothing to say: then the section is left out. */
   fields(): readonly Field[] | null;
 }

@@ -71,6 +71,7 @@ export interface InfoSources {
   readonly statistics: Statistics;
   readonly status: StatusSource;
   readonly figures: () => ServerFigures;
+  readonly history: readonly Field[];
   /** The members, with their addresses for the client that asks. */
   readonly nodes: () => readonly ClusterNodeView[];
 }
@@ -116,6 +117,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("Keyspace", "default", () => (raft().loading === null ? keyspace(keys()) : null)),
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),
+    section("workload_history", "named", () => sources.history),
   ];
 }
 

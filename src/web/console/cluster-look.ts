@@ -7,8 +7,10 @@ import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { question } from "../../watch/cluster-watch.ts";
 import { headlineOf } from "../../watch/headline.ts";
+import { type Moment, momentsIn } from "../../watch/history.ts";
+import { InfoSections } from "../../watch/info-fields.ts";
 import { shardSummaries } from "../../watch/shard-summary.ts";
-import { ShardsWatch } from "../../watch/shards-watch.ts";
+import { ShardsWatch, type WholeView } from "../../watch/shards-watch.ts";
 import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { shownText } from "./texts.ts";
@@ -28,7 +30,10 @@ export interface ClusterLookOptions {
   readonly rights: () => Rights;
 }
 
+const historyQuestion = ["INFO", "workload_history"];
+
 const ownQuestions: ReadonlySet<string> = new Set([
+  historyQuestion.join(" "),
   question.join(" "),
   "CONFIG GET *",
   "CLUSTER SHARDS",
@@ -43,6 +48,8 @@ const nothingSeen = {
     text: "This user may not see how the cluster is",
     detail: "It takes the permission to call INFO. ACL SETUSER gives it with +info.",
   },
+  shardNumber: 0,
+  ownShardNumber: 0,
   nodes: [],
   shards: [],
   findings: [],
@@ -59,7 +66,7 @@ export class ClusterLook {
   readonly #options: ClusterLookOptions;
   #watch: ShardsWatch;
   #watchStart: string;
-  #last: { readonly atMs: number; readonly view: Promise<ConsoleView> } | null = null;
+  #last: { readonly atMs: number; readonly view: Promise<WholeView> } | null = null;
   /** Answers to questions that are asked now and then, by address and question. */
   readonly #remembered = new Map<string, Remembered>();
 
@@ -69,28 +76,20 @@ export class ClusterLook {
     this.#watch = this.#newWatch();
   }
 
-  /** Never fails: what cannot be seen is missing, or says why. */
-  look(): Promise<ConsoleView> {
-    const nowMs = this.#options.clock.monotonicMs();
-    if (this.#last === null || nowMs - this.#last.atMs >= freshMs)
-      this.#last = { atMs: nowMs, view: this.#look() };
-    return this.#last.view;
-  }
-
-  async #look(): Promise<ConsoleView> {
+  /** Of the shard with this number, or else of this node's. Never fails: what cannot be seen is missing, or says why. */
+  async look(wantedNumber = 0): Promise<ConsoleView> {
     const { calls, clock, who, rights } = this.#options;
     const here = formatAddress(calls.here);
     const may = rights();
     const atMs = clock.wallMs();
     if (!may.look) return { ...nothingSeen, ...who, atMs, here, may };
-    // The node may have moved, or have joined a cluster.
-    if (here !== this.#watchStart) {
-      this.#watchStart = here;
-      this.#watch = this.#newWatch();
-    }
-    const { cluster, shards } = await this.#watch.look();
-    const { nodes, elections } =
-      shards.find((shard) => shard.nodes.some(({ address }) => address === here)) ?? cluster;
+    const { cluster, shards } = await this.#whole(here);
+    const isOwn = ({ nodes }: (typeof shards)[number]): boolean =>
+      nodes.some(({ address }) => address === here);
+    const ownShardNumber = shards.length > 1 ? shards.findIndex(isOwn) + 1 : 0;
+    const shardNumber =
+      shards.length > 1 && shards[wantedNumber - 1] !== undefined ? wantedNumber : ownShardNumber;
+    const { nodes, elections } = shards[shardNumber - 1] ?? cluster;
     const { findings } = cluster;
     const answering = nodes.filter(({ problem }) => problem === null).map(({ address }) => address);
     return {
@@ -98,6 +97,8 @@ export class ClusterLook {
       atMs,
       here,
       headline: headlineOf(cluster.nodes, findings, shards.length),
+      shardNumber,
+      ownShardNumber,
       nodes,
       shards: shards.length > 1 ? shardSummaries(shards) : [],
       findings,
@@ -105,6 +106,29 @@ export class ClusterLook {
       slowCommands: await this.#slowCommands(answering),
       may,
     };
+  }
+
+  /** The last hour of the same shard, as far as its nodes answer and have run. */
+  async history(shardNumber: number): Promise<readonly Moment[]> {
+    const { nodes } = await this.look(shardNumber);
+    const addresses = nodes.flatMap(
+      ({ address, problem }) => (problem === null && parseAddress(address, null)) || [],
+    );
+    const replies = await Promise.all(addresses.map((address) => this.#askSlowly(address, historyQuestion)));
+    const texts = replies.map((reply) => (reply.kind === "bulk" ? reply.text : ""));
+    return momentsIn(texts.map((text) => new InfoSections(text).section("workload_history")));
+  }
+
+  #whole(here: string): Promise<WholeView> {
+    // The node may have moved, or have joined a cluster.
+    if (here !== this.#watchStart) {
+      this.#watchStart = here;
+      this.#watch = this.#newWatch();
+    }
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#last === null || nowMs - this.#last.atMs >= freshMs)
+      this.#last = { atMs: nowMs, view: this.#watch.look() };
+    return this.#last.view;
   }
 
   #newWatch(): ShardsWatch {

@@ -15,7 +15,10 @@ export interface ConsoleView {
   /** Nobody has to log in, so there is nothing to log out of. */
   readonly isOpenToAll: boolean;
   readonly headline: Headline;
-  /** Those of the shard that this node belongs to, the leader first. */
+  /** The number of the shard that is shown, and of the one that this node belongs to; 0 where there is one alone. */
+  readonly shardNumber: number;
+  readonly ownShardNumber: number;
+  /** Those of the shard that is shown, the leader first. */
   readonly nodes: readonly NodeView[];
   /** All of the cluster; none where there is one alone. */
   readonly shards: readonly ShardSummary[];

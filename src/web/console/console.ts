@@ -66,10 +66,11 @@ export class Console {
         this.#sessions.end(token);
         return dataPage({});
       },
-      "/console/look": (post) => this.#forVisitor(post, ({ look }) => look.look()),
+      "/console/look": (post) => this.#forVisitor(post, ({ look }) => look.look(shardIn(post))),
+      "/console/history": (post) => this.#forVisitor(post, ({ look }) => look.history(shardIn(post))),
       "/console/keys": (post) => this.#forVisitor(post, async (visitor) => this.#keysFor(visitor)),
       "/console/act": (post) => this.#forVisitor(post, (visitor) => this.#act(visitor, post)),
-      "/console/backup": (post) => this.#forVisitor(post, (visitor) => this.#backUp(visitor)),
+      "/console/backup": (post) => this.#forVisitor(post, (visitor) => this.#backUp(visitor, post)),
     };
   }
 
@@ -161,7 +162,8 @@ export class Console {
     return { keys, seen: largestKeys.seen };
   }
 
-  async #act({ calls, look, credentials: { user } }: Visitor, { body }: Post): Promise<Outcome> {
+  async #act({ calls, look, credentials: { user } }: Visitor, post: Post): Promise<Outcome> {
+    const { body } = post;
     const { addNodes, removeNodes, handOver } = this.#rightsOf(user);
     const rights: Readonly<Record<string, boolean>> = {
       add: addNodes,
@@ -172,17 +174,22 @@ export class Console {
     // Nodes that are to join are asked as somebody else, so it is for this node to say who may.
     if (typeof body["action"] !== "string" || rights[body["action"]] !== true)
       return { problem: "This user may not do that.", path: "" };
-    const { nodes } = await look.look();
+    const { nodes } = await look.look(shardIn(post));
     return { problem: await act({ calls, nodes, body }), path: "" };
   }
 
-  async #backUp({ calls, look }: Visitor): Promise<Outcome> {
-    const { nodes } = await look.look();
+  async #backUp({ calls, look }: Visitor, post: Post): Promise<Outcome> {
+    const { nodes } = await look.look(shardIn(post));
     const leader = parseAddress(nodes.find(({ role }) => role === "leader")?.address ?? "", null);
     if (leader === null)
       return { problem: "There is no leader now, and it is the leader that writes it.", path: "" };
     return this.#backups.make(calls, leader);
   }
+}
+
+/** The number of the shard that the page shows; 0 for this node's. */
+function shardIn({ body: { shard } }: Post): number {
+  return typeof shard === "number" && Number.isInteger(shard) ? shard : 0;
 }
 
 function refused(problem: string): Welcome {

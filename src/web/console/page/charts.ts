@@ -1,24 +1,17 @@
-// What the cluster does now, as three lines that grow while somebody looks.
+// What a shard has done in the last hour, as three charts: first what its nodes have recorded, then each look of the page.
 
+import type { Moment } from "../../../watch/history.ts";
 import type { ConsoleView } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { countText, msText } from "./words.ts";
 
-/** What is drawn of one look. */
-export interface Moment {
-  readonly atMs: number;
-  readonly commandsPerSecond: number | null;
-  readonly commandMs: number | null;
-  readonly syncMs: number | null;
-}
-
-/** What the lines cover: this at first, then all there is, up to the most. */
-const spanMsMin = 60_000;
-const spanMsMax = 4 * 60_000;
+/** The time axis has the first of these lengths that holds all moments. */
+const spansInMinutes = [2, 10, 30, 60];
+const spanMsMax = 60 * 60_000;
 const width = 240;
 const height = 48;
-/** Above this two moments are not joined: nobody has looked in between. */
-const gapMs = 10_000;
+/** Above this two moments are not joined: nothing is known of the time between. */
+export const gapMs = 25_000;
 
 /** Of all nodes together; the disk is that of the leader, which every write waits for. */
 export function momentOf({ atMs, nodes }: ConsoleView): Moment {
@@ -52,12 +45,15 @@ const charts: readonly Chart[] = [
 
 /** All three, up to the last of these moments. */
 export function chartsView(moments: readonly Moment[]): Piece {
+  const knownMs = (moments.at(-1)?.atMs ?? 0) - (moments[0]?.atMs ?? 0);
+  const minutes = spansInMinutes.find((span) => span * 60_000 >= knownMs) ?? 60;
   return h(
     "div",
     { class: "charts" },
     charts.map(([title, note, of, text]) => {
       const value = moments.at(-1) === undefined ? null : of(moments.at(-1)!);
       const most = Math.max(0, ...moments.map((moment) => of(moment) ?? 0));
+      const top = Math.max(roundedUp(most), text === countText && most > 0 ? 1 : 0);
       return h(
         "figure",
         null,
@@ -69,23 +65,40 @@ export function chartsView(moments: readonly Moment[]): Piece {
           h("small", null, most === 0 ? "" : `most ${text(most)}`),
         ),
         h(
-          "svg",
-          { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", "aria-hidden": "true" },
-          h("line", { x1: 0, x2: width, y1: height - 1, y2: height - 1 }),
-          h("path", { d: lineThrough(moments, of, most) }),
+          "div",
+          { class: "plot" },
+          h("div", { class: "values" }, h("small", null, top === 0 ? "" : text(top)), h("small", null, "0")),
+          h(
+            "svg",
+            { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", "aria-hidden": "true" },
+            [2, height / 2, height - 2].map((y) => h("line", { x1: 0, x2: width, y1: y, y2: y })),
+            h("path", { d: lineThrough(moments, of, top, minutes * 60_000) }),
+          ),
+          h(
+            "div",
+            { class: "times" },
+            [`${minutes} min ago`, `${minutes / 2} min`, "now"].map((time) => h("small", null, time)),
+          ),
         ),
       );
     }),
   );
 }
 
+/** The next of 1, 2, 5, 10, 20 and so on, also below 1. */
+function roundedUp(value: number): number {
+  if (value === 0) return 0;
+  const power = 10 ** Math.floor(Math.log10(value));
+  return ([1, 2, 5].find((factor) => factor * power >= value) ?? 10) * power;
+}
+
 function lineThrough(
   moments: readonly Moment[],
   of: (moment: Moment) => number | null,
   most: number,
+  spanMs: number,
 ): string {
   const endMs = moments.at(-1)?.atMs ?? 0;
-  const spanMs = Math.max(spanMsMin, endMs - (moments[0]?.atMs ?? endMs));
   let path = "";
   let lastMs = -Infinity;
   for (const moment of moments) {

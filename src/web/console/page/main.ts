@@ -1,7 +1,8 @@
 // The page: asks the node how the cluster is, every two seconds while somebody looks, and shows it.
 
+import type { Moment } from "../../../watch/history.ts";
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
-import { chartsView, type Moment, momentOf, recent } from "./charts.ts";
+import { chartsView, gapMs, momentOf, recent } from "./charts.ts";
 import { type Child, h, show } from "./dom.ts";
 import { electionsView, largestKeysView, slowCommandsView } from "./lists.ts";
 import { loginView } from "./login.ts";
@@ -49,10 +50,17 @@ class ConsolePage {
     try {
       if (!this.#server.hasSession) await this.#enter(null);
       if (this.#login !== null) return this.#show();
-      this.#view = await this.#server.look();
+      const { shard } = this.#server;
+      // A hidden tab does not look, so its charts have a gap to fill.
+      const hasGap = this.#moments.length === 0 || Date.now() - this.#seenAtMs > gapMs;
+      const view = await this.#server.look();
+      const moments = hasGap ? await this.#server.history() : this.#moments;
+      // Another shard has been opened meanwhile.
+      if (shard !== this.#server.shard) return;
+      this.#view = view;
       this.#seenAtMs = Date.now();
       this.#isLost = false;
-      this.#moments = recent([...this.#moments, momentOf(this.#view)], this.#view.atMs);
+      this.#moments = recent([...moments, momentOf(view)], view.atMs);
     } catch (error) {
       // Over, or never begun in a node that was started anew.
       if (error instanceof LoggedOut) return this.#look();
@@ -101,6 +109,12 @@ class ConsolePage {
     await this.#look();
   }
 
+  #open(shard: number): void {
+    this.#server.shard = shard;
+    this.#moments = [];
+    void this.#look();
+  }
+
   #ask(question: Question | null): void {
     this.#question = question;
     // What was typed was for another question.
@@ -119,6 +133,7 @@ class ConsolePage {
     let problem: string | null;
     try {
       const { kind } = question;
+      this.#server.shard = this.#view?.shardNumber ?? 0;
       const id = "node" in question && question.node.id !== null ? { id: question.node.id } : {};
       const outcome = await (kind === "backup"
         ? this.#server.backup()
@@ -182,22 +197,30 @@ class ConsolePage {
             "section",
             null,
             h("div", { class: "title" }, [h("h2", null, "Shards")]),
-            shardTable(view.shards, view.here),
+            shardTable(view, (shard) => this.#open(shard)),
           ),
         h(
           "section",
           null,
           h("div", { class: "title" }, [
-            h("h2", null, view.shards.length > 0 ? "Nodes of this shard" : "Nodes"),
+            h("h2", null, view.shards.length > 0 ? `Nodes of shard ${view.shardNumber}` : "Nodes"),
             canChange && addNodes && button("Add a node", "add"),
-            canChange && backup && button("Download a backup", "backup"),
+            canChange &&
+              backup &&
+              button(view.shards.length > 0 ? "Download this shard" : "Download a backup", "backup"),
           ]),
           view.nodes.length > 0 && nodeTable({ view, change: (node) => this.#ask({ kind: "change", node }) }),
         ),
         chartsView(this.#moments),
         h("div", { class: "lists" }, [
           h("div", null, slowCommandsView(view), electionsView(view)),
-          h("div", null, this.#keys === null ? null : largestKeysView(this.#keys)),
+          h(
+            "div",
+            null,
+            this.#keys === null || view.shardNumber !== view.ownShardNumber
+              ? null
+              : largestKeysView(this.#keys),
+          ),
         ]),
       ]),
     ];

@@ -1,5 +1,6 @@
 // What the page asks of the node that it came from.
 
+import type { Moment } from "../../../watch/history.ts";
 import type { ConsoleView, LargestKeys, Outcome, Welcome } from "../console-view.ts";
 
 /** The session is over. */
@@ -15,6 +16,9 @@ const workMsMax = 3_600_000;
 /** Keeps the session for as long as the tab is open. */
 export class NodeServer {
   #token = sessionStorage.getItem(tokenName) ?? "";
+
+  /** The number of the shard that requests are about; 0 for the node's own. */
+  shard = 0;
 
   get hasSession(): boolean {
     return this.#token !== "";
@@ -34,6 +38,10 @@ export class NodeServer {
 
   look(): Promise<ConsoleView> {
     return this.#ask("look", {});
+  }
+
+  history(): Promise<readonly Moment[]> {
+    return this.#ask("history", {});
   }
 
   keys(): Promise<LargestKeys> {
@@ -57,7 +65,7 @@ export class NodeServer {
     const response = await fetch(`/console/${name}`, {
       method: "POST",
       headers: { "content-type": "application/json", "x-vlot-session": this.#token },
-      body: JSON.stringify(body),
+      body: JSON.stringify({ ...body, shard: this.shard }),
       signal: AbortSignal.timeout(timeoutMs),
     });
     if (response.status === 401) {

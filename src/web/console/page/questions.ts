@@ -156,6 +156,7 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
         wantsNode: true,
       };
     case "backup":
+      if (view.shards.length > 0) return shardBackupWording(view, leader);
       return {
         title: "Download a backup?",
         text: [
@@ -165,6 +166,18 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
         button: "Download",
       };
   }
+}
+
+function shardBackupWording({ shardNumber, shards }: ConsoleView, leader: string): Wording {
+  const slots = shards[shardNumber - 1]?.slots || "none";
+  return {
+    title: `Download shard ${shardNumber} of ${shards.length}?`,
+    text: [
+      `The file holds only this shard's keys (slots: ${slots}), and is not a backup of the cluster.`,
+      `To back up all shards at one moment, run: vlot backup ${leader} FOLDER`,
+    ],
+    button: "Download",
+  };
 }
 
 function removalText({ role, problem }: NodeView): string {

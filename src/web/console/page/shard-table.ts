@@ -1,6 +1,7 @@
 // The shards of a cluster that has several, a row each.
 
 import type { ShardSummary } from "../../../watch/shard-summary.ts";
+import type { ConsoleView } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { countText, sizeText } from "./words.ts";
 
@@ -16,9 +17,12 @@ const columns: readonly (readonly [title: string, of: (shard: ShardSummary) => s
 /** Columns before this one have words. */
 const firstNumber = 2;
 
-/** All of them, with a word for that which `here` belongs to. */
-export function shardTable(shards: readonly ShardSummary[], here: string): Piece {
-  const titles = ["Slots", ...columns.map(([title]) => title)];
+/** All of them, with a word for this node's. A click on a row calls `open` with the number of its shard. */
+export function shardTable(
+  { shards, shardNumber, ownShardNumber }: Pick<ConsoleView, "ownShardNumber" | "shardNumber" | "shards">,
+  open: (shardNumber: number) => void,
+): Piece {
+  const titles = ["Shard and slots", ...columns.map(([title]) => title)];
   return h(
     "table",
     { class: "shards" },
@@ -37,8 +41,18 @@ export function shardTable(shards: readonly ShardSummary[], here: string): Piece
       shards.map((shard) =>
         h(
           "tr",
-          { class: shard.leader === null && "away" },
-          h("th", { scope: "row" }, `${shard.slots || "none"}${isOf(shard, here) ? " (this one)" : ""}`),
+          {
+            class: shard.leader === null && "away",
+            "aria-current": shard.number === shardNumber && "true",
+            click: () => open(shard.number),
+          },
+          h(
+            "th",
+            { scope: "row" },
+            // For keyboards; its click reaches the row.
+            h("button", { type: "button", "aria-label": `Open shard ${shard.number}` }, String(shard.number)),
+            `${shard.slots || "none"}${shard.number === ownShardNumber ? " (this node's)" : ""}`,
+          ),
           columns.map(([title, of], at) =>
             h("td", { class: at + 1 >= firstNumber && "number", "data-title": title }, of(shard)),
           ),
@@ -46,10 +60,6 @@ export function shardTable(shards: readonly ShardSummary[], here: string): Piece
       ),
     ),
   );
-}
-
-function isOf({ leader, others }: ShardSummary, address: string): boolean {
-  return leader === address || others.some((node) => node.address === address);
 }
 
 function leaderText({ leader, hasMajority }: ShardSummary): string {

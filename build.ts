@@ -31,6 +31,8 @@ const platforms = {
   "linux-x64-baseline-musl": "bun-linux-x64-baseline-musl",
   "linux-arm64": "bun-linux-arm64",
   "linux-arm64-musl": "bun-linux-arm64-musl",
+  "darwin-arm64": "bun-darwin-arm64",
+  "darwin-x64": "bun-darwin-x64",
 } as const satisfies Record<string, Bun.Build.CompileTarget>;
 
 /** Lua comes along with its meter. The sources name it by its place in a checkout; where this is a package itself, its own may lie beside it. */

@@ -12,7 +12,7 @@ import { isInBackground, releaseStarter, runInBackground, StarterFiles } from ".
 import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cli/snapshot-process.ts";
 import { recover } from "./cli/recover.ts";
 import { restore } from "./cli/backup/restore.ts";
-import { nameProcess, selfCommand } from "./cli/self-command.ts";
+import { selfCommand } from "./cli/self-command.ts";
 import { skip } from "./cli/skip.ts";
 import { status } from "./cli/status.ts";
 import { top } from "./cli/top.ts";
@@ -25,6 +25,7 @@ import { seedStringHash } from "./keyspace/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
 import { serveSeveral } from "./host/serve-several.ts";
 import { systemRandom } from "./node/system-random.ts";
+import { platform } from "./platform/platform.ts";
 import { serve } from "./serve.ts";
 import { supervisorOf } from "./server/supervision.ts";
 
@@ -114,7 +115,7 @@ function withHelpAsFlag(argv: readonly string[]): readonly string[] {
 
 async function main(argv: readonly string[], env: Environment): Promise<void> {
   seedStringHash(systemRandom().below(2 ** 32));
-  nameProcess();
+  platform.nameProcess();
   if (argv[0] === makeSnapshotCommand) process.exit(await runSnapshotProcess(argv.slice(1)));
   const host = hostLinkOf(argv);
   const files = new StarterFiles();

@@ -23,6 +23,7 @@ import { systemClock } from "./node/system-clock.ts";
 import { systemRandom } from "./node/system-random.ts";
 import { BunNetwork } from "./peer/sockets/bun-network.ts";
 import { HeartbeatThread } from "./peer/heartbeats/heartbeat-thread.ts";
+import { platform } from "./platform/platform.ts";
 import { ListenError } from "./server/bound-addresses.ts";
 import { InnerNetwork } from "./server/client/inner-network.ts";
 import { LineOutput } from "./server/log/line-output.ts";
@@ -34,15 +35,12 @@ import { PidFile, pidFilePath } from "./server/pid-file.ts";
 import { handleSignals } from "./server/shutdown.ts";
 import { StandardError } from "./server/log/standard-error.ts";
 import { Supervision, type Supervisor, supervisorVariables } from "./server/supervision.ts";
-import { sendDatagram } from "./server/unix-socket.ts";
 import { openWebPort } from "./web/operators.ts";
 import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { isForeign, StorageError } from "./storage/errors.ts";
-import { bootId } from "./storage/disk/boot-id.ts";
 import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
-import { keepProgramInMemory, releaseMappedFiles } from "./storage/disk/mapped-files.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { CertificateError } from "./tls/certificate-files.ts";
 import { Security, type SecurityOptions } from "./tls/security.ts";
@@ -113,7 +111,8 @@ class ServingProcess {
       clock: this.#clock,
       logger: this.#logger,
       status: () => this.#serving.node.raftStatus(),
-      notify: options.host?.notify ?? ((text) => sendDatagram(process.env["NOTIFY_SOCKET"] ?? "", text)),
+      notify:
+        options.host?.notify ?? ((text) => platform.sendDatagram(process.env["NOTIFY_SOCKET"] ?? "", text)),
       pause: () => process.kill(process.pid, "SIGSTOP"),
     });
   }
@@ -251,14 +250,14 @@ class ServingProcess {
       heartbeats: this.#makeHeartbeats(),
       disk,
       directory,
-      applyMarker: new ApplyMarkerFile(disk, directory, bootId(systemClock.wallMs())),
+      applyMarker: new ApplyMarkerFile(disk, directory, platform.bootId(systemClock.wallMs())),
       commands: new CommandTable(),
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,
       siblings: this.#options.host?.siblings,
       firstSlots: this.#options.host?.firstSlots,
       clientsPossible: clientsFor(this.#openFilesMax),
-      mappedFiles: { release: releaseMappedFiles, keepProgram: keepProgramInMemory },
+      mappedFiles: { release: platform.releaseMappedFiles, keepProgram: platform.keepProgramInMemory },
       lostLogLines: () => this.#logFile.lostLines,
       supervisor: this.#options.supervisor ?? "no",
       advertised: (before) => {

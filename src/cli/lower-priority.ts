@@ -1,7 +1,7 @@
 // A process beside the server leaves the processor to it.
 
-import { readFileSync } from "node:fs";
 import { setPriority } from "node:os";
+import { platform } from "../platform/platform.ts";
 
 const lowest = 19;
 
@@ -15,10 +15,5 @@ export function lowerPriority(): void {
  * and this may be one of them (SystemCallFilter=~@resources).
  */
 function isWatched(): boolean {
-  if (process.env["INVOCATION_ID"] === undefined) return false;
-  try {
-    return /^Seccomp:\s+2$/m.test(readFileSync("/proc/self/status", "latin1"));
-  } catch {
-    return true;
-  }
+  return process.env["INVOCATION_ID"] !== undefined && platform.hasSystemCallFilter();
 }

@@ -2,6 +2,7 @@
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
 import { textOf } from "../base/byte-strings.ts";
+import { platformVariable } from "../platform/platform.ts";
 import { Config, type Origin } from "./config.ts";
 import { combined, ConfigError, startExitStatus, usageExitStatus } from "./config-error.ts";
 import {
@@ -146,7 +147,7 @@ class Loader {
         this.#load(row, toByteString(text), { kind: "environment", detail: variable }, blame);
       } else if (row !== undefined) {
         this.#warnings.push(`${variable}='${text}' is taken for a Kubernetes service link and ignored`);
-      } else if (!/^VLOT_(SERVICE|PORT)_/.test(variable)) {
+      } else if (variable !== platformVariable && !/^VLOT_(SERVICE|PORT)_/.test(variable)) {
         const nearest = nearestWord(variable, rows.keys());
         const hint = nearest === undefined ? "" : ` (did you mean ${nearest}?)`;
         this.#warnings.push(`environment variable ${variable} is not an option of vlot${hint}`);

@@ -3,7 +3,6 @@
 import {
   closeSync,
   fchmodSync,
-  fsyncSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -14,6 +13,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { matchesGlob } from "../base/glob.ts";
+import { platform } from "../platform/platform.ts";
 import type { ConfigurationFiles } from "./configuration-file.ts";
 
 const newFileMode = 0o644;
@@ -79,7 +79,7 @@ export function replaceFile(path: string, text: string): void {
       const bytes = Buffer.from(text, "latin1");
       for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
       fchmodSync(file, mode);
-      fsyncSync(file);
+      platform.syncAll(file);
     } finally {
       closeSync(file);
     }
@@ -90,7 +90,7 @@ export function replaceFile(path: string, text: string): void {
   }
   const directory = openSync(dirname(path), "r");
   try {
-    fsyncSync(directory);
+    platform.syncAll(directory);
   } finally {
     closeSync(directory);
   }

@@ -5,11 +5,11 @@ import { vlotCommit, vlotVersion } from "../base/version.ts";
 import type { Config } from "../config/config.ts";
 import { demandExecutableMemory } from "../node/executable-memory.ts";
 import { systemClock } from "../node/system-clock.ts";
+import { platform } from "../platform/platform.ts";
 import { LineOutput } from "../server/log/line-output.ts";
 import { openLog } from "../server/log/process-log.ts";
 import { StandardError } from "../server/log/standard-error.ts";
 import { PidFile, pidFilePath } from "../server/pid-file.ts";
-import { sendDatagram } from "../server/unix-socket.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { Host, type HostOptions } from "./host.ts";
 import { planNodes } from "./plan.ts";
@@ -79,5 +79,5 @@ export function serveSeveral(options: SeveralOptions): void {
 }
 
 function notify(text: string): boolean {
-  return sendDatagram(process.env["NOTIFY_SOCKET"] ?? "", text);
+  return platform.sendDatagram(process.env["NOTIFY_SOCKET"] ?? "", text);
 }

@@ -12,7 +12,7 @@
 
 import { assert } from "../base/assert.ts";
 import { giveBack } from "../base/give-back.ts";
-import { preferLargePages } from "../base/release-pages.ts";
+import { platform } from "../platform/platform.ts";
 import { classFor, classUnits, unitBytes } from "./size-classes.ts";
 
 /** So many of the lower bits of a reference say where in its block a place is. */
@@ -270,7 +270,7 @@ export class Blocks {
     this.#blocks[index] = block;
     // Cleared, as somebody may still look at where there once was a record: it finds none there.
     this.#place(index, Buffer.alloc(bytes));
-    if (bytes >= largeBytes) preferLargePages(this.bytes[index]!);
+    if (bytes >= largeBytes) platform.preferLargePages(this.bytes[index]!);
     this.#totalBytes += bytes;
     if (this.isScarce) someAreScarce = true;
     size.blocks++;

@@ -3,8 +3,8 @@
 // copy: what it does depends on nothing that ran before, not even where its tables lie in memory, and it leaves nothing behind.
 
 import { assert } from "../base/assert.ts";
-import { releaseBytes } from "../base/release-pages.ts";
 import { noteGarbage } from "../base/script-garbage.ts";
+import { platform } from "../platform/platform.ts";
 import type { Image, ImageDelta } from "./image-delta.ts";
 import type { ScriptLimits } from "./limits.ts";
 import { luaBuild } from "./lua-build.ts";
@@ -107,7 +107,7 @@ export class LuaMachine {
   /** Gives the memory of the heap behind its first `keptBytes` back to the system, after a run. False when that cannot be. */
   shrink(keptBytes: number): boolean {
     const keptEnd = luaBuild.heapAddress + keptBytes;
-    return this.heapEnd <= keptEnd || releaseBytes(this.bytes.subarray(keptEnd, this.heapEnd));
+    return this.heapEnd <= keptEnd || platform.releaseBytes(this.bytes.subarray(keptEnd, this.heapEnd));
   }
 
   /** A run begins that may take so much. */

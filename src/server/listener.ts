@@ -4,8 +4,8 @@
 import { rmSync, statSync } from "node:fs";
 import type { SocketHandler, TCPSocketListener, UnixSocketListener } from "bun";
 import type { Logger } from "../base/logger.ts";
+import { platform } from "../platform/platform.ts";
 import { ListenError, listenOnAll } from "./bound-addresses.ts";
-import { isAbandoned } from "./unix-socket.ts";
 
 /** Mode bits of a file that anybody may use. */
 const everybody = 0o777;
@@ -90,7 +90,8 @@ function listenAt<Data>(place: UnixSocketPlace, handlers: SocketHandler<Data>): 
   // Whoever came between the making of the file and a chmod would be in.
   const umask = permissions === 0 ? null : process.umask(everybody & ~permissions);
   try {
-    if (statSync(path, { throwIfNoEntry: false })?.isSocket() === true && isAbandoned(path)) rmSync(path);
+    if (statSync(path, { throwIfNoEntry: false })?.isSocket() === true && platform.isAbandoned(path))
+      rmSync(path);
     return Bun.listen<Data>({ unix: path, socket: handlers, allowHalfOpen: true });
   } catch (cause) {
     throw new ListenError(`Unix listening socket ${path}`, cause);

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { clientsFor, openFilesIn, openFilesMax } from "../../src/server/open-files.ts";
+import { openFilesIn } from "../../src/platform/linux/kernel-files.ts";
+import { clientsFor, openFilesMax } from "../../src/server/open-files.ts";
 
 test("openFilesIn() reads the soft limit, and knows when there is none", () => {
   const before = "Limit                     Soft Limit           Hard Limit           Units     \n";

@@ -3,7 +3,7 @@
 
 import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
-import { fromSystemLibrary } from "../../src/base/system-library.ts";
+import { fromSystemLibrary } from "../../src/platform/system-library.ts";
 
 const ipv4 = 2;
 const stream = 1;

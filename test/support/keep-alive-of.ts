@@ -2,7 +2,7 @@
 
 import { dlopen } from "bun:ffi";
 import { closeSync, readdirSync } from "node:fs";
-import { fromSystemLibrary } from "../../src/base/system-library.ts";
+import { fromSystemLibrary } from "../../src/platform/system-library.ts";
 
 /** Numbers of Linux: two system calls, the levels of options, and the options. */
 const openProcess = 434;

@@ -2,7 +2,7 @@
 
 import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
-import { fromSystemLibrary } from "../../src/base/system-library.ts";
+import { fromSystemLibrary } from "../../src/platform/system-library.ts";
 import type { Place } from "./scenario.ts";
 
 const unixFamily = 1;

@@ -5,7 +5,7 @@
 // It takes the place of this process, and needs no rights.
 
 import { dlopen, ptr } from "bun:ffi";
-import { fromSystemLibrary } from "../../src/base/system-library.ts";
+import { fromSystemLibrary } from "../../src/platform/system-library.ts";
 
 export interface Restrictions {
   /** RestrictAddressFamilies=: the only ones for which there are sockets; see `addressFamilies`. */

@@ -17,6 +17,8 @@ test.each([
   ["src/config/x.ts", 'import minimist from "left-pad";'],
   ["src/keyspace/x.ts", 'export { a } from "../commands/command.ts";'],
   ["src/base/x.ts", 'import "../main.ts";'],
+  ["src/server/x.ts", 'import { dlopen } from "bun:ffi";'],
+  ["src/server/x.ts", 'import { linux } from "../platform/linux/linux.ts";'],
   ["src/attic/x.ts", ""],
   ["src/node/requests/x.ts", 'import type { Replica } from "../replica/replica.ts";'],
   ["src/node/replica/x.ts", 'import type { ClusterMember } from "../cluster-member.ts";'],

@@ -13,8 +13,11 @@ interface Room {
   readonly modules: readonly string[];
 }
 
+const platform = "platform/platform.ts";
+
 const all = [
   "base",
+  platform,
   "config",
   "raft",
   "storage",
@@ -33,20 +36,22 @@ const all = [
 ];
 
 export const rooms: Readonly<Record<string, Room>> = {
-  base: { rooms: [], modules: ["bun:ffi"] },
-  config: { rooms: ["base"], modules: ["minimist", "node:fs", "node:path"] },
+  base: { rooms: [], modules: [] },
+  // The only module that calls the C library.
+  platform: { rooms: ["base"], modules: ["bun:ffi", "node:*"] },
+  config: { rooms: ["base", platform], modules: ["minimist", "node:fs", "node:path"] },
   raft: { rooms: ["base"], modules: [] },
-  storage: { rooms: ["base", "raft/types.ts"], modules: ["msgpackr/pack", "bun:ffi", "node:*"] },
-  peer: { rooms: ["base", "tls", "raft/types.ts"], modules: ["msgpackr/pack", "bun", "bun:ffi", "node:*"] },
+  storage: { rooms: ["base", platform, "raft/types.ts"], modules: ["msgpackr/pack", "node:*"] },
+  peer: { rooms: ["base", platform, "tls", "raft/types.ts"], modules: ["msgpackr/pack", "bun", "node:*"] },
   // The runtime has certificates and handshakes.
   tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
   shards: { rooms: ["base"], modules: [] },
   // Whose slots the keys are in is state that replicas share as well.
-  keyspace: { rooms: ["base", "shards"], modules: ["msgpackr/pack"] },
+  keyspace: { rooms: ["base", platform, "shards"], modules: ["msgpackr/pack"] },
   rdb: { rooms: ["base", "keyspace"], modules: [] },
   script: {
-    rooms: ["base"],
+    rooms: ["base", platform],
     // The engine's binary, and the Lua that runs in it first.
     modules: [
       "../../node_modules/lua-redis-wasm/dist/redis_lua.wasm",
@@ -64,6 +69,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     // Of rdb only the writer, for those who want the data in Redis' format.
     rooms: [
       "base",
+      platform,
       "config",
       "raft",
       "storage",
@@ -77,13 +83,13 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
     // A node writes replies, and asks other nodes as a client; what clients send is the server's to read.
     except: ["resp/request-parser.ts", "resp/byte-input.ts"],
-    // What the runtime does not tell of the machine, the system does.
-    modules: ["bun:ffi", "node:*"],
+    modules: ["node:*"],
   },
   server: {
     // Clients' connections are probed as those between nodes.
     rooms: [
       "base",
+      platform,
       "config",
       "resp",
       "keyspace",
@@ -95,8 +101,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "shards/client-address.ts",
       "tls",
     ],
-    // Only `bun:jsc` collects garbage without throwing away compiled code; only the system knows who has hung up, and what would wait.
-    modules: ["bun", "bun:ffi", "bun:jsc", "node:*"],
+    // Only `bun:jsc` collects garbage without throwing away compiled code.
+    modules: ["bun", "bun:jsc", "node:*"],
   },
   // It asks nodes as any client could; how is handed to it.
   watch: {
@@ -128,6 +134,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   cli: {
     rooms: [
       "base",
+      platform,
       "config",
       "resp",
       "peer",
@@ -148,6 +155,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   host: {
     rooms: [
       "base",
+      platform,
       "config",
       "storage",
       "shards/slots.ts",
@@ -160,11 +168,10 @@ export const rooms: Readonly<Record<string, Room>> = {
       "server/log/standard-error.ts",
       "server/pid-file.ts",
       "server/supervision.ts",
-      "server/unix-socket.ts",
     ],
     modules: ["node:*"],
   },
-  "heartbeat-worker.ts": { rooms: ["base", "peer", "node/system-clock.ts"], modules: ["bun:ffi", "node:*"] },
+  "heartbeat-worker.ts": { rooms: ["base", platform, "peer", "node/system-clock.ts"], modules: ["node:*"] },
   "serving-node.ts": { rooms: all, modules: [] },
   "serve.ts": { rooms: [...all, "host/host-link.ts", "serving-node.ts"], modules: ["node:*"] },
   "main.ts": { rooms: [...all, "cli", "host", "serve.ts"], modules: ["node:*"] },

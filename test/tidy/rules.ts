@@ -60,6 +60,27 @@ export const rules: readonly Rule[] = [
     [/^export default\b|\bas default\b/, /^export \*/],
     ["export default class X {", 'export * from "./x.ts";'],
   ),
+  {
+    name: "no path, sync or test of the operating system outside of src/platform",
+    applies: (path) => inSource(path) && !path.startsWith("src/platform/"),
+    violations: ({ path, text, code }) => [
+      // Advice to an operator may name a file to write to: `echo ... > /sys/...`.
+      ...matchesOf(path, text, /(?<!> |[\w.])\/(proc|sys|dev\/(shm|fd))\b/g),
+      ...matchesOf(
+        path,
+        code,
+        /\bprocess\.platform\b|\bf(data)?syncSync\b|\bfdatasync\b|\bfsync\(\w|\bO_D?SYNC\b/g,
+      ),
+    ],
+    broken: [
+      'readFileSync("/proc/self/limits");',
+      "const path = `/sys/fs/cgroup/${name}`;",
+      'if (process.platform === "linux") f();',
+      "fsyncSync(fd);",
+      "fsync(fd, done);",
+      "fdatasync(fd, done);",
+    ].map((text) => ({ path: "src/server/x.ts", text })),
+  },
   rawRule(
     "no switching off of the type checker",
     everywhere,

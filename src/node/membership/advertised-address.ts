@@ -3,7 +3,8 @@
 import { isIpAddress } from "../../base/ip-address.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
-import { type AddressFamily, outsideAddress, type OwnAddress, ownAddresses } from "./own-addresses.ts";
+import type { OwnAddress } from "../../platform/platform.ts";
+import { type AddressFamily, outsideAddress, ownAddresses } from "./own-addresses.ts";
 
 export interface Machine {
   /** What is listened on, in the words of `bind`: that may be less. */

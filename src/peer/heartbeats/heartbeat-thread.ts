@@ -8,16 +8,13 @@
 //
 // It sleeps while the node rests, takes 3 MB and as much again for links of its own, and nothing of it is there before the first link is open.
 
-import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
-import { fromSystemLibrary } from "../../base/system-library.ts";
+import { platform } from "../../platform/platform.ts";
 import type { ContextWish } from "../../tls/secure-context.ts";
 import type { Connection } from "../connection.ts";
 import type { Credentials, Hello } from "../hello.ts";
 import { HeartbeatBoard } from "./heartbeat-board.ts";
 
-/** `fcntl` of Linux: gives the descriptor another number, which no child process inherits. */
-const duplicate = 1030;
 /** The board keeps the numbers of links in 32 bits, so they start over here. */
 const linkNumberMax = 2 ** 31 - 1;
 
@@ -51,8 +48,7 @@ export interface HeartbeatThreadMeans {
 export class HeartbeatThread {
   readonly #board = new HeartbeatBoard();
   readonly #means: HeartbeatThreadMeans;
-  /** Undefined until the first link opens; null when there is none. */
-  #library: Library | null | undefined;
+  /** Null until the first link opens, and on a platform that has no such thread. */
   #thread: { postMessage(order: LinkOrder): void } | null = null;
   #lastLinkNumber = 0;
   /** As the thread knows it. */
@@ -87,7 +83,7 @@ export class HeartbeatThread {
   speakerOn({ fd }: Connection): Speaker | null {
     if (fd === undefined) return null;
     this.#begin();
-    const socket = this.#library?.fcntl(fd, duplicate, 0) ?? -1;
+    const socket = this.#thread === null ? -1 : platform.duplicate(fd);
     if (socket < 0) return null;
     const place = this.#board.add(socket);
     if (place >= 0) return new SpeakerOnLink(this.#board, place, socket);
@@ -124,9 +120,7 @@ export class HeartbeatThread {
   }
 
   #begin(): void {
-    if (this.#library !== undefined) return;
-    this.#library = openLibrary();
-    if (this.#library !== null) this.#thread = this.#means.start(this.#board.memory);
+    if (platform.openHeartbeatCalls !== null) this.#thread ??= this.#means.start(this.#board.memory);
   }
 }
 
@@ -210,17 +204,4 @@ class SpeakerBesideLink implements Speaker {
     this.#board.remove(this.#link);
     this.#ended();
   }
-}
-
-interface Library {
-  fcntl(fd: number, command: number, argument: number): number;
-}
-
-/** Null where there is none: then nobody speaks for a busy node. */
-function openLibrary(): Library | null {
-  if (process.platform !== "linux") return null;
-  const library = fromSystemLibrary(
-    (name) => dlopen(name, { fcntl: { args: ["i32", "i32", "i32"], returns: "i32" } }).symbols,
-  );
-  return typeof library === "string" ? null : library;
 }

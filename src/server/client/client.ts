@@ -25,6 +25,7 @@ import type {
 import { Transaction } from "../../commands/transactions/transaction.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
+import { platform } from "../../platform/platform.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
 import { RequestParser } from "../../resp/request-parser.ts";
@@ -37,7 +38,6 @@ import { LinkOfClient } from "./client-link.ts";
 import { ClientOutput } from "./client-output.ts";
 import { ClientWait } from "./client-wait.ts";
 import { describeClient } from "./describe-client.ts";
-import { hasHungUp, idleBeforeEnd } from "./end-of-input.ts";
 import { Inbox } from "./inbox.ts";
 import { InputHold } from "./input-hold.ts";
 import { Pace } from "./pace.ts";
@@ -307,7 +307,7 @@ export class Client implements ClientPort, Requester {
   }
 
   hasGone(): boolean {
-    if (!this.#closed && (this.#inputEnded || hasHungUp(this.fileDescriptor))) this.close();
+    if (!this.#closed && (this.#inputEnded || platform.hasHungUp(this.fileDescriptor))) this.close();
     return this.#closed;
   }
 
@@ -368,7 +368,7 @@ export class Client implements ClientPort, Requester {
     this.#inputEnded = true;
     if (this.isWaiting) {
       const idleMs = this.#host.clock.monotonicMs() - this.lastActiveAtMs;
-      this.wait.inputEnded(idleBeforeEnd(this.fileDescriptor) ?? idleMs);
+      this.wait.inputEnded(platform.idleBeforeEnd(this.fileDescriptor) ?? idleMs);
     }
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.wait.isForKeys) this.#host.flushLater(this);

@@ -5,26 +5,13 @@
 // not expect it. Pipes and terminals are opened anew for that. What cannot be, as the socket of systemd's journal or a pipe of
 // another user, is asked before each write whether it takes something.
 
-import { dlopen } from "bun:ffi";
 import { closeSync, constants, fstatSync, openSync, statSync, writeSync } from "node:fs";
-import { lazily } from "../../base/lazily.ts";
-import { fromSystemLibrary } from "../../base/system-library.ts";
-import { fetchEndOf } from "./file-end.ts";
+import { platform } from "../../platform/platform.ts";
 
 /** Who may read a named pipe as well needs no other reader: neither to open it, nor to write. The system keeps some lines for the next. */
 const withoutWaiting = constants.O_RDWR | constants.O_NONBLOCK | constants.O_NOCTTY;
-/** A pipe that takes anything takes so much. */
-const pieceBytes = 4096;
-/** Of `poll`. */
-const canWrite = 4;
 
 const nothing = Buffer.alloc(0);
-
-const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) => dlopen(name, { poll: { args: ["buffer", "u64", "i32"], returns: "i32" } }).symbols,
-  ),
-);
 
 export class LineOutput {
   readonly #fd: number;
@@ -46,9 +33,9 @@ export class LineOutput {
 
   /** Writes to what `fd` is open for, which may be shared with other processes: standard output is 1, standard error 2. */
   static over(fd: number): LineOutput {
-    const path = `/proc/self/fd/${fd}`;
+    const path = platform.pathToReopen(fd);
     try {
-      if (isRead(path)) return new LineOutput(openSync(path, withoutWaiting), false);
+      if (path !== null && isRead(path)) return new LineOutput(openSync(path, withoutWaiting), false);
     } catch {
       return new LineOutput(fd, true);
     }
@@ -74,14 +61,12 @@ export class LineOutput {
 
   /** Whether there is room for more than a few characters, or a write would fail at once. True too when nobody can tell. */
   get hasRoom(): boolean {
-    const library = openLibrary();
-    if (typeof library === "string") return true;
-    return library.poll(new Int32Array([this.#fd, canWrite]), 1, 0) !== 0;
+    return platform.isWritable(this.#fd);
   }
 
   /** Whether a line would have to wait for the disk now, and will not soon. */
   fetchEnd(): boolean {
-    return fetchEndOf(this.#fd);
+    return platform.fetchEndOf(this.#fd);
   }
 
   /** Whether something is left of the last line. */
@@ -97,7 +82,12 @@ export class LineOutput {
           this.refusal = "EAGAIN";
           return false;
         }
-        const written = writeSync(this.#fd, this.#rest, 0, Math.min(this.#rest.length, pieceBytes));
+        const written = writeSync(
+          this.#fd,
+          this.#rest,
+          0,
+          Math.min(this.#rest.length, platform.pipeWriteBytes),
+        );
         this.#rest = this.#rest.subarray(written);
       }
     } catch (error) {

@@ -1,7 +1,8 @@
 // The machine under a node, as far as it decides how well the node can work: what operators would otherwise look up on each.
 
-import { readFileSync, statfsSync } from "node:fs";
+import { statfsSync } from "node:fs";
 import { availableParallelism } from "node:os";
+import { platform } from "../../platform/platform.ts";
 
 export interface MachineFigures {
   readonly processors: number;
@@ -21,10 +22,10 @@ export type Machine = (directory: string) => MachineFigures;
 /** That of this process; `directory` is where its data are. */
 export const ownMachine: Machine = (directory) => ({
   processors: availableParallelism(),
-  openFilesMax: numberIn("/proc/self/limits", /^Max open files\s+(\d+)/m),
-  hugePages: /\[(\w+)\]/.exec(textOf("/sys/kernel/mm/transparent_hugepage/enabled"))?.[1] ?? "",
+  openFilesMax: platform.openFilesMax(),
+  hugePages: platform.hugePagesMode(),
   disk: diskOf(directory),
-  memoryLimitBytes: numberIn("/sys/fs/cgroup/memory.max", /^(\d+)/),
+  memoryLimitBytes: platform.memoryLimitBytes(),
 });
 
 function diskOf(directory: string): MachineFigures["disk"] {
@@ -33,21 +34,6 @@ function diskOf(directory: string): MachineFigures["disk"] {
     return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
   } catch (error) {
     if (error instanceof Error && "syscall" in error) return null;
-    throw error;
-  }
-}
-
-function numberIn(path: string, pattern: RegExp): number | null {
-  const digits = pattern.exec(textOf(path))?.[1];
-  return digits === undefined ? null : Number(digits);
-}
-
-/** "" when the system does not tell. */
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch (error) {
-    if (error instanceof Error && "syscall" in error) return "";
     throw error;
   }
 }

@@ -1,8 +1,8 @@
 // What the process takes of memory, for INFO and the collection of garbage.
 
-import { readFileSync } from "node:fs";
 import { fullGC } from "bun:jsc";
 import { bytesLeftBehind } from "../../keyspace/left-behind.ts";
+import { platform } from "../../platform/platform.ts";
 import { OldGarbage } from "./old-garbage.ts";
 import { collectYoungGarbage } from "./young-garbage.ts";
 
@@ -39,7 +39,7 @@ export function memoryUsage(mappedBytes: number): MemoryUsage {
   try {
     // Not heapUsed: that learns of a file that was just mapped, or of many new texts, only with the next collection.
     const { external, heapTotal, rss } = process.memoryUsage();
-    const files = Math.floor(rss * fileShare());
+    const files = Math.floor(rss * platform.residentFileShare());
     // The runtime goes on counting files that are not mapped any more; the system does not.
     const used = Math.min(heapTotal + Math.max(0, external - mappedBytes), rss - files);
     lastKnown = { used, rss, files };
@@ -55,18 +55,6 @@ export function memoryUsage(mappedBytes: number): MemoryUsage {
  */
 export function collectGarbage(): void {
   fullGC();
-}
-
-/** Which part of the resident memory belongs to files; none of it where the system does not tell. */
-function fileShare(): number {
-  try {
-    // In pages: all, resident, resident of files.
-    const [, resident = 0, shared = 0] = readFileSync("/proc/self/statm", "latin1").split(" ").map(Number);
-    return resident > 0 ? shared / resident : 0;
-  } catch (error) {
-    if (!isSystemError(error)) throw error;
-    return 0;
-  }
 }
 
 function isSystemError(error: unknown): boolean {

@@ -8,11 +8,7 @@ import {
   close,
   closeSync,
   constants,
-  fdatasync,
-  fdatasyncSync,
   fstatSync,
-  fsync,
-  fsyncSync,
   ftruncate,
   mkdirSync,
   openSync,
@@ -28,7 +24,7 @@ import {
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { assert } from "../../base/assert.ts";
-import { releaseBytes } from "../../base/release-pages.ts";
+import { platform } from "../../platform/platform.ts";
 import { DescriptorReserve } from "./descriptor-reserve.ts";
 import {
   attempt,
@@ -40,9 +36,6 @@ import {
   type SyncEnded,
   unlessMissing,
 } from "./disk.ts";
-import { freeBlocks, takeBlocks } from "./file-blocks.ts";
-import { detachFromFile } from "./mapped-files.ts";
-import { dropFromCache, pageEndOf } from "./page-cache.ts";
 import { readFully } from "./read-fully.ts";
 import { lockFile } from "./system-lock.ts";
 import { zeros } from "./zeros.ts";
@@ -115,7 +108,7 @@ export class SystemDisk implements Disk {
     attempt("sync the directory", path, () => {
       const fd = descriptors.use(() => openSync(path, "r"));
       try {
-        fsyncSync(fd);
+        platform.syncAll(fd);
       } finally {
         closeSync(fd);
       }
@@ -127,7 +120,7 @@ export class SystemDisk implements Disk {
       done(error === null ? null : new DiskError("sync the directory", path, codeOf(error), error));
     try {
       const fd = descriptors.use(() => openSync(path, "r"));
-      fsync(fd, (error) => close(fd, () => ended(error)));
+      platform.syncAllInBackground(fd, (error) => close(fd, () => ended(error)));
     } catch (error) {
       queueMicrotask(() => ended(error));
     }
@@ -219,7 +212,7 @@ class SystemFile implements DiskFile {
   uncache(offset: number, sizeBytes: number): void {
     // The system keeps what is mapped.
     this.releaseViews();
-    dropFromCache(this.#open, offset, sizeBytes);
+    platform.dropFromCache(this.#open, offset, sizeBytes);
   }
 
   grow(sizeBytes: number): void {
@@ -227,7 +220,7 @@ class SystemFile implements DiskFile {
     assert(this.#views.length === 0 && sizeBytes >= this.#sizeBytes, "a file that is not mapped grows");
     const from = this.#sizeBytes;
     if (sizeBytes === from) return;
-    if (takeBlocks(fd, from, sizeBytes - from)) this.#sizeBytes = sizeBytes;
+    if (platform.takeBlocks(fd, from, sizeBytes - from)) this.#sizeBytes = sizeBytes;
     else this.writeZeros(sizeBytes);
   }
 
@@ -240,7 +233,7 @@ class SystemFile implements DiskFile {
   sync(): void {
     if (this.#closing) throw new DiskError("sync", this.path, "EBADF");
     try {
-      fdatasyncSync(this.#fd);
+      platform.syncData(this.#fd);
     } catch (error) {
       throw new DiskError("sync", this.path, codeOf(error), error);
     }
@@ -258,7 +251,7 @@ class SystemFile implements DiskFile {
     };
     try {
       this.#backgroundFd ??= openAgain(this.path, this.#fd);
-      fdatasync(this.#backgroundFd, (error) =>
+      platform.syncDataInBackground(this.#backgroundFd, (error) =>
         ended(error === null ? null : new DiskError("sync", this.path, codeOf(error), error)),
       );
     } catch (error) {
@@ -286,17 +279,17 @@ class SystemFile implements DiskFile {
   }
 
   releaseViews(): void {
-    for (const view of this.#views) releaseBytes(view);
+    for (const view of this.#views) platform.releaseBytes(view);
   }
 
   free(offset: number, sizeBytes: number): void {
-    freeBlocks(this.#open, offset, sizeBytes);
+    platform.freeBlocks(this.#open, offset, sizeBytes);
   }
 
   dwindle(sizeBytes: number): boolean {
     const fd = this.#open;
     if (this.#isBusy) return true;
-    this.#views = this.#views.filter((view) => !detachFromFile(view));
+    this.#views = this.#views.filter((view) => !platform.detachFromFile(view));
     if (this.#views.length > 0 || this.#sizeBytes === 0 || !isNameless(fd)) return false;
     this.#isBusy = true;
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes);
@@ -327,6 +320,12 @@ class SystemFile implements DiskFile {
     this.#backgroundFd = null;
     if (fd !== null) attempt("close", this.path, () => closeSync(fd));
   }
+}
+
+/** The first page boundary at or after `offset`. */
+function pageEndOf(offset: number): number {
+  const pageBytes = platform.pageBytes();
+  return Math.ceil(offset / pageBytes) * pageBytes;
 }
 
 /** Another open file description of the file that `fd` has open under `path`. Throws DiskError. */

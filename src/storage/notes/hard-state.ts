@@ -1,5 +1,5 @@
 // Term and vote (Figure 3.1, persistent state): what a node must never forget, or it could vote twice in a term and help
-// to elect two leaders. One small file that never changes its size, with four copies in two pages:
+// to elect two leaders. One small file that never changes its size, with four copies in two blocks of 4 KiB:
 //
 //   offset  size                                       (main copies at 0 and 4096, extra copies at 2048 and 6144)
 //        0     8  "vlothard"
@@ -14,13 +14,13 @@
 //      124     4  CRC-32 of all before
 //
 // A vote must survive both a torn write and one corrupt sector, at the cost of one sync. So the copies form two pairs, (0, 6144) and
-// (4096, 2048), each with a copy in either page. A change writes one pair and syncs; only then may a message leave that depends on it. A
-// torn write leaves the other pair, with the newest state that anybody was told of; a corrupt sector or page leaves the twin. After the sync
+// (4096, 2048), each with a copy in either block. A change writes one pair and syncs; only then may a message leave that depends on it. A
+// torn write leaves the other pair, with the newest state that anybody was told of; a corrupt sector or block leaves the twin. After the sync
 // the other pair is written too, without a sync, so that no old vote lingers; the next change goes to that pair.
 //
 // Builds before feature level 9 know only the main copies. Each pair holds one of them, so those builds find the newest state, and their
 // files open here. They leave the extra copies stale, so a file in which both main copies are corrupt is refused. As in the log, writing
-// one sector is assumed not to destroy the other sectors of its page.
+// one sector is assumed not to destroy the other sectors of its page, whatever the page size.
 //
 // The secured index tells recovery that entries must be there (recovery.ts). Committed entries are never truncated, so
 // it never has to go back. It is noted in memory as it moves and reaches the disk with the next write.

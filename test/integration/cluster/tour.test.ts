@@ -2,7 +2,7 @@
 // removed, and writes go on all the while.
 
 import { describe, expect, test } from "bun:test";
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
@@ -18,7 +18,8 @@ async function currentIndex(node: VlotProcess): Promise<number> {
   return Number(await node.field("current_index"));
 }
 
-describe("the tour", () => {
+describe.each(["linux", "portable"])("the tour on the platform %s", (platform) => {
+  const envOf = () => ({ VLOT_PLATFORM: platform });
   if (redisCliPath === null) {
     test("redis-cli is not on the PATH: the tour cannot be made", () => {
       expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
@@ -27,7 +28,7 @@ describe("the tour", () => {
   }
 
   scenario("goes as the design says, with redis-cli", 30, async (place) => {
-    const { nodes } = await Cluster.start(place, 3);
+    const { nodes } = await Cluster.start(place, 3, { envOf });
     const [n1, n2, n3] = nodes as [VlotProcess, VlotProcess, VlotProcess];
     expect(await redisCli(n1.port, "INCR", "counter:1")).toBe("NOCLUSTER No Raft Cluster");
     expect(await redisCli(n1.port, "RAFT.CLUSTER", "INIT")).toMatch(/^OK [0-9a-f]{32}$/);
@@ -58,6 +59,22 @@ describe("the tour", () => {
     expect(await redisCli(n1.port, "RAFT.NODE", "REMOVE", id)).toBe("OK");
     expect(await n3.exited).toBe(0);
     expect(await redisCli(n1.port, "INCR", "counter:1")).toBe("4");
+
+    // The data survive a snapshot, which a child process writes, and a crash.
+    expect(await n1.ask("SAVE")).toBe("OK");
+    await n1.kill();
+    await n1.start();
+    await until(
+      "the counter is read",
+      async () => (await redisCli(n1.port, "-c", "GET", "counter:1")) === "4",
+    );
+    expect(n1.log).not.toContain("VLOT_PLATFORM");
+    // Only the fallback runs without a heartbeat thread.
+    const hasThread = () =>
+      readdirSync(`/proc/${n2.pid}/task`).some((id) =>
+        /^Worker/.test(readFileSync(`/proc/${n2.pid}/task/${id}/comm`, "latin1")),
+      );
+    expect(hasThread()).toBe(platform === "linux");
   });
 });
 

@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fromSystemLibrary } from "../../../src/base/system-library.ts";
+import { fromSystemLibrary } from "../../../src/platform/system-library.ts";
 import { LineOutput } from "../../../src/server/log/line-output.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "vlot-output-"));

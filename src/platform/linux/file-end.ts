@@ -4,7 +4,7 @@
 import { dlopen, ptr } from "bun:ffi";
 import { closeSync, fstatSync, openSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
-import { errnoOf, fromSystemLibrary } from "../../base/system-library.ts";
+import { errnoOf, fromSystemLibrary } from "../system-library.ts";
 
 /** Linux' RWF_NOWAIT and EAGAIN. */
 const withoutWaiting = 8;

@@ -2,7 +2,7 @@
 
 import { dlopen } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
-import { fromSystemLibrary } from "../../base/system-library.ts";
+import { fromSystemLibrary } from "../system-library.ts";
 
 const keepSize = 1;
 const punchHole = 2;

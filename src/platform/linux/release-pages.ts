@@ -2,12 +2,12 @@
 // and that some would do better in large pages.
 
 import { dlopen, ptr } from "bun:ffi";
-import { lazily } from "./lazily.ts";
-import { fromSystemLibrary } from "./system-library.ts";
+import { lazily } from "../../base/lazily.ts";
+import { pageBytes } from "../posix.ts";
+import { fromSystemLibrary } from "../system-library.ts";
 
 const dontNeed = 4;
 const hugePages = 14;
-const pageBytes = 4096;
 
 const openLibrary = lazily(() =>
   fromSystemLibrary(
@@ -34,17 +34,19 @@ export function releasePages({ start, sizeBytes }: Mapping): boolean {
 export function preferLargePages(bytes: Uint8Array): void {
   const library = openLibrary();
   if (typeof library === "string") return;
-  const from = ptr(bytes);
-  const start = Math.ceil(from / pageBytes) * pageBytes;
-  const end = Math.floor((from + bytes.length) / pageBytes) * pageBytes;
-  library.madvise(start, end - start, hugePages);
+  const { start, sizeBytes } = wholePagesIn(ptr(bytes), bytes.length, pageBytes());
+  library.madvise(start, sizeBytes, hugePages);
 }
 
 /** Releases the whole pages among `bytes`, which must be a mapping's of its own. */
 export function releaseBytes(bytes: Uint8Array): boolean {
-  if (bytes.length < 2 * pageBytes) return true;
-  const from = ptr(bytes);
-  const start = Math.ceil(from / pageBytes) * pageBytes;
-  const end = Math.floor((from + bytes.length) / pageBytes) * pageBytes;
-  return releasePages({ start, sizeBytes: end - start });
+  if (bytes.length < 2 * pageBytes()) return true;
+  return releasePages(wholePagesIn(ptr(bytes), bytes.length, pageBytes()));
+}
+
+/** The pages of `unitBytes` that lie entirely within a range. madvise refuses an unaligned start, and rounds an unaligned length up. */
+export function wholePagesIn(from: number, lengthBytes: number, unitBytes: number): Mapping {
+  const start = Math.ceil(from / unitBytes) * unitBytes;
+  const end = Math.floor((from + lengthBytes) / unitBytes) * unitBytes;
+  return { start, sizeBytes: Math.max(0, end - start) };
 }

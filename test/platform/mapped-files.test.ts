@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { releaseMappedFiles, unchangedIn } from "../../src/storage/disk/mapped-files.ts";
+import { releaseMappedFiles, unchangedIn } from "../../src/platform/linux/mapped-files.ts";
 
 /** An entry of /proc/<pid>/smaps; the kernel writes more lines than these. */
 function entry(range: string, access: string, path: string, changedKb: number): string {
@@ -24,7 +24,7 @@ test("unchangedIn() takes what is as in its file and will stay so", () => {
 test("releaseMappedFiles() leaves a process that goes on, with less in memory", () => {
   const program = `
     import { readFileSync } from "node:fs";
-    import { releaseMappedFiles } from ${JSON.stringify(import.meta.resolve("../../src/storage/disk/mapped-files.ts"))};
+    import { releaseMappedFiles } from ${JSON.stringify(import.meta.resolve("../../src/platform/linux/mapped-files.ts"))};
     const files = () => Number(/RssFile:\\s+(\\d+)/.exec(readFileSync("/proc/self/status", "latin1"))[1]);
     const before = files();
     releaseMappedFiles();
@@ -37,7 +37,7 @@ test("releaseMappedFiles() leaves a process that goes on, with less in memory", 
 test("keepProgramInMemory() locks what the process may, and releaseMappedFiles() ends that", () => {
   const program = `
     import { readFileSync } from "node:fs";
-    import { keepProgramInMemory, releaseMappedFiles } from ${JSON.stringify(import.meta.resolve("../../src/storage/disk/mapped-files.ts"))};
+    import { keepProgramInMemory, releaseMappedFiles } from ${JSON.stringify(import.meta.resolve("../../src/platform/linux/mapped-files.ts"))};
     const isLocked = () => !/VmLck:\\s+0 /.test(readFileSync("/proc/self/status", "latin1"));
     for (const step of [() => {}, keepProgramInMemory, releaseMappedFiles, keepProgramInMemory]) {
       step();

@@ -1,7 +1,7 @@
 // Where the C library is, for what neither Node nor Bun offers of it.
 
 import { dlopen, type Pointer, read } from "bun:ffi";
-import { messageOf } from "./message-of.ts";
+import { messageOf } from "../base/message-of.ts";
 
 /** Linux with glibc, with musl (Alpine) on both processors, and macOS for those who develop there. */
 const librariesToTry = ["libc.so.6", "libc.musl-x86_64.so.1", "libc.musl-aarch64.so.1", "libSystem.B.dylib"];

@@ -3,7 +3,7 @@
 
 import { dlopen } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
-import { fromSystemLibrary } from "../../base/system-library.ts";
+import { fromSystemLibrary } from "../system-library.ts";
 
 const tcpProtocol = 6;
 const tcpInfo = 11;
@@ -41,7 +41,7 @@ export function idleBeforeEnd(fileDescriptor: number): number | null {
 }
 
 function ask(fileDescriptor: number): boolean {
-  if (process.platform !== "linux" || fileDescriptor < 0) return false;
+  if (fileDescriptor < 0) return false;
   const library = openLibrary();
   if (typeof library === "string") return false;
   infoLength[0] = infoBytes;

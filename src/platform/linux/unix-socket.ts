@@ -1,46 +1,34 @@
 // What the system does with sockets that have a place among the files, and neither Node nor Bun offers: a look whether anybody listens,
-// and datagrams. Nothing here waits. Linux only.
+// and datagrams. Nothing here waits.
 
 import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
-import { lazily } from "../base/lazily.ts";
-import { errnoOf, fromSystemLibrary } from "../base/system-library.ts";
+import { lazily } from "../../base/lazily.ts";
+import { isConnectionRefused, streamSocket, unixFamily } from "../posix.ts";
+import { fromSystemLibrary } from "../system-library.ts";
 
-const unixFamily = 1;
-const stream = 1;
 const datagram = 2;
 const nonBlocking = 0o4000;
 const closeOnExec = 0o2000000;
 const noSignal = 0x4000;
-const connectionRefused = 111;
 
 /** Bytes of an address: its family, and a path with the zero behind it. */
 const pathBytesMax = 108;
 
 const openLibrary = lazily(() =>
-  process.platform === "linux"
-    ? fromSystemLibrary((name) => ({
-        ...dlopen(name, {
-          socket: { args: ["i32", "i32", "i32"], returns: "i32" },
-          connect: { args: ["i32", "buffer", "u32"], returns: "i32" },
-          sendto: { args: ["i32", "buffer", "u64", "i32", "buffer", "u32"], returns: "i64" },
-        }).symbols,
-        errno: errnoOf(name),
-      }))
-    : "the addresses have another form here",
+  fromSystemLibrary(
+    (name) =>
+      dlopen(name, {
+        socket: { args: ["i32", "i32", "i32"], returns: "i32" },
+        sendto: { args: ["i32", "buffer", "u64", "i32", "buffer", "u32"], returns: "i64" },
+      }).symbols,
+  ),
 );
 
 /** Whether the socket file at `path` was left behind by a process that is gone. False when the system does not say. */
 export function isAbandoned(path: string): boolean {
-  const library = openLibrary();
   const address = addressOf(path);
-  if (typeof library === "string" || address === null) return false;
-  const socket = library.socket(unixFamily, stream | nonBlocking | closeOnExec, 0);
-  if (socket < 0) return false;
-  const isRefused =
-    library.connect(socket, address, address.length) !== 0 && library.errno() === connectionRefused;
-  closeSync(socket);
-  return isRefused;
+  return address !== null && isConnectionRefused(address, streamSocket | nonBlocking | closeOnExec);
 }
 
 /** Sends `text` to whoever reads at `path`, which begins with @ when it is the name of an abstract socket. False when it was not taken. */

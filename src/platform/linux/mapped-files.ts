@@ -5,8 +5,8 @@
 import { dlopen, ptr } from "bun:ffi";
 import { readFileSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
-import { type Mapping, releasePages } from "../../base/release-pages.ts";
-import { fromSystemLibrary } from "../../base/system-library.ts";
+import { type Mapping, releasePages } from "./release-pages.ts";
+import { fromSystemLibrary } from "../system-library.ts";
 
 const readable = 1;
 /** Linux' MAP_PRIVATE, MAP_FIXED and MAP_ANONYMOUS. */
@@ -40,7 +40,7 @@ let isProgramKept = false;
  */
 export function detachFromFile(view: Uint8Array): boolean {
   const library = openLibrary();
-  if (process.platform !== "linux" || typeof library === "string") return false;
+  if (typeof library === "string") return false;
   const start = ptr(view);
   return Number(library.mmap(start, view.length, readable, zerosInPlace, -1, 0)) === start;
 }

@@ -6,30 +6,18 @@
 
 import { dlopen } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
-import { fromSystemLibrary } from "../../base/system-library.ts";
+import { fromSystemLibrary } from "../system-library.ts";
 
 const dontNeed = 4;
-const usualPageBytes = 4096;
 
 const openLibrary = lazily(() =>
   fromSystemLibrary(
     (name) =>
       dlopen(name, {
-        getpagesize: { args: [], returns: "i32" },
         posix_fadvise: { args: ["i32", "i64", "i64", "i32"], returns: "i32" },
       }).symbols,
   ),
 );
-
-const pageBytes = lazily(() => {
-  const library = openLibrary();
-  return typeof library === "string" ? usualPageBytes : library.getpagesize();
-});
-
-/** The first beginning of a page at or behind `offset`. */
-export function pageEndOf(offset: number): number {
-  return Math.ceil(offset / pageBytes()) * pageBytes();
-}
 
 /** Has the system forget the whole pages in a part of the open file `fd` that are as on the disk and not mapped, if it can. */
 export function dropFromCache(fd: number, offset: number, sizeBytes: number): void {

@@ -1,0 +1,78 @@
+// Linux: the portable fallback with all that only Linux offers.
+
+import { dlopen } from "bun:ffi";
+import { fdatasync, fdatasyncSync } from "node:fs";
+import { lazily } from "../../base/lazily.ts";
+import type { Platform } from "../platform.ts";
+import { portable } from "../portable.ts";
+import { openClock } from "../posix.ts";
+import { fromSystemLibrary } from "../system-library.ts";
+import { memoryLimitReader } from "./cgroup.ts";
+import { hasHungUp, idleBeforeEnd } from "./end-of-input.ts";
+import { freeBlocks, takeBlocks } from "./file-blocks.ts";
+import { fetchEndOf } from "./file-end.ts";
+import { openHeartbeatCalls } from "./heartbeat-calls.ts";
+import { addressesWithoutNetlink } from "./interface-addresses.ts";
+import * as kernel from "./kernel-files.ts";
+import { detachFromFile, keepProgramInMemory, releaseMappedFiles } from "./mapped-files.ts";
+import { dropFromCache } from "./page-cache.ts";
+import { preferLargePages, releaseBytes } from "./release-pages.ts";
+import { setTcpOption } from "./tcp-option.ts";
+import { isAbandoned, sendDatagram } from "./unix-socket.ts";
+
+/** CLOCK_BOOTTIME. */
+const sinceBoot = 7;
+/** F_DUPFD_CLOEXEC: no child process inherits the new descriptor. */
+const duplicateCommand = 1030;
+
+const openLibrary = lazily(() =>
+  fromSystemLibrary(
+    (name) => dlopen(name, { fcntl: { args: ["i32", "i32", "i32"], returns: "i32" } }).symbols,
+  ),
+);
+
+export const linux: Platform = {
+  ...portable,
+  syncData: fdatasyncSync,
+  syncDataInBackground: fdatasync,
+  takeBlocks,
+  freeBlocks,
+  dropFromCache,
+  fetchEndOf,
+
+  duplicate,
+  pathToReopen: (fd) => `/proc/self/fd/${fd}`,
+  // PIPE_BUF does not depend on the page size.
+  pipeWriteBytes: 4096,
+
+  releaseBytes,
+  preferLargePages,
+  detachFromFile,
+  releaseMappedFiles,
+  keepProgramInMemory,
+  residentFileShare: kernel.residentFileShare,
+
+  setTcpOption,
+  hasHungUp,
+  idleBeforeEnd,
+  isAbandoned,
+  sendDatagram,
+  addressesWithoutNetlink,
+
+  openBootClock: () => openClock(sinceBoot),
+  mayClockStandStill: lazily(kernel.isClockPausedWithMachine),
+  processorTime: kernel.processorTime,
+  bootId: (wallMs) => kernel.textOf("/proc/sys/kernel/random/boot_id") || portable.bootId(wallMs),
+  openFilesMax: () => kernel.openFilesIn(kernel.textOf("/proc/self/limits")),
+  memoryLimitBytes: memoryLimitReader(kernel.textOf),
+  hugePagesMode: kernel.hugePagesMode,
+  hasSystemCallFilter: kernel.hasSystemCallFilter,
+  runningImage: kernel.runningImage,
+  nameProcess: kernel.nameProcess,
+  openHeartbeatCalls,
+};
+
+function duplicate(fd: number): number {
+  const library = openLibrary();
+  return typeof library === "string" ? -1 : library.fcntl(fd, duplicateCommand, 0);
+}

@@ -1,0 +1,58 @@
+// The fallback for any POSIX system: what correctness needs, and for everything else the answer "unknown" or "not possible".
+
+import { fsync, fsyncSync } from "node:fs";
+import { uptime } from "node:os";
+import type { Platform } from "./platform.ts";
+import * as posix from "./posix.ts";
+
+const nothing = (): void => undefined;
+const no = (): boolean => false;
+const unknown = (): null => null;
+
+export const portable: Platform = {
+  syncData: fsyncSync,
+  syncDataInBackground: fsync,
+  syncAll: fsyncSync,
+  syncAllInBackground: fsync,
+  tryLock: posix.tryLock,
+  takeBlocks: no,
+  freeBlocks: nothing,
+  dropFromCache: nothing,
+  fetchEndOf: no,
+
+  duplicate: posix.duplicate,
+  duplicateTo: posix.duplicateTo,
+  pathToReopen: unknown,
+  isWritable: posix.isWritable,
+  // The minimum that POSIX guarantees, and the value on macOS.
+  pipeWriteBytes: 512,
+
+  pageBytes: posix.pageBytes,
+  releaseBytes: no,
+  preferLargePages: nothing,
+  detachFromFile: no,
+  releaseMappedFiles: nothing,
+  keepProgramInMemory: nothing,
+  residentFileShare: () => 0,
+  mayExecuteMemory: posix.mayExecuteMemory,
+
+  setTcpOption: nothing,
+  hasHungUp: no,
+  idleBeforeEnd: unknown,
+  isAbandoned: no,
+  sendDatagram: no,
+  addressesWithoutNetlink: () => [],
+
+  openBootClock: unknown,
+  mayClockStandStill: () => true,
+  processorTime: unknown,
+  // The minute of the boot.
+  bootId: (wallMs) => String(Math.round((wallMs / 1000 - uptime()) / 60)),
+  openFilesMax: posix.openFilesMax,
+  memoryLimitBytes: unknown,
+  hugePagesMode: () => "",
+  hasSystemCallFilter: no,
+  runningImage: process.execPath,
+  nameProcess: nothing,
+  openHeartbeatCalls: null,
+};

@@ -1,0 +1,103 @@
+// What Linux and the portable fallback must both do, and the parts of macOS that can be checked without a Mac.
+
+import { afterAll, describe, expect, test } from "bun:test";
+import { closeSync, fstatSync, mkdtempSync, openSync, rmSync } from "node:fs";
+import { constants, tmpdir } from "node:os";
+import { join } from "node:path";
+import { darwin, fullSyncs } from "../../src/platform/darwin.ts";
+import { linux } from "../../src/platform/linux/linux.ts";
+import { wholePagesIn } from "../../src/platform/linux/release-pages.ts";
+import type { FileCalls } from "../../src/platform/platform.ts";
+import { portable } from "../../src/platform/portable.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "vlot-platform-"));
+const file = openSync(join(folder, "file"), "w");
+const notOpen = 1_000_000;
+
+afterAll(() => {
+  closeSync(file);
+  rmSync(folder, { recursive: true });
+});
+
+function inBackground(sync: FileCalls["syncAllInBackground"], fd: number): Promise<Error | null> {
+  return new Promise((resolve) => {
+    sync(fd, resolve);
+  });
+}
+
+describe.each([
+  ["linux", linux],
+  ["portable", portable],
+])("%s", (_, platform) => {
+  test("syncs, and reports a sync that fails", async () => {
+    for (const sync of [platform.syncData, platform.syncAll]) {
+      sync(file);
+      expect(() => sync(notOpen)).toThrow("EBADF");
+    }
+    for (const sync of [platform.syncDataInBackground, platform.syncAllInBackground]) {
+      expect(await inBackground(sync, file)).toBeNull();
+      expect(await inBackground(sync, notOpen)).toMatchObject({ code: "EBADF" });
+    }
+  });
+
+  test("an exclusive lock lasts until the last duplicate of its descriptor is closed", () => {
+    const first = openSync(join(folder, "lock"), "w");
+    const second = openSync(join(folder, "lock"), "r");
+    expect(platform.tryLock(first, "exclusive")).toBe(0);
+    const copy = platform.duplicate(first);
+    expect(fstatSync(copy).ino).toBe(fstatSync(first).ino);
+    closeSync(first);
+    expect(platform.tryLock(second, "shared")).toBe(constants.errno.EWOULDBLOCK);
+    closeSync(copy);
+    expect(platform.tryLock(second, "shared")).toBe(0);
+    closeSync(second);
+  });
+
+  test("knows the page size and the limit on open files", () => {
+    expect(platform.pageBytes()).toBe(Number(Bun.spawnSync(["getconf", "PAGESIZE"]).stdout.toString()));
+    expect(platform.openFilesMax()).toBe(linux.openFilesMax());
+    expect(platform.openFilesMax()).toBeGreaterThan(64);
+  });
+});
+
+test.each([4096, 16_384, 65_536])("wholePagesIn() stays inside its range with pages of %d bytes", (page) => {
+  expect(wholePagesIn(page, 3 * page, page)).toEqual({ start: page, sizeBytes: 3 * page });
+  expect(wholePagesIn(page + 2048, 3 * page, page)).toEqual({ start: 2 * page, sizeBytes: 2 * page });
+  expect(wholePagesIn(page + 1, page - 2, page).sizeBytes).toBe(0);
+});
+
+/** Syncs whose fcntl fails with each of `errors` in turn, and then succeeds. */
+function syncsFailingWith(...errors: number[]): ReturnType<typeof fullSyncs> & { calls: number[][] } {
+  const calls: number[][] = [];
+  const fcntl = (fd: number, command: number): number => (calls.push([fd, command]) > errors.length ? 0 : -1);
+  return { calls, ...fullSyncs(() => ({ fcntl, errno: () => errors[calls.length - 1] ?? 0 })) };
+}
+
+describe("macOS", () => {
+  const fullSyncCommand = 51;
+  const [interrupted, inputOutput, notSupported] = [4, 5, 45];
+
+  test("every kind of sync ends with F_FULLFSYNC", async () => {
+    const syncs = syncsFailingWith();
+    syncs.syncData(file);
+    syncs.syncAll(file);
+    expect(await inBackground(syncs.syncDataInBackground, file)).toBeNull();
+    expect(await inBackground(syncs.syncAllInBackground, file)).toBeNull();
+    expect(syncs.calls).toEqual(Array.from({ length: 4 }, () => [file, fullSyncCommand]));
+    const inherited = Object.entries(darwin).filter(([, call]) => Object.values(portable).includes(call));
+    expect(inherited.filter(([name]) => name.startsWith("sync"))).toEqual([]);
+  });
+
+  test("an interrupted sync is repeated, and an I/O error is reported", async () => {
+    const syncs = syncsFailingWith(interrupted, inputOutput, inputOutput);
+    expect(() => syncs.syncData(file)).toThrow("EIO");
+    expect(await inBackground(syncs.syncDataInBackground, file)).toMatchObject({ code: "EIO" });
+    expect(syncs.calls).toHaveLength(3);
+  });
+
+  test("a file system without F_FULLFSYNC gets fsync", () => {
+    const syncs = syncsFailingWith(notSupported, notSupported);
+    syncs.syncAll(file);
+    expect(() => syncs.syncAll(notOpen)).toThrow("EBADF");
+  });
+});

@@ -7,7 +7,7 @@ const fixture = serveTests();
 const { ask, bytes, serving } = fixture;
 
 describe("CLIENT INFO and LIST", () => {
-  test("show Redis 7.2's fields in Redis' order", async () => {
+  test("show Redis 7.4's fields in Redis' order", async () => {
     await ask("CLIENT", "SETNAME", "me");
     await ask("CLIENT", "SETINFO", "lib-name", "jedis");
     await ask("CLIENT", "SETINFO", "LIB-VER", "5.1");
@@ -17,7 +17,7 @@ describe("CLIENT INFO and LIST", () => {
       .split(" ")
       .map((field) => field.slice(0, field.indexOf("=")));
     expect(names).toEqual(
-      "id addr laddr fd name age idle flags db sub psub ssub multi qbuf qbuf-free argv-mem multi-mem rbs rbp obl oll omem tot-mem events cmd user redir resp lib-name lib-ver".split(
+      "id addr laddr fd name age idle flags db sub psub ssub multi watch qbuf qbuf-free argv-mem multi-mem rbs rbp obl oll omem tot-mem events cmd user redir resp lib-name lib-ver".split(
         " ",
       ),
     );

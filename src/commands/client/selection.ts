@@ -28,6 +28,7 @@ const list: LocalCommand = {
     ["6.2.0", "Filters by `ID`; shows `argv-mem`, `tot-mem`, `laddr` and `redir`."],
     ["7.0.0", "Shows `resp`, `multi-mem`, `rbs` and `rbp`."],
     ["7.0.3", "Shows `ssub`."],
+    ["7.4.0", "Shows `watch`."],
   ],
   group: "connection",
   complexity: "O(N) where N is the number of client connections",

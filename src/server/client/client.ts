@@ -314,16 +314,16 @@ export class Client implements ClientPort, Requester {
   answered(request: Request): void {
     this.#pace.answered(request.tookMs);
     this.account.answered(request);
-    this.#finished(request);
     this.inbox.answered(request, true);
+    this.#finished(request);
   }
 
   answeredByLeader(request: Request, encodedReply: Uint8Array): void {
     // How long it took only the leader knows.
     this.#pace.answered(0);
     this.account.ranElsewhere(request, this.#out.appendEncoded(encodedReply));
-    this.#finished(request);
     this.inbox.answered(request, false);
+    this.#finished(request);
   }
 
   takeBack(request: Request): void {

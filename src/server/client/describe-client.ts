@@ -23,6 +23,7 @@ export function describeClient(client: Client, nowMs: number): string {
     ["psub", subscriber.count("pattern")],
     ["ssub", subscriber.count("shard")],
     ["multi", client.transaction.isOpen ? client.transaction.queued.length : -1],
+    ["watch", client.transaction.watchedCount],
     ["qbuf", inputBytes],
     ["qbuf-free", 0],
     ["argv-mem", argumentBytes],

@@ -46,6 +46,10 @@ const onceDifferent: Readonly<Record<string, readonly string[]>> = {
     "a: RPUSH from 1 | MULTI | SET l text | SORT from STORE l | EXEC | LLEN l",
     "a: DEL l | SORT from STORE l | LLEN l",
   ],
+  "a message to the publisher itself comes before the reply to a MULTI in the same pipeline": [
+    "a: HELLO 3 | SUBSCRIBE news",
+    "a: PUBLISH news text | MULTI | GET k",
+  ],
   "SSUBSCRIBE is no part of a transaction": ["a: MULTI | SSUBSCRIBE one | SUBSCRIBE one | EXEC"],
   "CLIENT REPLY SKIP in a transaction is about what comes after it": [
     "a: MULTI | CLIENT REPLY SKIP | GET a | EXEC | ECHO unheard | ECHO heard",

@@ -116,7 +116,7 @@ scenario("CLIENT LIST tells what a transaction holds until it ends", 30, async (
   const [client, other] = [await node?.connect(), await node?.connect()];
   await client?.askAll([["MULTI"], ["ECHO", "twelve bytes"]]);
   const list = async (): Promise<string> => String(await other?.ask("CLIENT", "LIST"));
-  expect(await list()).toMatch(/ flags=x .* multi=1 .* multi-mem=16 /);
+  expect(await list()).toMatch(/ flags=x .* multi=1 watch=0 .* multi-mem=16 /);
   await client?.ask("EXEC");
   expect(await list()).not.toMatch(/ multi-mem=16 /);
 });

@@ -1,4 +1,4 @@
-// The forms that sets take by commands, as OBJECT ENCODING tells them. The scripts show those that redis-server 7.0 has too.
+// The forms that sets take by commands, as OBJECT ENCODING tells them.
 
 import { expect, test } from "bun:test";
 import { CommandHarness } from "../harness.ts";

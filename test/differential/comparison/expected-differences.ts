@@ -150,7 +150,7 @@ const expectedDifferences: readonly ExpectedDifference[] = [
       "What is equal keeps the order of the set, which in Redis is that of its hash table; and without STORE, Redis compares texts up to the first zero byte.",
     isLasting: true,
     accepts: (ours, theirs, args) =>
-      (hasSortTies(args) || ours.includes("\0")) &&
+      (hasSortTies(args) || (ours + theirs).includes("\0")) &&
       (hasWord(args, "limit") ? sameCount(ours, theirs) : sameElements(ours, theirs)),
   },
   {

@@ -109,6 +109,8 @@ export class CommandGenerator {
       if (expiresDuringRun(entry.command, args)) continue;
       if (answersForever(entry.command, args)) continue;
       if (wrapsAround(entry.command, args)) continue;
+      // Redis repeats an unknown argument of this command with its line ends, which breaks the protocol.
+      if (entry.fullName === "function|list" && args.some((arg) => /[\r\n]/.test(arg))) continue;
       if (storesTies(entry.command, args)) continue;
       if (isIncomparable(entry.fullName, args) || hasNoReference(entry.fullName, args)) continue;
       return this.#withShortExpiry({ commandName: entry.fullName, args, expiresSoon: false });

@@ -49,6 +49,9 @@ export const shardErrors = {
   libraryTooNew: "ERR a function library is for a newer build than that of this shard",
   notOneOfSeveral: "ERR this cluster is not one of several shards",
   importIntoShard: "ERR the data of another server cannot be followed by one of several shards",
+  importDuringMigration:
+    "ERR a live import cannot begin while slots migrate: wait until the migration has ended",
+  migrationDuringImport: "ERR slots cannot migrate during a live import: promote the cluster first",
   otherUnion: "ERR this shard does not belong to that cluster",
   otherShard: "ERR this node belongs to another shard",
   shardNotEmpty: "ERR only a cluster without keys can join others as a shard",

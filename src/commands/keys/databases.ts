@@ -96,7 +96,9 @@ const swapdb = {
     if (first < 0 || first >= count || second < 0 || second >= count) {
       return context.reply.error(errors.databaseOutOfRange);
     }
-    if (context.keyspace.shard !== null) return context.reply.error(shardErrors.swapBetweenShards);
+    // A live import sends it to every shard.
+    if (context.keyspace.shard !== null && !context.isImported)
+      return context.reply.error(shardErrors.swapBetweenShards);
     context.keyspace.swap(first, second);
     context.reply.ok();
   },

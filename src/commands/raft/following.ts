@@ -8,14 +8,15 @@
 // Commands and the position `to` behind them are one entry of the log, so they agree whatever is interrupted. They run where the data
 // stand at `from` and nowhere else, so whoever has heard no answer can ask again. With BEGIN another importer takes over: what the
 // one before has under way does nothing when it comes. Between BEGIN and END nobody else may write, and no deadline ends a key
-// (keyspace/following.ts).
+// (keyspace/following.ts). Each of several shards follows by itself, and no slot migrates to or from it meanwhile.
 
-import { sharedSettingsLevel } from "../../base/version.ts";
+import { redis8Level, sharedSettingsLevel } from "../../base/version.ts";
 import type { Following } from "../../keyspace/following.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { Shard } from "../../shards/shard.ts";
 import { restrictedCaller } from "../acl/users.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -100,7 +101,9 @@ function tellPosition({ reply, keyspace }: DataContext): void {
 
 function begin(context: DataContext, name: string): void {
   const { reply, keyspace } = context;
-  if (keyspace.shard !== null) return reply.error(shardErrors.importIntoShard);
+  const { shard } = keyspace;
+  if (shard !== null && keyspace.level < redis8Level) return reply.error(shardErrors.importIntoShard);
+  if (shard !== null && isMigrating(shard)) return reply.error(shardErrors.importDuringMigration);
   if (keyspace.following === null && keyspace.databases.some(({ size }) => size > 0))
     return reply.error(errors.followingNeedsRoom);
   // They would take what the other server has given to its own clients.
@@ -109,6 +112,10 @@ function begin(context: DataContext, name: string): void {
   const position = keyspace.following?.position ?? "";
   keyspace.following = { importer: name, position };
   reply.bulk(position);
+}
+
+function isMigrating({ departures, arrivals }: Shard): boolean {
+  return departures.size > 0 || [...arrivals.values()].some(({ stage }) => stage === "staging");
 }
 
 /** Runs all until one fails: it did not where it comes from, so that the data are others here, and have to come anew. */

@@ -41,6 +41,8 @@ export const moveCommand: DataCommand = {
     const word = args[1] ?? "";
     const id = args[2] ?? "";
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (word === "begin" && keyspace.following !== null)
+      return reply.error(shardErrors.migrationDuringImport);
     shard.nowMs = keyspace.clockMs;
     if (Object.hasOwn(sourceEntries, word)) {
       const entry = sourceEntries[word as SourceWord];
@@ -101,11 +103,11 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
 };
 
 const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
-  prepare(_keyspace, shard, id, [source = "", text = "", epochText = "", unionId = ""]) {
+  prepare(keyspace, shard, id, [source = "", text = "", epochText = "", unionId = ""]) {
     const slots = parseSlots(text);
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null || unionId !== shard.unionId) return false;
-    shard.prepare({ id, source, slots, epoch });
+    if (keyspace.following === null) shard.prepare({ id, source, slots, epoch });
     return true;
   },
   piece(_keyspace, shard, id, [countText = "", progress = "", ...texts]) {

@@ -26,7 +26,8 @@ export const shardCommand: DataCommand = {
     const told = args.slice({ found: 3, join: 4, hear: 2 }[word] ?? args.length);
     const news = told.length === 0 ? null : newsOf(told);
     if (news === null && (told.length > 0 || word === "hear")) return reply.error(errors.syntax);
-    if (keyspace.following !== null) return reply.error(errors.following);
+    const isGossip = word === "hear" && keyspace.shard !== null;
+    if (keyspace.following !== null && !isGossip) return reply.error(errors.following);
     if (word === "found") keyspace.shard ??= Shard.first(id);
     else if (word === "join") {
       if (!mayJoin(keyspace, unionId)) return reply.error(shardErrors.shardNotEmpty);

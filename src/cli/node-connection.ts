@@ -5,7 +5,7 @@ import type { Address } from "../config/option.ts";
 import { systemClock } from "../node/system-clock.ts";
 import type { Connection } from "../peer/connection.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { ReplyParser, type ReplyValue } from "../resp/reply-parser.ts";
+import { defaultReplyLimits, ReplyParser, type ReplyValue } from "../resp/reply-parser.ts";
 import { encodeRequest } from "../resp/request-encoder.ts";
 import { commandNetwork } from "./encryption.ts";
 
@@ -18,18 +18,20 @@ export interface Lost {
 type Answer = ReplyValue | Lost;
 
 const connectTimeoutMs = 5000;
+/** Enough for the DUMP of any value that can be restored. */
+const maxReplyBytes = 513 * 1024 * 1024;
 
 export class NodeConnection {
   readonly #waiting: ((answer: Answer) => void)[] = [];
-  readonly #parser = new ReplyParser();
+  readonly #parser = new ReplyParser({ ...defaultReplyLimits, maxReplyBytes });
   #connection: Connection | null = null;
   #unsent: Uint8Array = new Uint8Array(0);
   #end: Lost | null = null;
   #silence: Timer | null = null;
 
   /** Connects and logs in at once; commands may be sent before that is done. */
-  constructor({ host, port }: Address, login: Credentials | null) {
-    commandNetwork.connect(host, port, connectTimeoutMs, {
+  constructor({ host, port }: Address, login: Credentials | null, network = commandNetwork) {
+    network.connect(host, port, connectTimeoutMs, {
       resolved: () => undefined,
       connected: (connection) => {
         this.#connection = connection;

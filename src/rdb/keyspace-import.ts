@@ -100,6 +100,15 @@ export class KeyspaceImport {
     for (let record = this.#reader.next(); record !== null; record = this.#reader.next()) this.#take(record);
   }
 
+  /** Takes a record that comes from no file. A key replaces one of the same name. */
+  put(record: RdbRecord): void {
+    if (record.kind === "key" && this.#keyspace.databases[record.database]?.peek(record.key) !== undefined) {
+      this.#keyspace.db(record.database).remove(record.key);
+      this.report.stored -= 1;
+    }
+    this.#take(record);
+  }
+
   /** To be called when there are no more bytes: throws unless the file was complete. */
   finish(): ImportReport {
     this.#reader.finish();

@@ -12,7 +12,8 @@ export async function contentsOf(port: number, options: RespClientOptions = {}):
   const client = await RespClient.connect(port, options);
   const lines: string[] = [];
   for (let database = 0; database < databaseCount; database++) {
-    await client.ask("SELECT", String(database));
+    // A Redis Cluster has only the first.
+    if ((await client.ask("SELECT", String(database))) !== "OK" && database > 0) break;
     const keys = (await client.ask("KEYS", "*")) as string[];
     const answers = await client.askAll(
       keys.flatMap((key) => [

@@ -32,7 +32,8 @@ export async function shardNodes(address: Address, login: Credentials | null): P
   return shards.length < 2 ? [] : shards.flatMap((shard) => leaderOf(shard) ?? []);
 }
 
-function leaderOf(shard: ReplyValue): Address | null {
+/** Of a shard in the reply to CLUSTER SHARDS. */
+export function leaderOf(shard: ReplyValue): Address | null {
   const nodes = fieldsOf(shard).get("nodes");
   const [first] = nodes?.kind === "array" ? nodes.items : [];
   const facts = fieldsOf(first);
@@ -44,7 +45,7 @@ function leaderOf(shard: ReplyValue): Address | null {
 }
 
 /** Of a map as RESP2 has it. */
-function fieldsOf(value: ReplyValue | undefined): ReadonlyMap<string, ReplyValue> {
+export function fieldsOf(value: ReplyValue | undefined): ReadonlyMap<string, ReplyValue> {
   const items = value?.kind === "array" ? value.items : [];
   return new Map(
     items.flatMap((item, at) => {

@@ -17,6 +17,7 @@ export interface ClusterMaster {
 
 export interface ClusterView {
   readonly masters: readonly ClusterMaster[];
+  readonly replicas: readonly Address[];
   /** The master of each slot; undefined where there is none. */
   readonly owners: readonly (ClusterMaster | undefined)[];
   /** Count of slots without one. */
@@ -55,17 +56,20 @@ function unsettled(finding: string): RedisSourceError {
   return new RedisSourceError("UNSETTLED", `${finding}: import when redis-cli --cluster check finds nothing`);
 }
 
-async function viewFrom(address: Address, login: Credentials | null): Promise<ClusterView> {
+/** What the node at `address` alone says. Throws RedisSourceError. */
+export async function viewFrom(address: Address, login: Credentials | null): Promise<ClusterView> {
   const reply = await ask(address, login, ["CLUSTER", "SLOTS"]);
   const masters = new Map<string, ClusterMaster>();
   const owners = new Array<ClusterMaster | undefined>(slotCount).fill(undefined);
+  const replicas = new Map<string, Address>();
   for (const range of itemsOf(reply)) {
-    const [from, to, node] = itemsOf(range);
-    const [host, port, id] = itemsOf(node);
-    if (from?.kind !== "integer" || to?.kind !== "integer" || port?.kind !== "integer")
+    const [from, to, node, ...others] = itemsOf(range);
+    const place = addressOf(node, address);
+    if (from?.kind !== "integer" || to?.kind !== "integer" || place === null)
       throw located(address, strangeAnswer("CLUSTER SLOTS", JSON.stringify(range)));
-    const known = host?.kind === "bulk" && host.text !== "" && host.text !== "?" ? host.text : address.host;
-    const place = { host: known, port: Number(port.value) };
+    for (const replica of others.flatMap((other) => addressOf(other, address) ?? []))
+      replicas.set(formatAddress(replica), replica);
+    const id = itemsOf(node)[2];
     const name = id?.kind === "bulk" ? id.text : formatAddress(place);
     const master = masters.get(name) ?? { id: name, address: place };
     masters.set(name, master);
@@ -73,10 +77,19 @@ async function viewFrom(address: Address, login: Credentials | null): Promise<Cl
   }
   return {
     masters: [...masters.values()],
+    replicas: [...replicas.values()],
     owners,
     unserved: owners.filter((owner) => owner === undefined).length,
     text: owners.map((owner) => owner?.id ?? "").join(),
   };
+}
+
+/** Of a node in the reply to CLUSTER SLOTS. One whose host is not known is on that of `asked`. */
+function addressOf(node: ReplyValue | undefined, asked: Address): Address | null {
+  const [host, port] = itemsOf(node);
+  if (port?.kind !== "integer") return null;
+  const isKnown = host?.kind === "bulk" && host.text !== "" && host.text !== "?";
+  return { host: isKnown ? host.text : asked.host, port: Number(port.value) };
 }
 
 /** In the line about itself a node tells of slots that it is giving away, or getting: `[7->-…]`, `[7-<-…]`. */
@@ -102,6 +115,7 @@ function located(address: Address, { code, message }: RedisSourceError): RedisSo
   return new RedisSourceError(code, `${formatAddress(address)}: ${message}`);
 }
 
-function itemsOf(reply: ReplyValue | undefined): readonly ReplyValue[] {
+/** Of an array; none for any other reply. */
+export function itemsOf(reply: ReplyValue | undefined): readonly ReplyValue[] {
   return reply?.kind === "array" ? reply.items : [];
 }

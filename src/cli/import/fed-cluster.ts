@@ -1,4 +1,4 @@
-// The cluster that gets the data of a server that is followed. Its leader may change and nodes may die meanwhile: a write is asked for
+// The cluster, or one of its shards, that gets the data of a server that is followed. Its leader may change and nodes may die meanwhile: a write is asked for
 // again, of each member in turn, until the answer says that the data stand behind it. Asking twice does no harm (RAFT.FOLLOW).
 
 import { randomHex } from "../../base/random.ts";
@@ -6,16 +6,20 @@ import { followArgs } from "../../commands/raft/following.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { toolClientName } from "../../node/requests/remote-line.ts";
 import { systemClock } from "../../node/system-clock.ts";
 import { systemRandom } from "../../node/system-random.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { otherAddresses, reportOf } from "../ask-node.ts";
+import { pause } from "../pause.ts";
 import { type Lost, NodeConnection } from "../node-connection.ts";
 import { FollowError, TakenOverError } from "./follow-error.ts";
 
 const answerMsMax = 10_000;
 const pauseMs = 100;
+/** An election takes less. */
+const silentOutageMs = 3000;
 /** Writes at once: the leader puts many into one entry, and its nodes do other things between them. */
 const underWayMax = 256;
 const underWayBytesMax = 4 * 1024 * 1024;
@@ -31,7 +35,20 @@ interface Run {
   answer: Promise<ReplyValue | Lost>;
 }
 
+/** What to do while a cluster that has answered before does not. */
+export interface Patience {
+  /** After so long the import fails. */
+  readonly outageMsMax: number;
+  /** Gets a line when an outage has lasted some seconds, and one when it is over. */
+  readonly say: (line: string) => void;
+}
+
+const endless: Patience = { outageMsMax: Infinity, say: () => undefined };
+
+/** One importer of one shard. */
 export class FedCluster {
+  readonly #patience: Patience;
+  #outage: { readonly sinceMs: number; isTold: boolean } | null = null;
   readonly #login: Credentials | null;
   readonly #importer = randomHex(systemRandom(), 16);
   /** Members, the one first that answers. */
@@ -44,10 +61,11 @@ export class FedCluster {
   /** The cluster has answered: whatever is wrong now may pass. */
   #hasAnswered = false;
 
-  constructor(address: Address, login: Credentials | null) {
+  constructor(address: Address, login: Credentials | null, patience = endless) {
+    this.#patience = patience;
     this.#login = login;
     this.#addresses = [address];
-    this.#connection = new NodeConnection(address, login);
+    this.#connection = this.#connect();
   }
 
   /** Where the next import finds it. */
@@ -63,7 +81,9 @@ export class FedCluster {
   /** Where an import stands that is under way, or was interrupted; null without one. Throws FollowError. */
   async position(): Promise<string | null> {
     await this.#meet();
-    return textOf(await this.#ask(["RAFT.FOLLOW", "POSITION"]));
+    const position = textOf(await this.#ask(["RAFT.FOLLOW", "POSITION"]));
+    this.#hasAnswered = true;
+    return position;
   }
 
   /** Takes over from any earlier import; the position at which that has stopped, "" for new data. Throws FollowError. */
@@ -92,12 +112,6 @@ export class FedCluster {
       await this.#settleFirst();
   }
 
-  /** Makes sure that no other import has taken over. Throws FollowError. */
-  async confirm(): Promise<void> {
-    await this.run(this.#position, []);
-    await this.settle();
-  }
-
   /** Resolves when all that was run is done. Throws FollowError. */
   async settle(): Promise<void> {
     while (this.#underWay.length > 0) await this.#settleFirst();
@@ -107,7 +121,23 @@ export class FedCluster {
   async end(): Promise<void> {
     await this.settle();
     await this.#ask(["RAFT.FOLLOW", "END", this.#importer]);
-    this.#connection.close();
+  }
+
+  /** The replies to commands that read database `dbIndex`. Nothing may be under way. Throws FollowError, also for an error reply. */
+  async read(dbIndex: number, commands: readonly (readonly string[])[]): Promise<readonly ReplyValue[]> {
+    for (;;) {
+      const all = [["SELECT", String(dbIndex)], ...commands];
+      const answers = await Promise.all(all.map((args) => this.#connection.ask(args, answerMsMax)));
+      const worst = answers.find((answer) => problemIn(answer) !== null) ?? answers[0]!;
+      if (!(await this.#mayAskAgain(worst)))
+        return answers.slice(1).filter((answer) => answer.kind !== "lost");
+    }
+  }
+
+  #connect(): NodeConnection {
+    const connection = new NodeConnection(this.address, this.#login);
+    void connection.ask(["HELLO", "2", "SETNAME", toolClientName], answerMsMax);
+    return connection;
   }
 
   /** Learns who else belongs to the cluster. */
@@ -144,14 +174,28 @@ export class FedCluster {
   /** False for a good answer. For one that tells of passing trouble there is another connection afterwards; throws for any other. */
   async #mayAskAgain(answer: ReplyValue | Lost): Promise<boolean> {
     const problem = problemIn(answer);
-    if (problem === null) return false;
+    if (problem === null) {
+      if (this.#outage?.isTold === true) this.#patience.say(`${formatAddress(this.address)} answers again`);
+      this.#outage = null;
+      return false;
+    }
     if (!this.#hasAnswered || (answer.kind === "error" && !passing.test(answer.text)))
       throw this.#failure(problem);
+    this.#noteOutage(problem);
     this.#connection.close();
-    await new Promise<void>((resolve) => void systemClock.after(pauseMs, resolve));
+    await pause(pauseMs);
     this.#addresses = [...this.#addresses.slice(1), this.address];
-    this.#connection = new NodeConnection(this.address, this.#login);
+    this.#connection = this.#connect();
     return true;
+  }
+
+  #noteOutage(problem: string): void {
+    const nowMs = systemClock.monotonicMs();
+    const outage = (this.#outage ??= { sinceMs: nowMs, isTold: false });
+    if (nowMs - outage.sinceMs > this.#patience.outageMsMax) throw this.#failure(problem);
+    if (outage.isTold || nowMs - outage.sinceMs < silentOutageMs) return;
+    outage.isTold = true;
+    this.#patience.say(`Waiting for the cluster: ${formatAddress(this.address)}: ${problem}`);
   }
 
   #failure(problem: string): FollowError {
@@ -165,7 +209,7 @@ export class FedCluster {
 const advice: readonly (readonly [code: string, meaning: string])[] = [
   ["NOTEMPTY", "the cluster has data of its own: FLUSHALL it, or name one without"],
   ["NOCLUSTER", "the node belongs to no cluster yet: RAFT.CLUSTER INIT founds one"],
-  ["NOAUTH", "it wants a password: --password, or VLOT_REQUIREPASS"],
+  ["NOAUTH", "it wants a login: --user and --password, or VLOT_REQUIREPASS"],
 ];
 
 function problemIn(answer: ReplyValue | Lost): string | null {

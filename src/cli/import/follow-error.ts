@@ -7,3 +7,6 @@ export class FollowError extends Error {
 
 /** Another import goes on in the place of this one, or has ended following for good. */
 export class TakenOverError extends FollowError {}
+
+/** What was imported cannot be continued: all data have to be loaded again. The message says why. */
+export class StartOverError extends FollowError {}

@@ -1,28 +1,39 @@
 // `vlot import --follow`: a running cluster takes over the data of a Redis or Valkey, and all that happens there until it is promoted.
 
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
 import { subcommandFlags } from "../flags.ts";
 import { Progress } from "../progress.ts";
-import { isOneOfMany } from "./cluster-view.ts";
-import { FedCluster } from "./fed-cluster.ts";
-import { FollowError, TakenOverError } from "./follow-error.ts";
-import { placeIn } from "./followed-position.ts";
-import { Follower, type FollowerOptions } from "./follower.ts";
-import { Promotion } from "./promotion.ts";
-import { type RedisAddress, redisAddress } from "./redis-address.ts";
+import type { Patience } from "./fed-cluster.ts";
+import { FedShards } from "./fed-shards.ts";
+import { TakenOverError } from "./follow-error.ts";
+import { isComplete } from "./followed-position.ts";
+import { Follower } from "./follower.ts";
+import { type ImportSettings, Loader } from "./loader.ts";
+import { missingCommands } from "./missing-commands.ts";
+import { promote } from "./promotion.ts";
+import { redisAddress } from "./redis-address.ts";
+import { RedisSourceError } from "./redis-source-error.ts";
+import { SourceClient } from "./source-client.ts";
+import { SourceLayout } from "./source-layout.ts";
+
+/** A promotion may have paused the source, so it does not wait longer for a cluster that is down. */
+const promotionOutageMsMax = 30_000;
 
 const usage = `Usage: vlot import --follow redis://[user:password@]host:port --into NODE [--promote]
 
 Takes over the data of a running Redis or Valkey into a running cluster without any, and everything that is written there from then
 on. The cluster takes no other writes meanwhile. Interrupted, the same command goes on where it was; a second one takes over from the
-first. The RDB file with which it begins needs room in the directory for temporary files (TMPDIR).
+first. The RDB file with which it begins needs room in the directory for temporary files (TMPDIR). Of a Redis Cluster all masters are
+followed. A server that refuses PSYNC and SYNC is copied with SCAN and DUMP, which is not a point-in-time copy.
 
   --into               any node of the cluster
-  --promote            when all has arrived, end following: the cluster takes writes
-  --pause-source       with --promote: have the server hold back all writes, from shortly before that on (Redis 6.2 and later)
+  --promote            when all has arrived, compare source and cluster, and end following: the cluster takes writes
+  --pause-source       with --promote: have the server hold back all writes, from shortly before that on (Redis 6.2 and later);
+                       CLIENT UNPAUSE there undoes it. Refused if Sentinel monitors the server
+  --force              with --promote: promote even if the comparison finds differences, or commands that vlot does not have
   --as-is              with --promote: go on with what the cluster has, as when the server is gone
   --skip-unsupported   leave out what vlot has no place for; without it the import ends there
   --quiet              show no progress
@@ -35,6 +46,7 @@ const known = [
   "into",
   "promote",
   "pause-source",
+  "force",
   "as-is",
   "skip-unsupported",
   "quiet",
@@ -62,62 +74,79 @@ export async function followData(
   if (word === undefined || into === "") throw misused("it takes redis://host:port and --into host:port");
   const source = redisAddress(word);
   if (source.database !== null) throw misused("it takes all databases");
-  for (const flag of ["pause-source", "as-is"])
+  for (const flag of ["pause-source", "force", "as-is"])
     if (flags.has(flag) && !flags.has("promote")) throw misused(`--${flag} goes with --promote`);
-  const { address, login } = nodeTarget(into, flags, env, source.isEncrypted);
-  const cluster = new FedCluster(address, login);
-  const promotion = flags.has("promote") ? new Promotion(source, flags.has("pause-source")) : null;
+  if (flags.has("as-is") && flags.has("pause-source"))
+    throw misused("--as-is does not connect to the source, so --pause-source does not go with it");
+  const node = nodeTarget(into, flags, env, source.isEncrypted);
+  const progress = new Progress(flags.has("quiet"));
+  const say = (line: string): void => {
+    progress.clear();
+    console.log(line);
+  };
+  const settings = { progress, say, skipsUnsupported: flags.has("skip-unsupported") };
+  const patience: Patience = { say, outageMsMax: flags.has("promote") ? promotionOutageMsMax : Infinity };
+  const connect = (): Promise<FedShards> => FedShards.of(node, patience);
   return withFailuresTold("import", async () => {
-    if (flags.has("as-is")) await promoteAsIs(cluster);
+    if (flags.has("as-is")) await promoteAsIs(await connect());
     else {
-      await refuseClusters(source);
-      const progress = new Progress(flags.has("quiet"));
-      const skipsUnsupported = flags.has("skip-unsupported");
-      for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop(progress));
-      const isPromoted = await move({ source, cluster, progress, skipsUnsupported, promotion });
-      if (!isPromoted) return 0;
+      const layout = await SourceLayout.of(source);
+      for (const warning of layout.warnings) say(warning);
+      for (const signal of ["SIGINT", "SIGTERM"])
+        process.once(signal, () => stop(progress, flags.has("promote")));
+      if (!flags.has("promote")) return follow(await connect(), layout, settings);
+      const choices = { pausesSource: flags.has("pause-source"), isForced: flags.has("force") };
+      await promote({ ...settings, ...choices, layout, connect });
     }
-    console.log(`The cluster is on its own: point your clients to ${formatAddress(cluster.address)}.`);
+    say(`The cluster is on its own: point your clients to ${formatAddress(node.address)}.`);
     return 0;
   });
 }
 
-/** Follows until the cluster is on its own; false when another import goes on in the place of this one. */
-async function move(options: FollowerOptions): Promise<boolean> {
-  const { cluster, promotion } = options;
+/** Follows until another import takes over, or copies once what cannot be followed; the exit status. */
+async function follow(target: FedShards, layout: SourceLayout, settings: ImportSettings): Promise<number> {
+  const { say } = settings;
+  const servers = layout.servers.map((server) => new SourceClient(server));
+  const missing = await missingCommands(servers).catch((error: unknown) => {
+    // The promotion asks again, and reports a refusal.
+    if (error instanceof RedisSourceError) return null;
+    throw error;
+  });
+  for (const server of servers) server.close();
+  if (missing !== null) say(`WARNING: ${missing}`);
   try {
-    if (promotion === null || !(await promotion.endBeside(cluster))) await new Follower(options).run();
-    const remark = (await promotion?.finish()) ?? "";
-    if (remark !== "") console.log(remark);
-    return true;
+    await new Follower(target, layout, settings).run();
+    await new Loader(target, layout, settings).scan();
+    say(
+      "Later writes do not follow, and the cluster takes no others. --promote copies all data again: stop the clients first, or add --pause-source.",
+    );
   } catch (error) {
-    await promotion?.abandon();
-    if (promotion !== null || !(error instanceof TakenOverError)) throw error;
-    console.log(`This import ends: ${error.message}.`);
-    return false;
+    if (!(error instanceof TakenOverError)) throw error;
+    say(`This import ends: ${error.message}.`);
   }
+  return 0;
 }
 
-async function promoteAsIs(cluster: FedCluster): Promise<void> {
-  const position = await cluster.begin();
-  await cluster.end();
-  if (placeIn(position) === null) console.log("WARNING: not all keys had arrived when the import ended");
+/** An interrupted promotion may have ended the import on some shards. */
+async function promoteAsIs(target: FedShards): Promise<void> {
+  const before = await target.positions();
+  const importing = target.shards.filter((_, at) => before[at] !== null);
+  const shards = importing.length > 0 ? importing : target.shards;
+  const positions: string[] = [];
+  for (const shard of shards) {
+    positions.push(await shard.begin());
+    await shard.end();
+  }
+  if (!positions.every(isComplete)) console.log("WARNING: not all keys had arrived when the import ended");
 }
 
 function misused(text: string): ConfigError {
   return new ConfigError("BAD_ARGUMENTS", `vlot import --follow: ${text}`, usageExitStatus);
 }
 
-/** Each of its masters has data of its own. */
-async function refuseClusters({ address, login }: RedisAddress): Promise<void> {
-  if ((await isOneOfMany(address, login)) !== true) return;
-  const text = "a node of a Redis Cluster cannot be followed: import all of it, without --follow";
-  throw new FollowError(`${formatAddress(address)}: ${text}`);
-}
-
-/** Data and position belong together at any moment, so there is nothing to put in order. */
-function stop(progress: Progress): void {
+/** Data and position belong together at any moment, so there is nothing to put in order. A pause of the source ends by itself. */
+function stop(progress: Progress, isPromoting: boolean): void {
   progress.clear();
   console.log("Stopped. The same command goes on from here; the cluster takes no writes until --promote.");
-  process.exit(0);
+  process.exit(isPromoting ? startExitStatus : 0);
 }

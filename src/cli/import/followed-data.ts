@@ -12,7 +12,7 @@ import { stringOf } from "../../keyspace/string-value.ts";
 import { isString } from "../../keyspace/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { KeyspaceImport } from "../../rdb/keyspace-import.ts";
-import { RdbReader } from "../../rdb/rdb-reader.ts";
+import { RdbReader, type RdbRecord } from "../../rdb/rdb-reader.ts";
 import { int64DoubleMax } from "../../rdb/rdb-writer.ts";
 import { FollowError } from "./follow-error.ts";
 import { leftOut } from "./rdb-import.ts";
@@ -23,13 +23,18 @@ export const clearingCalls: readonly InnerCall[] = [
   { dbIndex: 0, args: ["FUNCTION", "FLUSH"] },
 ];
 
-/** An RDB file. What has expired stays, as commands may follow that prolong its life. */
+/** An RDB file, or the records of a scan. What has expired stays, as commands may follow that prolong its life. */
 export class FollowedFile {
   /** Where the keys of one chunk are until they have become commands. */
   readonly #keyspace = new Keyspace(databaseCount);
   readonly #import = new KeyspaceImport(this.#keyspace, { nowMs: 0 });
   #librariesSeen = 0;
   #librariesRefused = 0;
+
+  /** `isWanted` tells which keys of a file to take; all without it. */
+  constructor(isWanted?: (key: string) => boolean) {
+    if (isWanted !== undefined) this.#import.begin({ isWanted });
+  }
 
   /** Keys that were read. */
   get keyCount(): number {
@@ -48,6 +53,16 @@ export class FollowedFile {
   /** What the next bytes of the file bring. Throws RdbError, or FollowError for a value that no cluster can take. */
   take(chunk: Uint8Array): readonly InnerCall[] {
     this.#import.push(chunk);
+    return this.#newCalls();
+  }
+
+  /** As `take`, for records that come from no file. A key may come twice. */
+  takeRecords(records: readonly RdbRecord[]): readonly InnerCall[] {
+    for (const record of records) this.#import.put(record);
+    return this.#newCalls();
+  }
+
+  #newCalls(): readonly InnerCall[] {
     const calls: InnerCall[] = [];
     for (const source of this.#import.report.libraries.slice(this.#librariesSeen)) {
       this.#librariesSeen += 1;
@@ -76,7 +91,7 @@ function creationOf({ key, value, expireAtMs }: KeyEntry): readonly string[] {
   if (isString(value)) return ["SET", key, stringOf(value), ...(expireAtMs === 0 ? [] : ["PXAT", expiry])];
   const payload = dumpOf(value);
   if (payload === null) throw new FollowError(`a value is too large: ${JSON.stringify(key)}`);
-  return ["RESTORE", key, expiry, payload, "ABSTTL"];
+  return ["RESTORE", key, expiry, payload, "ABSTTL", "REPLACE"];
 }
 
 /** Commands up to a place at which an import can go on. */
@@ -90,6 +105,9 @@ export interface FollowedBatch {
   readonly isAsked: boolean;
 }
 
+/** The commands to run in the place of one. */
+export type Rewrite = (args: readonly string[]) => readonly (readonly string[])[];
+
 /** The commands that a server sends as they come: transactions whole, and only what changes something. */
 export class FollowedCommands {
   /** Commands that were left out, and how often. */
@@ -98,6 +116,7 @@ export class FollowedCommands {
   readonly #table = new CommandTable();
   readonly #skipsUnsupported: boolean;
   readonly #startOffset: number;
+  readonly #rewrite: Rewrite;
   /** For commands whose other words depend on no data. */
   readonly #noData = new Keyspace(1).db(0);
   #calls: InnerCall[] = [];
@@ -109,8 +128,14 @@ export class FollowedCommands {
   #offsetDbIndex: number;
   #isAsked = false;
 
-  /** `offset` and `dbIndex` are those at the first byte. */
-  constructor(offset: number, dbIndex: number, skipsUnsupported: boolean) {
+  /** `offset` and `dbIndex` are those at the first byte. `rewrite` sees each command before it is looked up. */
+  constructor(
+    offset: number,
+    dbIndex: number,
+    skipsUnsupported: boolean,
+    rewrite: Rewrite = (args) => [args],
+  ) {
+    this.#rewrite = rewrite;
     this.#startOffset = offset;
     this.#offset = offset;
     this.#dbIndex = dbIndex;
@@ -157,12 +182,12 @@ export class FollowedCommands {
         this.#queue = [];
         return;
       case "exec":
-        this.#calls.push(...(this.#queue ?? []));
+        this.#calls = this.#calls.concat(this.#queue ?? []);
         this.#queue = null;
         return;
       default:
         for (const known of dependsOnData(args) ? [args] : knownCommands(args, this.#noData))
-          this.#takeKnown(known);
+          for (const rewritten of this.#rewrite(known)) this.#takeKnown(rewritten);
     }
   }
 

@@ -1,7 +1,9 @@
-// Where the data of a cluster stand that follows a server, as its state has it (keyspace/following.ts):
+// Where the data of a cluster stand that follows a server, as its state has it (keyspace/following.ts). Each shard has its own position:
 //
-//   load <process> <number>       keys of an RDB file are on their way: of no use to the next import
+//   load <process> <number>       keys are on their way: of no use to the next import
+//   scanned                       all keys were copied by SCAN: complete, but of no moment that could be continued
 //   <history> <offset> <db>       the data are those of the server there, which may go on from that
+//   <layout>|<place>|<place>…     the same for each master of a Redis Cluster whose slots are divided as `layout` names it
 
 import type { StreamPlace } from "./replica-conversation.ts";
 
@@ -11,13 +13,28 @@ export interface FollowedPlace extends StreamPlace {
   readonly dbIndex: number;
 }
 
-/** As the state has it; see `placeIn`. */
-export function positionText({ id, offset, dbIndex }: FollowedPlace): string {
-  return `${id} ${offset} ${dbIndex}`;
+export const scannedPosition = "scanned";
+
+/** As the state has it. `layoutName` is "" for a server that is no cluster. */
+export function positionText(layoutName: string, places: readonly FollowedPlace[]): string {
+  const texts = places.map(({ id, offset, dbIndex }) => `${id} ${offset} ${dbIndex}`);
+  return (layoutName === "" ? texts : [layoutName, ...texts]).join("|");
 }
 
-/** Null when the data are not those of any moment. */
-export function placeIn(position: string): FollowedPlace | null {
-  const [, id, offset, dbIndex] = /^([0-9a-f]{40}) (\d+) (\d+)$/.exec(position) ?? [];
+/** The place in each server's stream; null when the data are not those of any moment of a source with that layout. */
+export function placesIn(position: string, layoutName: string): FollowedPlace[] | null {
+  const texts = position.split("|");
+  if ((texts.length === 1 ? "" : texts.shift()) !== layoutName) return null;
+  const places = texts.flatMap((text) => placeIn(text) ?? []);
+  return places.length === texts.length ? places : null;
+}
+
+/** Whether all keys had arrived. */
+export function isComplete(position: string): boolean {
+  return position === scannedPosition || placeIn(position.split("|").at(-1) ?? "") !== null;
+}
+
+function placeIn(text: string): FollowedPlace | null {
+  const [, id, offset, dbIndex] = /^([0-9a-f]{40}) (\d+) (\d+)$/.exec(text) ?? [];
   return id === undefined ? null : { id, offset: Number(offset), dbIndex: Number(dbIndex) };
 }

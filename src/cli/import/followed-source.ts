@@ -4,18 +4,17 @@
 import type { Timer } from "../../base/clock.ts";
 import { systemClock } from "../../node/system-clock.ts";
 import { sourceNetwork } from "../encryption.ts";
+import type { FollowedPlace } from "./followed-position.ts";
 import type { RedisAddress } from "./redis-address.ts";
 import { followRedis, type SourceLink } from "./redis-source.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
+import { passingRefusal, RedisSourceError } from "./redis-source-error.ts";
 import type { StreamPlace } from "./replica-conversation.ts";
+import { StreamStart } from "./stream-start.ts";
 import { Spool } from "./spool.ts";
 
 const reconnectMs = 500;
 const tellPeriodMs = 1000;
 const markPeriodMs = 100;
-
-/** Refusals that pass: it reads its data, or is a replica that looks for its master. */
-const passingRefusal = /\b(BUSY|LOADING|MASTERDOWN|NOMASTERLINK)\b/;
 
 /** What a server has sent without a gap. */
 export interface Transfer {
@@ -23,6 +22,8 @@ export interface Transfer {
   id: string;
   /** Of the first byte of `commands`. */
   readonly startOffset: number;
+  /** The database that is selected there. */
+  readonly dbIndex: number;
   /** All data up to there, an RDB file; null when they were there. */
   readonly file: Spool | null;
   readonly commands: Spool;
@@ -38,22 +39,24 @@ export interface SourceListener {
 }
 
 export class FollowedSource {
-  /** What came last; null before anything has. Another object takes its place when the server could not go on where it was. */
+  /** What came last; null before anything has. When the server could not continue, another takes its place and its spools are closed. */
   transfer: Transfer | null = null;
   /** It cannot be followed any longer. */
   error: unknown = null;
   readonly #source: RedisAddress;
-  readonly #from: StreamPlace | null;
+  readonly #from: FollowedPlace | null;
   readonly #listener: SourceListener;
   /** When what was received, while it is not all used. */
   #marks: { readonly offset: number; readonly atMs: number }[] = [];
   #link: SourceLink | null = null;
+  /** An RDB file of which not all has arrived. */
+  #partialFile: Spool | null = null;
   #usedOffset = 0;
   #telling: Timer | null = null;
   #isInterrupted = false;
 
   /** Connects at once; goes on at `from`, if the server still can. */
-  constructor(source: RedisAddress, from: StreamPlace | null, listener: SourceListener) {
+  constructor(source: RedisAddress, from: FollowedPlace | null, listener: SourceListener) {
     this.#source = source;
     this.#from = from;
     this.#listener = listener;
@@ -82,37 +85,41 @@ export class FollowedSource {
   close(): void {
     this.#telling?.cancel();
     this.#link?.close();
+    this.#link = null;
+    this.#partialFile?.close();
+    this.#closeTransfer();
   }
 
   #connect(): void {
     const { transfer } = this;
     const from = transfer === null ? this.#from : { id: transfer.id, offset: this.receivedOffset };
-    /** What is on its way, of use when the file is whole. */
-    let coming: Transfer | null = null;
+    /** A full synchronization, of use when its file is whole. */
+    let coming: { readonly start: StreamStart; readonly file: Spool } | null = null;
     const download = {
       network: sourceNetwork,
       clock: systemClock,
       ...this.#source,
-      receive: (chunk: Uint8Array) => coming?.file?.append(chunk),
+      receive: (chunk: Uint8Array) => {
+        coming?.start.take(chunk);
+        coming?.file.append(chunk);
+      },
       progress: (received: number, total: number | null) => {
         if (coming !== null) this.#listener.progress(received, total);
       },
     };
     const reader = {
       from,
-      begin: ({ id, offset }: StreamPlace, isWhole: boolean) => {
-        if (!isWhole && transfer !== null) transfer.id = id;
-        else
-          coming = {
-            id,
-            startOffset: offset,
-            file: isWhole ? new Spool() : null,
-            commands: new Spool(),
-          };
+      begin: (place: StreamPlace | null, isWhole: boolean) => {
+        this.#partialFile?.close();
+        this.#partialFile = isWhole ? new Spool() : null;
+        if (this.#partialFile !== null) coming = { start: new StreamStart(place), file: this.#partialFile };
+        else if (transfer !== null) transfer.id = place!.id;
+        else this.#replace({ ...this.#from!, ...place }, null);
       },
       ready: () => {
-        if (coming !== null) this.#replace(coming);
+        if (coming !== null) this.#replace(coming.start.place(), coming.file);
         coming = null;
+        this.#partialFile = null;
         if (this.#isInterrupted) this.#listener.interrupted(null);
         this.#isInterrupted = false;
         this.#tell();
@@ -122,11 +129,17 @@ export class FollowedSource {
     this.#link = followRedis(download, reader, (error) => this.#ended(error));
   }
 
-  #replace(transfer: Transfer): void {
-    this.transfer = transfer;
-    this.#usedOffset = transfer.startOffset;
+  #replace({ id, offset, dbIndex }: FollowedPlace, file: Spool | null): void {
+    this.#closeTransfer();
+    this.transfer = { id, startOffset: offset, dbIndex, file, commands: new Spool() };
+    this.#usedOffset = offset;
     this.#marks = [];
     this.#listener.changed();
+  }
+
+  #closeTransfer(): void {
+    this.transfer?.file?.close();
+    this.transfer?.commands.close();
   }
 
   #take(chunk: Uint8Array): void {
@@ -140,16 +153,14 @@ export class FollowedSource {
   /** Once at least in a while, or the server takes its replica for dead; some send nothing before the first time. */
   #tell(): void {
     this.#telling?.cancel();
-    this.#link?.tell(["REPLCONF", "ACK", String(this.#usedOffset)]);
+    this.#link?.acknowledge(this.#usedOffset);
     this.#telling = systemClock.after(tellPeriodMs, () => this.#tell());
   }
 
   #ended(error: unknown): void {
     this.#telling?.cancel();
     this.#link = null;
-    const isSourceError = error instanceof RedisSourceError;
-    const mayPass = this.transfer !== null && isSourceError && error.code !== "NO_REDIS";
-    if (!mayPass || (error.code === "REFUSED" && !passingRefusal.test(error.message))) {
+    if (this.transfer === null || !(error instanceof RedisSourceError) || !mayPass(error)) {
       this.error = error;
       return this.#listener.changed();
     }
@@ -157,4 +168,8 @@ export class FollowedSource {
     this.#isInterrupted = true;
     this.#telling = systemClock.after(reconnectMs, () => this.#connect());
   }
+}
+
+function mayPass({ code, message }: RedisSourceError): boolean {
+  return code === "REFUSED" ? passingRefusal.test(message) : code === "UNREACHABLE" || code === "INTERRUPTED";
 }

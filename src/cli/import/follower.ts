@@ -1,134 +1,179 @@
-// Brings what a server does into a cluster. Each write names the position behind it, which is part of the cluster's state: so it may be
-// interrupted anywhere, and whoever begins anew finds data and position that belong together.
+// Brings what the source does into a cluster. Each write names the position behind it, which is part of the cluster's state: so it may be
+// interrupted anywhere, and whoever begins anew finds data and position that belong together. All servers of the source are loaded
+// together: when one needs a full synchronization, the others get one too.
 
-import { randomHex } from "../../base/random.ts";
 import { systemClock } from "../../node/system-clock.ts";
-import { systemRandom } from "../../node/system-random.ts";
 import { counted } from "../check.ts";
-import { megabytes, type Progress } from "../progress.ts";
-import type { FedCluster } from "./fed-cluster.ts";
-import { FollowError } from "./follow-error.ts";
-import { clearingCalls, FollowedCommands, FollowedFile } from "./followed-data.ts";
+import { pause } from "../pause.ts";
+import { megabytes } from "../progress.ts";
+import { CrossShardError } from "./call-routing.ts";
+import type { FedShards } from "./fed-shards.ts";
+import { StartOverError } from "./follow-error.ts";
+import { type FollowedPlace, placesIn } from "./followed-position.ts";
 import { FollowedSource, type Transfer } from "./followed-source.ts";
-import { placeIn, positionText } from "./followed-position.ts";
-import { nearBytes, type Promotion } from "./promotion.ts";
-import { type RedisAddress, shownAddress } from "./redis-address.ts";
-import type { Spool } from "./spool.ts";
+import { type ImportSettings, Loader } from "./loader.ts";
+import { shownAddress } from "./redis-address.ts";
+import { RedisSourceError } from "./redis-source-error.ts";
+import { layoutPollMs, type SourceLayout } from "./source-layout.ts";
+import { StreamFeed } from "./stream-feed.ts";
 
-/** What becomes one write, which keeps the nodes busy for a millisecond or two. */
-const chunkBytes = 16 * 1024;
 /** How long nothing may come until it is looked whether the cluster still counts on this import. */
 const waitMsMax = 1000;
 
-export interface FollowerOptions {
-  readonly source: RedisAddress;
-  readonly cluster: FedCluster;
-  readonly progress: Progress;
-  readonly skipsUnsupported: boolean;
-  /** Null for following until the process is ended. */
-  readonly promotion: Promotion | null;
-}
+/** The masters or slots of the source are others now, or may be. */
+class LayoutChange extends Error {}
 
 /** One import that follows, from where an earlier one has stopped. */
 export class Follower {
-  readonly #options: FollowerOptions;
-  readonly #shownSource: string;
-  readonly #run = randomHex(systemRandom(), 8);
-  /** Of the file being loaded. */
-  #loads = 0;
-  /** The database that is selected where the data stand. */
-  #dbIndex = 0;
+  readonly #target: FedShards;
+  readonly #settings: ImportSettings;
+  #layout: SourceLayout;
+  #sources: FollowedSource[] = [];
+  #feed: StreamFeed | null = null;
   #news = Promise.withResolvers<void>();
+  #layoutPoll: { readonly atMs: number; hasChanged: boolean | null } = { atMs: 0, hasChanged: false };
+  #hasReceived = false;
 
-  constructor(options: FollowerOptions) {
-    this.#options = options;
-    this.#shownSource = shownAddress(options.source);
+  constructor(target: FedShards, layout: SourceLayout, settings: ImportSettings) {
+    this.#target = target;
+    this.#layout = layout;
+    this.#settings = settings;
   }
 
-  /** Resolves when the cluster is on its own. Throws FollowError, RedisSourceError, RdbError or DiskError. */
+  /** Commands that were left out, a line each. */
+  get omissions(): readonly string[] {
+    const missing = this.#feed?.missing ?? [];
+    return missing.map(([name, count]) => `Left out: ${name}, ${counted(count, "time", "times")}`);
+  }
+
+  /** Follows until it fails; resolves only if the source refuses replicas. Throws FollowError, RedisSourceError, RdbError or DiskError. */
   async run(): Promise<void> {
-    const from = placeIn(await this.#options.cluster.begin());
-    this.#dbIndex = from?.dbIndex ?? 0;
-    const { progress } = this.#options;
-    const source = new FollowedSource(this.#options.source, from, {
+    await this.#target.begin();
+    for (;;) {
+      try {
+        await this.#follow();
+      } catch (error) {
+        for (const source of this.#sources) source.close();
+        this.#settings.progress.clear();
+        if (error instanceof RedisSourceError && error.code === "NO_REPLICATION" && !this.#hasReceived)
+          return;
+        await this.#recover(error);
+      }
+    }
+  }
+
+  /** Prepares the next attempt, or throws `error` again. */
+  async #recover(error: unknown): Promise<void> {
+    const { say } = this.#settings;
+    if (error instanceof StartOverError || error instanceof CrossShardError)
+      await this.#loader().invalidate();
+    const isMasterDown = this.#layout.isCluster && this.#hasReceived && isLostConnection(error);
+    if (error instanceof StartOverError) say(`Loading all data again: ${error.message}.`);
+    else if (error instanceof LayoutChange) say("The masters or slots of the source have changed.");
+    else if (isMasterDown) await pause(layoutPollMs);
+    else throw error;
+    await this.#target.settle();
+    for (let told = ""; ; await pause(layoutPollMs)) {
+      const layout = await this.#layout.renewed();
+      if (!(layout instanceof RedisSourceError)) {
+        this.#layout = layout;
+        this.#layoutPoll = { atMs: systemClock.monotonicMs(), hasChanged: false };
+        return;
+      }
+      if (layout.code !== told) say(`Waiting for the source cluster: ${layout.message}`);
+      told = layout.code;
+    }
+  }
+
+  async #follow(): Promise<never> {
+    const target = this.#target;
+    const layout = this.#layout;
+    const { say, skipsUnsupported } = this.#settings;
+    const stored = (await target.positions()).map((position) => placesIn(position ?? "", layout.name));
+    let places = stored.every((ofShard) => ofShard !== null) ? stored : null;
+    this.#sources = layout.servers.map((_, at) =>
+      this.#connect(at, places === null ? null : lowest(places, at)),
+    );
+    let used: readonly Transfer[] = [];
+    for (;;) {
+      const transfers = await this.#transfers(used);
+      used = transfers;
+      if (places === null || transfers.some(({ file }) => file !== null)) {
+        if (!(await this.#loader().loadFiles(this.#sources, transfers))) continue;
+        const starts = transfers.map(({ id, startOffset, dbIndex }) => ({
+          id,
+          offset: startOffset,
+          dbIndex,
+        }));
+        places = target.shards.map(() => starts);
+      }
+      this.#feed = new StreamFeed({
+        target,
+        layout,
+        sources: this.#sources,
+        transfers,
+        places,
+        skipsUnsupported,
+      });
+      await this.#feed.confirm();
+      const servers = layout.servers.map(shownAddress).join(", ");
+      say(`Following ${servers}. The cluster takes no other writes until vlot import --follow … --promote.`);
+      await this.#apply(this.#feed);
+    }
+  }
+
+  /** A transfer of each server that is not among `used`: either all continue a stream, or all begin with an RDB file. */
+  async #transfers(used: readonly Transfer[]): Promise<readonly Transfer[]> {
+    for (;;) {
+      const transfers = this.#sources.map(({ transfer }) => transfer);
+      const isNewFile = (transfer: Transfer): boolean => transfer.file !== null && !used.includes(transfer);
+      const needsFiles = transfers.some((transfer) => transfer !== null && isNewFile(transfer));
+      for (const [at, transfer] of transfers.entries()) {
+        if (transfer === null || !needsFiles || isNewFile(transfer)) continue;
+        this.#sources[at]!.close();
+        this.#sources[at] = this.#connect(at, null);
+        transfers[at] = null;
+      }
+      if (transfers.every((transfer) => transfer !== null)) {
+        this.#hasReceived = true;
+        return transfers;
+      }
+      await this.#wait();
+    }
+  }
+
+  /** Resolves when a server has begun a full synchronization. */
+  async #apply(feed: StreamFeed): Promise<void> {
+    while (feed.isCurrent) {
+      const behindMs = Math.max(...this.#sources.map((source) => source.behindMs));
+      this.#settings.progress.showText(
+        `lag ${megabytes(feed.unreadBytes)}, ${(behindMs / 1000).toFixed(1)} s`,
+      );
+      await feed.step();
+      this.#check();
+      if (!feed.isCurrent || feed.unreadBytes > 0) continue;
+      if (!this.#target.isIdle) await this.#target.settle();
+      else if (!(await this.#wait())) await feed.confirm();
+    }
+    await this.#target.settle();
+  }
+
+  #connect(server: number, from: FollowedPlace | null): FollowedSource {
+    const { progress, say } = this.#settings;
+    const source = this.#layout.servers[server]!;
+    return new FollowedSource(source, from, {
       changed: () => this.#news.resolve(),
       progress: (received, total) => progress.show(received, total),
-      interrupted: (reason) => this.#say(reason ?? `${this.#shownSource} is connected again`),
+      interrupted: (reason) => say(reason ?? `${shownAddress(source)} is connected again`),
     });
-    try {
-      while (source.transfer === null) await this.#wait(source);
-      while (!(await this.#follow(source, source.transfer)));
-    } finally {
-      source.close();
-      progress.clear();
-    }
   }
 
-  /** Takes over all of a transfer; true when the cluster is on its own, false when another transfer has taken its place. */
-  async #follow(source: FollowedSource, transfer: Transfer): Promise<boolean> {
-    if (transfer.file !== null) await this.#load(transfer.file, transfer);
-    this.#say(
-      `Following ${this.#shownSource}. The cluster takes no other writes until vlot import --follow … --promote.`,
-    );
-    const { cluster, promotion, skipsUnsupported, progress } = this.#options;
-    const { commands, startOffset } = transfer;
-    const followed = new FollowedCommands(startOffset, this.#dbIndex, skipsUnsupported);
-    let usedOffset = startOffset;
-    while (source.transfer === transfer) {
-      const lagBytes = source.receivedOffset - usedOffset;
-      progress.showText(`lag ${megabytes(lagBytes)}, ${(source.behindMs / 1000).toFixed(1)} s`);
-      if (promotion !== null && lagBytes < nearBytes && (await promotion.isReached(usedOffset))) {
-        await cluster.end();
-        for (const [name, count] of followed.missing)
-          this.#say(`Left out: ${name}, ${counted(count, "time", "times")}`);
-        return true;
-      }
-      const batch = followed.take(commands.read(chunkBytes));
-      if (batch !== null) {
-        const { offset, dbIndex, isAsked } = batch;
-        this.#dbIndex = dbIndex;
-        await cluster.run(positionText({ id: transfer.id, offset, dbIndex }), batch.calls, () => {
-          usedOffset = offset;
-          source.used(offset, isAsked);
-        });
-      }
-      if (commands.unreadBytes > 0) continue;
-      if (!cluster.isIdle) await cluster.settle();
-      else if (!(await this.#wait(source))) await cluster.confirm();
-    }
-    await cluster.settle();
-    commands.close();
-    return false;
+  #loader(): Loader {
+    return new Loader(this.#target, this.#layout, this.#settings);
   }
 
-  /** Puts the keys of an RDB file in the place of all that there is. */
-  async #load(spool: Spool, transfer: Transfer): Promise<void> {
-    const { cluster, progress, skipsUnsupported } = this.#options;
-    const file = new FollowedFile();
-    const mayGoOn = (): boolean => skipsUnsupported || file.leftOut === "";
-    const position = (): string => `load ${this.#run} ${++this.#loads}`;
-    await cluster.run(position(), clearingCalls);
-    const totalBytes = spool.appendedBytes;
-    while (spool.unreadBytes > 0) {
-      const calls = file.take(spool.read(chunkBytes));
-      if (mayGoOn() && calls.length > 0) await cluster.run(position(), calls);
-      progress.show(totalBytes - spool.unreadBytes, totalBytes);
-    }
-    spool.close();
-    file.finish();
-    if (!mayGoOn())
-      throw new FollowError(
-        `there is no place in vlot for ${file.leftOut}; --skip-unsupported goes on without. The cluster has no whole data yet.`,
-      );
-    this.#dbIndex = 0;
-    await cluster.run(positionText({ id: transfer.id, offset: transfer.startOffset, dbIndex: 0 }), []);
-    const writer = file.writtenBy === "" ? "" : `, ${file.writtenBy}`;
-    this.#say(`${this.#shownSource}${writer}: ${counted(file.keyCount, "key", "keys")}`);
-    if (file.leftOut !== "") this.#say(`Left out: ${file.leftOut}`);
-  }
-
-  /** Until something comes from the server; false when a second has passed before. Throws what has ended it. */
-  async #wait(source: FollowedSource): Promise<boolean> {
+  /** Until something comes from a server; false when a second has passed before. */
+  async #wait(): Promise<boolean> {
     let hasNews = true;
     const timer = systemClock.after(waitMsMax, () => {
       hasNews = false;
@@ -137,12 +182,30 @@ export class Follower {
     await this.#news.promise;
     timer.cancel();
     this.#news = Promise.withResolvers();
-    if (source.error !== null) throw source.error;
+    this.#check();
     return hasNews;
   }
 
-  #say(line: string): void {
-    this.#options.progress.clear();
-    console.log(line);
+  /** Throws what has ended a server's stream, or LayoutChange. */
+  #check(): void {
+    for (const { error } of this.#sources) if (error !== null) throw error;
+    const { atMs, hasChanged } = this.#layoutPoll;
+    if (hasChanged === true) throw new LayoutChange();
+    const nowMs = systemClock.monotonicMs();
+    if (hasChanged === null || nowMs - atMs < layoutPollMs) return;
+    const poll = { atMs: nowMs, hasChanged: null as boolean | null };
+    this.#layoutPoll = poll;
+    void this.#layout.hasChanged().then((result) => (poll.hasChanged = result));
   }
+}
+
+/** Of the shards' places in one server's stream, the one with the lowest offset. */
+function lowest(places: readonly (readonly FollowedPlace[])[], server: number): FollowedPlace {
+  return places
+    .map((ofShard) => ofShard[server]!)
+    .reduce((low, place) => (place.offset < low.offset ? place : low));
+}
+
+function isLostConnection(error: unknown): boolean {
+  return error instanceof RedisSourceError && (error.code === "UNREACHABLE" || error.code === "INTERRUPTED");
 }

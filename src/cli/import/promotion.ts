@@ -1,141 +1,271 @@
-// The end of following: when all has arrived that the server has run, the cluster is on its own. Either its clients have stopped before,
-// or it is told to hold back their writes, which then wait for nobody in vain: they are answered by none.
+// The end of following: when all has arrived that the source has run, and a comparison finds no difference, the cluster takes writes.
+// Either the clients of the source have stopped before, or it is paused. Progress is read from the cluster's positions, so it makes no
+// difference whether another process feeds the cluster, or this one because no other does.
 
-import type { Timer } from "../../base/clock.ts";
 import { systemClock } from "../../node/system-clock.ts";
-import { askNode, type Unanswered } from "../ask-node.ts";
-import { sourceNetwork } from "../encryption.ts";
-import type { ReplyValue } from "../../resp/reply-parser.ts";
-import type { FedCluster } from "./fed-cluster.ts";
+import { pause } from "../pause.ts";
+import { compare } from "./comparison.ts";
+import type { FedShards } from "./fed-shards.ts";
 import { FollowError } from "./follow-error.ts";
-import { placeIn } from "./followed-position.ts";
-import { type RedisAddress, shownAddress } from "./redis-address.ts";
+import { placesIn, scannedPosition } from "./followed-position.ts";
+import { Follower } from "./follower.ts";
+import { type ImportSettings, Loader } from "./loader.ts";
+import { missingCommands } from "./missing-commands.ts";
+import { shownAddress } from "./redis-address.ts";
+import { RedisSourceError } from "./redis-source-error.ts";
 import type { StreamPlace } from "./replica-conversation.ts";
-
-/** If this process dies, the server goes on by itself. */
-const pauseMs = 10_000;
-const renewalMs = 2000;
-/** Afterwards, so that no late client writes where nobody looks any more. */
-const lastPauseMs = 24 * 3_600_000;
+import { SourceClient } from "./source-client.ts";
+import { layoutPollMs, type SourceLayout } from "./source-layout.ts";
+import { masterOf, noOffset, placeOf } from "./source-masters.ts";
+import { refuseSentinel, SourcePause } from "./source-pause.ts";
+import { unknownStreamId } from "./stream-start.ts";
 
 /** So little is on its way when it is time to hold back writes. */
-export const nearBytes = 256 * 1024;
-const lookMs = 50;
-/** What a server tells its replicas every ten seconds though nothing happens. */
-const pingBytes = 14;
+const nearBytes = 256 * 1024;
+const pollMs = 20;
 /** An import that has not got on for so long does not run. */
-const standstillMsMax = 3000;
+const stallMsMax = 3000;
+/** For the last `nearBytes`, while the source may be paused. */
+const catchUpMsMax = 20_000;
+/** A difference has to show so often: a node that answers INFO may be behind, and a key may be expiring. */
+const comparisonsMax = 3;
+const comparisonPauseMs = 100;
 
-export class Promotion {
-  readonly #source: RedisAddress;
-  readonly #pausesSource: boolean;
-  #renewal: Timer | null = null;
-  /** All before this offset has to arrive; null while it is not known. */
-  #target: number | null = null;
-  #reachedOffset = 0;
+export interface PromotionOptions extends ImportSettings {
+  readonly layout: SourceLayout;
+  /** Connects to the cluster; each result is an importer of its own. */
+  readonly connect: () => Promise<FedShards>;
+  readonly pausesSource: boolean;
+  /** What the comparison finds is only a warning. */
+  readonly isForced: boolean;
+}
 
-  constructor(source: RedisAddress, pausesSource: boolean) {
-    this.#source = source;
-    this.#pausesSource = pausesSource;
+/** Resolves when the cluster takes writes. Throws FollowError, RdbError or DiskError, and leaves the source unpaused then. */
+export async function promote(options: PromotionOptions): Promise<void> {
+  const promotion = new Promotion(options, await options.connect());
+  try {
+    await promotion.prepare();
+  } catch (error) {
+    await promotion.abandon();
+    if (!(error instanceof FollowError || error instanceof RedisSourceError)) throw error;
+    throw new FollowError(`${error.message.replace(/\.$/, "")}. The cluster was not promoted.`);
+  }
+  await promotion.finish();
+}
+
+class Promotion {
+  readonly #options: PromotionOptions;
+  readonly #target: FedShards;
+  #masters: readonly SourceClient[] = [];
+  #pause: SourcePause | null = null;
+  /** This process's own import, once it has one. */
+  #follower: Follower | null = null;
+  #failure: unknown = null;
+  /** The source refuses replicas. */
+  #isScanned = false;
+  /** The positions at the last poll, whether they have ever changed, and when. */
+  #seen: string | null = null;
+  #hasMoved = false;
+  #movedMs = 0;
+  #layoutCheckedMs = systemClock.monotonicMs();
+  /** Of each master, what the cluster is known to have. */
+  #reached: readonly StreamPlace[] = [];
+  #writesBefore: string | null = null;
+
+  constructor(options: PromotionOptions, target: FedShards) {
+    this.#options = options;
+    this.#target = target;
+  }
+
+  /** All that can be refused or undone. */
+  async prepare(): Promise<void> {
+    const { layout, pausesSource, say } = this.#options;
+    await this.#checkSource();
+    while (!(await this.#isNear())) await pause(pollMs);
+    if (pausesSource) {
+      // The load may have taken hours.
+      for (const master of this.#masters) await refuseSentinel(master, this.#options.isForced);
+      this.#pause = new SourcePause(this.#masters);
+      await this.#pause.hold();
+    }
+    if (this.#isScanned) {
+      if (pausesSource) say("Writes on the source are paused for the whole copy.");
+      await this.#target.begin();
+      await new Loader(this.#target, layout, this.#options).scan();
+    }
+    await this.#catchUp();
+    await this.#compare();
+    await this.#catchUp();
+    await this.#checkLayout();
+    await this.#pause?.confirm();
+    const positions = await this.#target.begin();
+    if (!this.#isScanned && !this.#hasReached(positions, this.#reached, 0))
+      throw new FollowError("the import has just begun to load all data again: try again");
+  }
+
+  async finish(): Promise<void> {
+    const { say } = this.#options;
+    await this.#target.end();
+    for (const line of this.#follower?.omissions ?? []) say(line);
+    if (this.#pause !== null) return say(await this.#pause.keep());
+    const writes = await this.#writeCounts();
+    if (writes !== null && this.#writesBefore !== null && writes !== this.#writesBefore)
+      say(
+        "WARNING: the source has changed since, and the cluster does not hear of it: do clients still write there?",
+      );
+  }
+
+  async abandon(): Promise<void> {
+    await this.#pause?.release();
+  }
+
+  /** Finds the masters, and refuses early what would be refused after the load. */
+  async #checkSource(): Promise<void> {
+    const { layout, pausesSource, isForced } = this.#options;
+    const masters = await Promise.all(layout.servers.map(masterOf));
+    this.#masters = masters.map(({ client }) => client);
+    const findings: string[] = [];
+    for (const { client, problem, isCutOff } of masters) {
+      if (problem !== null && pausesSource)
+        throw new FollowError(
+          `${problem}. Only the master can pause writes: follow it, or stop the clients and leave out --pause-source`,
+        );
+      if (problem !== null && isCutOff) findings.push(`${problem}, so writes may be missing`);
+      if (pausesSource) await refuseSentinel(client, isForced);
+    }
+    // Clients may read from a replica that was named, and write to its master.
+    const replicas = layout.servers.filter((server, at) => this.#masters[at]!.source !== server);
+    const servers = [...this.#masters, ...replicas.map((replica) => new SourceClient(replica))];
+    const missing = await missingCommands(servers).catch(asFinding);
+    this.#refuse(missing === null ? findings : [...findings, missing], "");
+  }
+
+  /** Whether the rest would arrive at once. An import that is behind has to show first that it runs. */
+  async #isNear(): Promise<boolean> {
+    const positions = await this.#poll();
+    if (this.#isScanned) return true;
+    const { layout } = this.#options;
+    if (positions.every((position) => placesIn(position ?? "", layout.name) !== null)) {
+      if (positions[0]?.startsWith(unknownStreamId)) throw noOffset(layout.servers[0]!);
+      const places = await Promise.all(this.#masters.map(placeOf));
+      if (this.#hasReached(positions, places, this.#hasMoved ? nearBytes : 0)) return true;
+    }
+    if (systemClock.monotonicMs() - this.#layoutCheckedMs > layoutPollMs) await this.#checkLayout();
+    await this.#feedIfNobodyDoes(positions);
+    return false;
+  }
+
+  /** Waits until the cluster has all that the source has now. */
+  async #catchUp(): Promise<void> {
+    this.#writesBefore = await this.#writeCounts();
+    if (this.#isScanned) return;
+    const places = await Promise.all(this.#masters.map(placeOf));
+    const startMs = systemClock.monotonicMs();
+    this.#movedMs = startMs;
+    for (
+      let positions = await this.#poll();
+      !this.#hasReached(positions, places, 0);
+      positions = await this.#poll()
+    ) {
+      if (this.#isScanned || systemClock.monotonicMs() - startMs > catchUpMsMax)
+        throw new FollowError(
+          `the last writes of the source have not arrived within ${catchUpMsMax / 1000} seconds`,
+        );
+      await this.#feedIfNobodyDoes(positions);
+      await pause(pollMs);
+    }
+    this.#reached = places;
+  }
+
+  /** The positions of the shards. Throws what has ended this process's own import. */
+  async #poll(): Promise<readonly (string | null)[]> {
+    if (this.#failure !== null) throw this.#failure;
+    const positions = await this.#target.positions();
+    if (positions.join() !== this.#seen) {
+      this.#hasMoved = this.#seen !== null;
+      this.#seen = positions.join();
+      this.#movedMs = systemClock.monotonicMs();
+    }
+    return positions;
+  }
+
+  async #feedIfNobodyDoes(positions: readonly (string | null)[]): Promise<void> {
+    const isUnfed = positions.some((position) => position === null || position === scannedPosition);
+    if (this.#follower !== null || (!isUnfed && systemClock.monotonicMs() - this.#movedMs < stallMsMax))
+      return;
+    this.#follower = new Follower(await this.#options.connect(), this.#options.layout, this.#options);
+    this.#follower.run().then(
+      () => (this.#isScanned = true),
+      (error: unknown) => (this.#failure = error),
+    );
+  }
+
+  /** Whether every shard lacks at most `slackBytes` of each master's stream up to `places`. */
+  #hasReached(
+    positions: readonly (string | null)[],
+    places: readonly StreamPlace[],
+    slackBytes: number,
+  ): boolean {
+    return positions.every((position) =>
+      placesIn(position ?? "", this.#options.layout.name)?.every(
+        ({ id, offset }, at) => id === places[at]?.id && places[at].offset - offset <= slackBytes,
+      ),
+    );
+  }
+
+  async #compare(): Promise<void> {
+    const { skipsUnsupported, say } = this.#options;
+    const catchUp = (): Promise<void> => this.#catchUp();
+    const sides = { masters: this.#masters, target: this.#target, isScanned: this.#isScanned };
+    for (let attempt = 1; ; attempt++) {
+      const result = await compare({ ...sides, skipsUnsupported, catchUp }).catch(asFinding);
+      if (typeof result === "string") return this.#refuse([result], "");
+      if (result.differences.length === 0) return say(`Source and cluster agree: ${result.summary}.`);
+      const hint =
+        this.#pause === null ? "If clients still write to the source, stop them or add --pause-source. " : "";
+      if (attempt === comparisonsMax) return this.#refuse(result.differences, hint);
+      await pause(comparisonPauseMs);
+    }
+  }
+
+  #refuse(findings: readonly string[], hint: string): void {
+    if (findings.length === 0) return;
+    if (!this.#options.isForced)
+      throw new FollowError(
+        `the comparison of source and cluster failed:\n  ${findings.join("\n  ")}\n${hint}--force promotes in spite of this`,
+      );
+    for (const finding of findings) this.#options.say(`WARNING: ${finding}`);
+  }
+
+  async #checkLayout(): Promise<void> {
+    const { layout } = this.#options;
+    const now = await layout.renewed();
+    this.#layoutCheckedMs = systemClock.monotonicMs();
+    if (now instanceof RedisSourceError) throw now;
+    if (!now.equals(layout))
+      throw new FollowError(
+        `the masters or slots of the cluster of ${shownAddress(layout.servers[0]!)} have changed: try again`,
+      );
   }
 
   /**
-   * Ends following while another import is at work, which has everything sooner than one that begins; false when none gets on, and
-   * somebody has to. Throws FollowError.
+   * The masters' counts of changes by clients; null when one does not tell. Unlike the offsets they stay the same with PING, PUBLISH and
+   * expiry.
    */
-  async endBeside(cluster: FedCluster): Promise<boolean> {
-    let seen: string | null = null;
-    let seenAtMs = 0;
-    for (;;) {
-      const position = await cluster.position();
-      if (position === null) return false;
-      const place = placeIn(position);
-      if (place !== null && (await this.#isReachedBy(place))) {
-        this.#reachedOffset = placeIn(await cluster.begin())?.offset ?? place.offset;
-        await cluster.end();
-        return true;
-      }
-      const nowMs = systemClock.monotonicMs();
-      if (position !== seen) seenAtMs = nowMs;
-      seen = position;
-      if (nowMs - seenAtMs > standstillMsMax) return false;
-      await new Promise<void>((resolve) => void systemClock.after(lookMs, resolve));
+  async #writeCounts(): Promise<string | null> {
+    try {
+      const infos = await Promise.all(this.#masters.map((master) => master.info("persistence")));
+      return infos.map((info) => info.get("rdb_changes_since_last_save")).join();
+    } catch (error) {
+      if (!(error instanceof RedisSourceError)) throw error;
+      return null;
     }
-  }
-
-  async #isReachedBy({ id, offset }: StreamPlace): Promise<boolean> {
-    const source = await this.#place();
-    return source.id === id && source.offset - offset < nearBytes && (await this.isReached(offset));
-  }
-
-  /** To be asked when little is on its way: whether all before `offset` is all there is. Throws FollowError. */
-  async isReached(offset: number): Promise<boolean> {
-    if (this.#target === null) {
-      if (this.#pausesSource) await this.#hold();
-      this.#target = (await this.#place()).offset;
-    }
-    this.#reachedOffset = offset;
-    return offset >= this.#target;
-  }
-
-  /** The cluster is on its own. Returns what is to be said of the server. */
-  async finish(): Promise<string> {
-    this.#renewal?.cancel();
-    const source = shownAddress(this.#source);
-    if (this.#pausesSource) {
-      await this.#pause(lastPauseMs);
-      return `${source} holds back writes for a day.`;
-    }
-    const lateBytes = (await this.#place()).offset - this.#reachedOffset;
-    if (lateBytes <= pingBytes) return "";
-    return `WARNING: ${source} has changed since, and the cluster does not hear of it: do clients still write there?`;
-  }
-
-  /** The cluster is not: the server goes on, by itself if it does not hear of it. */
-  async abandon(): Promise<void> {
-    if (this.#renewal === null) return;
-    this.#renewal.cancel();
-    await this.#send(["CLIENT", "UNPAUSE"]);
-  }
-
-  /** How far the server has come. */
-  async #place(): Promise<StreamPlace> {
-    const text = await this.#ask(["INFO", "replication"]);
-    const id = /^master_replid:([0-9a-f]{40})/m.exec(text)?.[1];
-    const offset = /^master_repl_offset:(\d+)/m.exec(text)?.[1];
-    if (id === undefined || offset === undefined) throw this.#failure("it does not say how far it has come");
-    return { id, offset: Number(offset) };
-  }
-
-  async #hold(): Promise<void> {
-    await this.#pause(pauseMs);
-    const renew = (): void => {
-      this.#renewal = systemClock.after(renewalMs, renew);
-      void this.#send(pauseCommand(pauseMs));
-    };
-    this.#renewal = systemClock.after(renewalMs, renew);
-  }
-
-  async #pause(milliseconds: number): Promise<void> {
-    await this.#ask(pauseCommand(milliseconds));
-  }
-
-  async #ask(args: readonly string[]): Promise<string> {
-    const answer = await this.#send(args);
-    if (answer.kind === "unreachable") throw this.#failure(answer.reason);
-    if (answer.kind === "error") throw this.#failure(`it refused ${args.join(" ")}: ${answer.text}`);
-    return answer.kind === "bulk" || answer.kind === "verbatim" ? answer.text : "";
-  }
-
-  #send(args: readonly string[]): Promise<ReplyValue | Unanswered> {
-    return askNode(this.#source.address, this.#source.login, args, sourceNetwork);
-  }
-
-  #failure(problem: string): FollowError {
-    return new FollowError(`${shownAddress(this.#source)}: ${problem}. The cluster was not promoted.`);
   }
 }
 
-function pauseCommand(milliseconds: number): readonly string[] {
-  return ["CLIENT", "PAUSE", String(milliseconds), "WRITE"];
+/** A command that the comparison needs is refused: that is a finding, which --force overrides. */
+function asFinding(error: unknown): string {
+  if (error instanceof RedisSourceError && error.code === "REFUSED")
+    return `cannot compare: ${error.message}`;
+  throw error;
 }

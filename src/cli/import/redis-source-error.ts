@@ -5,6 +5,8 @@ export type RedisSourceErrorCode =
   | "UNREACHABLE"
   /** It answered with an error. */
   | "REFUSED"
+  /** It refused both PSYNC and SYNC, and will do so again. */
+  | "NO_REPLICATION"
   /** What answered is no Redis, or none that we know. */
   | "NO_REDIS"
   /** The connection ended, or nothing came for too long, before all was there. */
@@ -23,14 +25,14 @@ export class RedisSourceError extends Error {
   }
 }
 
-const ownerAdvice =
-  "It does not hand out its data, as many hosted services do not: let it make a backup, and import that RDB file.";
+/** Refusals that pass: the server loads its data, runs a script, cannot fork, or is a replica without its master. */
+export const passingRefusal = /\b(BGSAVE|BUSY|LOADING|MASTERDOWN|NOMASTERLINK)\b/;
 
 /** By the first word of Redis' error. */
 const advice: Readonly<Record<string, string>> = {
   NOAUTH: "Give a password: redis://:password@host:port, or redis://user:password@host:port.",
   WRONGPASS: "The user or the password is wrong.",
-  NOPERM: "The user needs the right to copy all data: ACL SETUSER name +psync +replconf +ping.",
+  NOPERM: "See docs/backup.md for the permissions that the user needs.",
   LOADING: "It is still reading its own data: try again when it is ready.",
   MASTERDOWN: "It is a replica that has lost its master: import from the master.",
   NOMASTERLINK: "It is a replica that has lost its master: import from the master.",
@@ -39,10 +41,14 @@ const advice: Readonly<Record<string, string>> = {
 /** The error for a server that answered `command` with the error `text`, without its dash. */
 export function refusal(command: string, text: string): RedisSourceError {
   const word = /^-?([A-Z]+)/.exec(text)?.[1] ?? "";
-  const isUnknown = /^ERR unknown command/i.test(text);
-  const hint = isUnknown ? ownerAdvice : advice[word];
+  const hint = advice[word];
   const sentence = `it refused ${command}: ${text.trim().replace(/\.$/, "")}`;
   return new RedisSourceError("REFUSED", hint === undefined ? sentence : `${sentence}. ${hint}`);
+}
+
+/** The error for a server that answered SYNC with the error `text`, after it had refused PSYNC. */
+export function noReplication(text: string): RedisSourceError {
+  return new RedisSourceError("NO_REPLICATION", `it refused PSYNC and SYNC: ${text.trim()}`);
 }
 
 /** The error for an answer that no Redis gives. */

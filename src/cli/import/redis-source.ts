@@ -6,7 +6,6 @@ import { formatAddress } from "../../config/parse-value.ts";
 import type { Connection, Network } from "../../peer/connection.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import { RedisSourceError } from "./redis-source-error.ts";
-import { encodeRequest } from "../../resp/request-encoder.ts";
 import { type CommandReader, ReplicaConversation } from "./replica-conversation.ts";
 
 export interface Download {
@@ -22,8 +21,8 @@ export interface Download {
 
 /** A connection to a server that is followed. */
 export interface SourceLink {
-  /** Sends a command that has no answer. */
-  tell(args: readonly string[]): void;
+  /** Tells the server that all before `offset` has arrived. */
+  acknowledge(offset: number): void;
   /** `ended` is not called any more. */
   close(): void;
 }
@@ -90,8 +89,8 @@ class RunningDownload implements SourceLink {
     });
   }
 
-  tell(args: readonly string[]): void {
-    this.#send(encodeRequest(args));
+  acknowledge(offset: number): void {
+    this.#conversation.acknowledge(offset);
   }
 
   close(): void {

@@ -7,12 +7,12 @@
 //   PSYNC ? -1                empty lines while it prepares its data, then +FULLRESYNC and
 //                               $length    and the RDB file, when it was on disk, or
 //                               $EOF:mark  the RDB file, and the mark once more, when it is made on the way
-//   SYNC, without PSYNC       the same without +FULLRESYNC
+//   SYNC, if PSYNC is refused the same without +FULLRESYNC
 //   PSYNC id offset           +CONTINUE, with the commands from there on, when it still has them
 
 import type { Credentials } from "../../peer/hello.ts";
 import { encodeRequest } from "../../resp/request-encoder.ts";
-import { refusal, strangeAnswer } from "./redis-source-error.ts";
+import { noReplication, passingRefusal, refusal, strangeAnswer } from "./redis-source-error.ts";
 import { MarkedPayload, type Payload, SizedPayload } from "./replica-payload.ts";
 
 /** How far a server's commands were received: the bytes before `offset` of the history `id`. */
@@ -25,8 +25,11 @@ export interface StreamPlace {
 export interface CommandReader {
   /** Where to go on; null for all data. */
   readonly from: StreamPlace | null;
-  /** The server's answer: the commands go on behind `place`. With `isWhole` an RDB file comes first, with the data up to there. */
-  begin(place: StreamPlace, isWhole: boolean): void;
+  /**
+   * The server's answer: the commands go on behind `place`. With `isWhole` an RDB file comes first, with the data up to there. After
+   * SYNC `place` is null: only the file tells it.
+   */
+  begin(place: StreamPlace | null, isWhole: boolean): void;
   /** From now on there are commands, or there will be when the server was told what has arrived. */
   ready(): void;
   /** The next bytes of the commands, valid during the call. */
@@ -41,6 +44,7 @@ export interface ConversationUser {
 
 const lineBytesMax = 64 * 1024;
 
+/** The replica's side of one connection. */
 export class ReplicaConversation {
   readonly #user: ConversationUser;
   readonly #commands: (readonly string[])[];
@@ -50,6 +54,7 @@ export class ReplicaConversation {
   #payload: Payload | null = null;
   readonly #reader: CommandReader | null;
   #hasCommands = false;
+  #takesAcks = false;
 
   constructor(login: Credentials | null, user: ConversationUser, reader: CommandReader | null = null) {
     this.#user = user;
@@ -76,6 +81,12 @@ export class ReplicaConversation {
   /** Size of the RDB file in bytes; null while it is not known. */
   get totalBytes(): number | null {
     return this.#payload?.totalBytes ?? null;
+  }
+
+  /** Tells the server that all before `offset` has arrived. */
+  acknowledge(offset: number): void {
+    // Redis drops a replica whose command it has to refuse. An empty line shows that the replica is alive, too.
+    this.#user.send(this.#takesAcks ? encodeRequest(["REPLCONF", "ACK", String(offset)]) : Buffer.from("\n"));
   }
 
   /** To be called once, when the connection is there. */
@@ -108,18 +119,30 @@ export class ReplicaConversation {
     const asked = this.#asked;
     const isSync = asked === "PSYNC" || asked === "SYNC";
     if (line.startsWith("-")) {
-      if (asked === "PSYNC" && /^-ERR unknown command/i.test(line)) this.#commands.push(["SYNC"]);
-      else if (asked !== "REPLCONF") throw refusal(asked, line.slice(1));
-      this.#sendNext();
+      this.#takeError(line.slice(1));
     } else if (isSync && this.#reader !== null && this.#takePlace(line, this.#reader)) {
       return;
     } else if (isSync && line.startsWith("$")) {
       this.#payload = this.#payloadOf(line);
+      if (asked === "SYNC") this.#reader?.begin(null, true);
     } else if (isSync ? !line.startsWith("+FULLRESYNC") : !line.startsWith("+")) {
       throw strangeAnswer(asked, line);
     } else if (!isSync) {
+      if (asked === "REPLCONF") this.#takesAcks = true;
       this.#sendNext();
+    } else if (this.#reader !== null) {
+      throw strangeAnswer(asked, line);
     }
+  }
+
+  #takeError(text: string): void {
+    const asked = this.#asked;
+    const isForbidden = !passingRefusal.test(text) && !text.startsWith("NOAUTH");
+    const isOptional = asked === "REPLCONF" || (asked === "PING" && text.startsWith("NOPERM"));
+    if (asked === "SYNC" && isForbidden) throw noReplication(text);
+    if (asked === "PSYNC" && isForbidden) this.#commands.push(["SYNC"]);
+    else if (!isOptional) throw refusal(asked, text);
+    this.#sendNext();
   }
 
   /** False for a line that does not tell where the commands begin. */
@@ -155,6 +178,6 @@ export class ReplicaConversation {
 }
 
 /** Redis 5 has passwords but no users. */
-function authCommand({ user, password }: Credentials): readonly string[] {
+export function authCommand({ user, password }: Credentials): readonly string[] {
   return user === "default" ? ["AUTH", password] : ["AUTH", user, password];
 }

@@ -1,11 +1,9 @@
 // Takes the data of a running Redis or Valkey, as one of its replicas. Of a Redis Cluster each master has the keys of its own slots, so
-// all are asked, one after the other.
+// all are asked, one after the other. A server that refuses replicas is copied key by key.
 
-import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { systemClock } from "../../node/system-clock.ts";
-import type { Credentials } from "../../peer/hello.ts";
 import { clusterView, isOneOfMany } from "./cluster-view.ts";
 import { sourceNetwork } from "../encryption.ts";
 import type { Progress } from "../progress.ts";
@@ -13,6 +11,7 @@ import { DataImport, type Imported } from "./rdb-import.ts";
 import { downloadRdb } from "./redis-source.ts";
 import { type RedisAddress, shownAddress } from "./redis-address.ts";
 import { RedisSourceError } from "./redis-source-error.ts";
+import { scannedRecords, scanWarning } from "./scanned-records.ts";
 
 /** Takes all data at `source`, or those of the cluster that it belongs to. Throws RedisSourceError or RdbError. */
 export async function importServer(source: RedisAddress, progress: Progress): Promise<Imported> {
@@ -20,7 +19,7 @@ export async function importServer(source: RedisAddress, progress: Progress): Pr
   const data = new DataImport(database);
   const isCluster = await isOneOfMany(address, login);
   if (isCluster === true) await importCluster(data, source, progress);
-  else await download({ data, address, login, progress });
+  else await download({ data, source, progress });
   if (isCluster === null)
     data.findings.push(
       "WARNING: this user may not ask for INFO: if the server is a node of a Redis Cluster, the keys of the others are missing",
@@ -28,15 +27,12 @@ export async function importServer(source: RedisAddress, progress: Progress): Pr
   return data.finish(shownAddress(source));
 }
 
-async function importCluster(
-  data: DataImport,
-  { address, login }: RedisAddress,
-  progress: Progress,
-): Promise<void> {
+async function importCluster(data: DataImport, source: RedisAddress, progress: Progress): Promise<void> {
+  const { address, login } = source;
   const view = await clusterView(address, login);
   for (const master of view.masters) {
-    data.running.begin({ isWanted: (key) => view.owners[keySlot(key)] === master });
-    await download({ data, address: master.address, login, progress });
+    const isWanted = (key: string): boolean => view.owners[keySlot(key)] === master;
+    await download({ data, source: { ...source, address: master.address }, isWanted, progress });
   }
   if ((await clusterView(address, login)).text !== view.text)
     throw new RedisSourceError(
@@ -53,13 +49,16 @@ async function importCluster(
 
 interface MasterDownload {
   readonly data: DataImport;
-  readonly address: Address;
-  readonly login: Credentials | null;
+  readonly source: RedisAddress;
+  /** Whether a key is to be taken; left out for all. */
+  readonly isWanted?: (key: string) => boolean;
   readonly progress: Progress;
 }
 
-async function download({ data, address, login, progress }: MasterDownload): Promise<void> {
+async function download({ data, source, isWanted, progress }: MasterDownload): Promise<void> {
+  const { address, login } = source;
   try {
+    data.running.begin(isWanted === undefined ? {} : { isWanted });
     await downloadRdb({
       network: sourceNetwork,
       clock: systemClock,
@@ -69,6 +68,12 @@ async function download({ data, address, login, progress }: MasterDownload): Pro
       progress: (received, total) => progress.show(received, total),
     });
     data.running.finish();
+  } catch (error) {
+    if (!(error instanceof RedisSourceError) || error.code !== "NO_REPLICATION") throw error;
+    const warn = (line: string): void => void data.findings.push(line);
+    warn(scanWarning(source));
+    for await (const records of scannedRecords(source, progress, warn))
+      for (const record of records) data.running.put(record);
   } finally {
     progress.clear();
   }

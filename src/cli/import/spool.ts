@@ -16,6 +16,7 @@ export class Spool {
   readonly #file: DiskFile;
   #readBytes = 0;
   #freedBytes = 0;
+  #isClosed = false;
 
   constructor() {
     const disk = new SystemDisk();
@@ -49,7 +50,9 @@ export class Spool {
     return bytes;
   }
 
+  /** May be called again. */
   close(): void {
-    this.#file.close();
+    if (!this.#isClosed) this.#file.close();
+    this.#isClosed = true;
   }
 }

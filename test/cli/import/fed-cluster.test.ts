@@ -15,6 +15,7 @@ function start(before: (args: readonly string[], run: () => string) => string | 
   const data = new CommandHarness();
   const node = new FakeNode((args) => {
     if (args[0] === "INFO") return `$${info.length}\r\n${info}\r\n`;
+    if (args[0] === "HELLO") return "*0\r\n";
     const run = (): string => {
       const reply = data.runArgs([args[0]!.toLowerCase(), ...args.slice(1)]);
       if (reply.startsWith("(error)")) return `-${reply.slice(8)}\r\n`;

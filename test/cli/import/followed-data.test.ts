@@ -69,7 +69,7 @@ describe("FollowedFile", () => {
       { dbIndex: 0, args: ["FUNCTION", "LOAD", library] },
       { dbIndex: 2, args: ["SET", "a", "v"] },
       { dbIndex: 2, args: ["SET", "b", "w", "PXAT", "7"] },
-      { dbIndex: 2, args: ["RESTORE", "c", "7", expect.anything(), "ABSTTL"] },
+      { dbIndex: 2, args: ["RESTORE", "c", "7", expect.anything(), "ABSTTL", "REPLACE"] },
     ]);
     expect([file.keyCount, file.leftOut]).toEqual([3, ""]);
   });

@@ -62,8 +62,8 @@ describe("ReplicaConversation", () => {
     expect(outcomeOf(half)).toMatchObject({ isComplete: false });
   });
 
-  test("asks with SYNC a server that has no PSYNC", () => {
-    const answers = [...untilSync, "-ERR unknown command 'PSYNC'\r\n", "$2\r\nhi"];
+  test.each(["ERR unknown command", "NOPERM", "ERR not allowed"])("asks with SYNC after %s", (error) => {
+    const answers = [...untilSync, `-${error} 'PSYNC'\r\n`, "$2\r\nhi"];
     expect(outcomeOf(answers)).toMatchObject({ sent: [...sync, "SYNC"], file: "hi", isComplete: true });
   });
 
@@ -133,8 +133,8 @@ describe("ReplicaConversation", () => {
       [...untilSync, "-NOMASTERLINK Can't SYNC\r\n"],
       "it refused PSYNC: NOMASTERLINK Can't SYNC. It is a replica",
     ],
-    [[...untilSync, "-NOPERM this user has no permissions\r\n"], "+psync +replconf +ping"],
-    [[...untilSync, "-ERR unknown command\r\n-ERR unknown command\r\n"], "import that RDB file"],
+    [[...untilSync, "-NOPERM no psync\r\n-NOPERM no sync\r\n"], "it refused PSYNC and SYNC: NOPERM no sync"],
+    [[...untilSync, "-ERR unknown command\r\n-LOADING\r\n"], "it refused SYNC: LOADING"],
     [["HTTP/1.1 400 Bad Request\r\n"], "it answered PING with 'HTTP/1.1 400 Bad Request'"],
     [[...untilSync, "+CONTINUE\r\n"], "it answered PSYNC with '+CONTINUE'"],
     [[...untilSync, "+FULLRESYNC id 1\r\n$-1\r\n"], "it answered PSYNC with '$-1'"],

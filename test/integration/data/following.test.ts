@@ -3,46 +3,24 @@
 //     FOLLOWED_SECONDS=60 bun test test/integration/data/following.test.ts
 
 import { expect } from "bun:test";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { realServers } from "../../differential/targets/real-servers.ts";
-import { RedisServer, redisServerPath } from "../../differential/targets/redis-server.ts";
+import { redisServerPath } from "../../differential/targets/redis-server.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { contentsOf, writeSamples } from "../../support/contents.ts";
 import { CuttingProxy } from "../../support/cutting-proxy.ts";
-import { vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { follow, saysFollowing, startRedis } from "../../support/live-import.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
-import { type Place, scenario } from "../../support/scenario.ts";
+import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 const seconds = Number(process.env["FOLLOWED_SECONDS"] ?? 2);
 const writesPerSecond = 800;
 const burstMs = 25;
-
-async function startRedis(place: Place, more: readonly string[] = []): Promise<number> {
-  const [port = 0] = freePorts(1);
-  const options = ["--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", ...more];
-  const server = await RedisServer.start({
-    args: ["--port", String(port), "--bind", "127.0.0.1", ...options],
-  });
-  place.atEnd(() => server.stop());
-  return port;
-}
-
-/** `vlot import --follow` as a process of its own; what it says is in `name`.log. */
-function follow(place: Place, name: string, args: readonly string[]): Bun.Subprocess {
-  const output = Bun.file(join(place.folder, `${name}.log`));
-  const command = [vlotExecutable(), "import", "--follow", ...args];
-  return place.adopt(Bun.spawn(command, { stdin: "ignore", stdout: output, stderr: output }));
-}
-
-const saysFollowing = (place: Place, name: string) => (): boolean =>
-  readFileSync(join(place.folder, `${name}.log`), "utf8").includes("Following redis");
 
 /** What clients do with sessions, counters, queues and rankings; each burst ends in the database in which it began. */
 function burst(random: SeededRandom, at: number): string[][] {

@@ -136,7 +136,7 @@ export class ClusterMember {
       commitIndex: () => this.raft.commitIndex,
       mayTell: () => this.level >= explainedWaitsLevel,
     });
-    this.copyWaits = new CopyWaits(this.raft, clock, () => this.replica.settle());
+    this.copyWaits = new CopyWaits(this.raft, clock);
     this.checkpoint = new IdleCheckpoint({ ...options, raft: this.raft });
     this.unheard = this.#newUnheardAnswers();
     this.#blocked = new BlockedRequests(clock, this.unheard);

@@ -17,7 +17,6 @@ import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
 import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
 import type { ProxyTargetOptions } from "./followers/proxy-target.ts";
 import type { Advertised } from "./membership/relocation.ts";
-import type { SparingOptions } from "./requests/sparing.ts";
 import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 /** The other shards that were started together with this one, each with a node beside this one. */
@@ -27,7 +26,7 @@ export interface Siblings {
   readonly running: (own: Address) => readonly Address[];
 }
 
-export interface ClusterMemberOptions extends Pick<SparingOptions, "areTogether"> {
+export interface ClusterMemberOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -29,14 +29,7 @@ import { type MessageFault, termMax } from "./message-fault.ts";
 import type { RaftOptions, RaftTuning } from "./options.ts";
 import { assertTuning, leaderLostSpreadMs } from "./options.ts";
 import type { PeerStatus } from "./peers.ts";
-import {
-  advanceCommitIndex,
-  announceCommit,
-  beat,
-  replicate,
-  sendSpared,
-  tickLeader,
-} from "./replication.ts";
+import { advanceCommitIndex, announceCommit, beat, replicate, tickLeader } from "./replication.ts";
 import { appendAsLeader, appendMembership } from "./roles.ts";
 import { RaftState } from "./state.ts";
 import { stepMessage } from "./step.ts";
@@ -201,8 +194,6 @@ export class Raft {
   requestReadFor(from: NodeId, term: Term, nowMs: number, byLease = false): number | null {
     const state = this.#state;
     if (!state.hasCommittedInTerm || term > state.currentTerm) return null;
-    // It cannot answer before it has what is committed here.
-    sendSpared(state);
     if (term === state.currentTerm && state.peers.isMajorityWith(from)) return 0;
     return byLease ? this.requestLeasedRead(nowMs) : this.requestRead(nowMs);
   }
@@ -305,26 +296,9 @@ export class Raft {
     if (this.#state.role === "leader") announceCommit(this.#state);
   }
 
-  /**
-   * Whether entries are sent to no more followers than make a majority with this leader, the quickest, until `sendSpared`. That is to follow
-   * soon: it is for the others, and for entries that those quickest do not acknowledge.
-   */
-  spareFollowers(isSparing: boolean): void {
-    this.#state.isSparing = isSparing;
-  }
-
   /** When the leader was last heard, on the monotonic clock; -Infinity for never. */
   get leaderHeardMs(): number {
     return this.#state.leaderHeardMs;
-  }
-
-  get sparesFollowers(): boolean {
-    return this.#state.isSparing;
-  }
-
-  /** All followers are to get what they lack. */
-  sendSpared(): void {
-    sendSpared(this.#state);
   }
 
   /** Milliseconds between two heartbeats of this node, if it leads. */

@@ -3,7 +3,6 @@
 //
 // Appends are pipelined: they follow each other without waiting for answers, in a window per follower (see progress.ts).
 // They are built when the node asks for its next Ready, so that all that was proposed in one turn travels together.
-// A node may have its leader spare followers: then only the quickest get entries at once, as many as a majority takes.
 // Heartbeats carry no entries and refer to the entry that the follower is known to have, so they always match; they may
 // take another connection and overtake the entries, and a leader busy with a slow follower still proves that it is alive.
 // A follower that needs what is compacted away gets a snapshot. Its bytes are the node's business: the core names it.
@@ -76,24 +75,8 @@ function forgetDeparted(state: RaftState): void {
  * the next tick. One that has yet to acknowledge them learns it as soon as it has.
  */
 export function announceCommit(state: RaftState): void {
-  sendSpared(state);
   state.announcedIndex = state.commitIndex;
   for (const progress of state.peers.all) tellCommit(state, progress, state.announcedIndex);
-}
-
-/** Has all followers get what they lack, also when that is lost on its way, until some are to be spared again. */
-export function sendSpared(state: RaftState): void {
-  if (!state.isSparing) return;
-  state.isSparing = false;
-  state.isRestDue = true;
-  state.replicationDue = true;
-}
-
-/** Whether a follower gets its entries later, as a majority has them without it. */
-function isSpared(state: RaftState, progress: Progress): boolean {
-  if (!state.isSparing || state.isRestDue || state.isMembershipPending) return false;
-  if (!progress.voting || progress.state !== "replicate") return false;
-  return !state.peers.isAmongQuickest(progress, state.peers.askedForRead(false));
 }
 
 /** Sends whatever the windows allow, and proof requests for a read round that nothing else carries. */
@@ -104,11 +87,10 @@ export function replicate(state: RaftState): void {
   const askedCount = isRoundPending ? peers.askedForRead(reads.asksAll) : 0;
   for (let i = 0; i < peers.all.length; i++) {
     const progress = peers.all[i] as Progress;
-    if (!isSpared(state, progress)) sendEntries(state, progress);
+    sendEntries(state, progress);
     if (isRoundPending && progress.roundSent < reads.round && peers.isAmongQuickest(progress, askedCount))
       sendHeartbeat(state, progress);
   }
-  state.isRestDue = false;
   reads.close();
 }
 

@@ -81,8 +81,6 @@ function forgetCampaignAndLeadership(state: RaftState): void {
   state.uncommitted.reset(state.log.lastIndex);
   state.transferTarget = noNode;
   state.announcedIndex = 0;
-  state.isSparing = false;
-  state.isRestDue = false;
   state.replicationDue = false;
 }
 

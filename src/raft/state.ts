@@ -106,10 +106,6 @@ export class RaftState {
   transferDeadlineMs = 0;
   /** Before this a full leader asks nobody (again) to take over. */
   handOverDueMs = 0;
-  /** Entries go at once to no more followers than a majority takes. */
-  isSparing = false;
-  /** The next time all followers get what they lack nevertheless. */
-  isRestDue = false;
   /** There may be something to send to followers. */
   replicationDue = false;
 

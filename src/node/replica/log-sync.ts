@@ -1,8 +1,7 @@
 // When the log is put on disk, and how the core hears of it. One sync at a time: what arrives meanwhile forms the next entry
 // (group commit). A leader syncs in the background. So does a follower, which applies the entries before meanwhile: 12 % more SETs a
 // second with 50 clients, 10 to 30 % with a pipeline of 16. But a small entry it syncs on the loop, for that is sooner done (0.18 ms
-// against 0.22 ms through the thread pool, 10 % more SETs a second with one client). A leader that spares followers (requests/sparing.ts)
-// does the same with the entries of few clients, which are answered a tenth sooner; with 20 clients it would serve a tenth less.
+// against 0.22 ms through the thread pool, 10 % more SETs a second with one client).
 // Nobody syncs on the loop while the disk is slow: the node has to answer heartbeats meanwhile.
 
 import type { Clock } from "../../base/clock.ts";
@@ -42,9 +41,6 @@ const unsyncedBytesMax = 8 * 1024 * 1024;
 const slowBytesPerMs = 50_000;
 /** More than this a follower puts on disk in the background too. */
 const syncedAtOnceBytesMax = 4096;
-/** More than this a leader that spares followers does, and everything while syncs take longer. */
-const syncedByLeaderBytesMax = 1024;
-const quickSyncMs = 1;
 
 /** The syncs of one replica's log; see the file's header. */
 export class LogSync {
@@ -131,8 +127,7 @@ export class LogSync {
   #isSyncedAtOnce(sizeBytes: number): boolean {
     const { log, raft } = this.#options;
     if (log.isNaming || this.isSlow) return false;
-    if (raft.role !== "leader") return sizeBytes <= syncedAtOnceBytesMax;
-    return raft.sparesFollowers && sizeBytes <= syncedByLeaderBytesMax && this.#lastMs < quickSyncMs;
+    return raft.role !== "leader" && sizeBytes <= syncedAtOnceBytesMax;
   }
 
   /** Syncs on the loop, and tells the core until it has nothing left to store. */

@@ -97,7 +97,7 @@ export class Proposer {
       // Nor what came after it: each requester's writes keep their order.
       return takeBackWrites([...requests, ...intake.takeAll()]);
     }
-    groupCommit.proposed(proposed.index, record?.length ?? 0);
+    groupCommit.proposed(proposed.index);
     this.#proposals.push(new Proposal(proposed.index, proposed.term, requests));
     handleReady();
   }

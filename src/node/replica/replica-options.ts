@@ -8,14 +8,13 @@ import type { LogIndex, Message } from "../../raft/types.ts";
 import type { HardStateFile } from "../../storage/notes/hard-state.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
-import type { SparingOptions } from "../requests/sparing.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
 import type { ApplyGuard } from "./apply-guard.ts";
 import type { LogRoom } from "./log-room.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
 
-export interface ReplicaOptions extends Pick<SparingOptions, "areTogether"> {
+export interface ReplicaOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;

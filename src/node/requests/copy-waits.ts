@@ -18,14 +18,11 @@ interface CopyWait {
 export class CopyWaits {
   readonly #raft: Raft;
   readonly #clock: Clock;
-  readonly #wake: () => void;
   #waits: CopyWait[] = [];
 
-  /** `wake` has the messages of `raft` leave. */
-  constructor(raft: Raft, clock: Clock, wake: () => void) {
+  constructor(raft: Raft, clock: Clock) {
     this.#raft = raft;
     this.#clock = clock;
-    this.#wake = wake;
   }
 
   /** Clients that wait. */
@@ -41,9 +38,6 @@ export class CopyWaits {
     const untilMs = patienceMs === 0 ? Infinity : this.#clock.monotonicMs() + patienceMs;
     this.#waits.push({ who, wanted, index: this.#raft.commitIndex, untilMs, done });
     this.check();
-    if (this.#waits.length === 0) return;
-    this.#raft.sendSpared();
-    this.#clock.endOfTurn(this.#wake);
   }
 
   /** Answers those for whom there are enough copies, or no time is left. To be called when another node was heard, and now and then. */

@@ -14,7 +14,6 @@ import type { Clock, Timer } from "../../base/clock.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Requester } from "./request.ts";
-import { Sparing, type SparingOptions } from "./sparing.ts";
 import type { WriteTrace } from "./write-trace.ts";
 
 /** Bytes of a batch that are proposed at once, whatever is under way. */
@@ -30,11 +29,11 @@ const lookAgainMs = 1;
 const trialPauseMin = 4;
 const trialPauseMax = 256;
 
-export interface GroupCommitOptions extends Pick<SparingOptions, "areTogether"> {
+export interface GroupCommitOptions {
   readonly clock: Clock;
-  readonly raft: Pick<Raft, "canServe" | "commitIndex" | "isTransferring"> & SparingOptions["raft"];
+  readonly raft: Pick<Raft, "canServe" | "commitIndex" | "isTransferring">;
   /** As in replica/log-sync.ts. */
-  readonly sync: { readonly isUnderWay: boolean; readonly isSlow: boolean; readonly mayFallBehind: boolean };
+  readonly sync: { readonly isUnderWay: boolean; readonly mayFallBehind: boolean };
   /** Asks for a turn, in which `mayPropose` is asked again. */
   readonly wake: () => void;
   readonly trace?: WriteTrace;
@@ -42,7 +41,6 @@ export interface GroupCommitOptions extends Pick<SparingOptions, "areTogether"> 
 
 export class GroupCommit {
   readonly #options: GroupCommitOptions;
-  readonly #sparing: Sparing;
   /** The newest entry with a batch, and whether its requesters have their answers. */
   #proposedIndex: LogIndex = 0;
   #isAnswered = true;
@@ -68,7 +66,6 @@ export class GroupCommit {
 
   constructor(options: GroupCommitOptions) {
     this.#options = options;
-    this.#sparing = new Sparing(options);
   }
 
   /** A write of `requester` has come in. */
@@ -118,13 +115,10 @@ export class GroupCommit {
   }
 
   /** The batch has become the entry at `index`, and is about to leave. */
-  proposed(index: LogIndex, sizeBytes: number): void {
-    const { clock, raft, sync, trace } = this.#options;
+  proposed(index: LogIndex): void {
+    const { clock, trace } = this.#options;
     trace?.longWaits.proposed(index);
     if (trace?.isOn === true) trace.proposed(index);
-    this.#sparing.proposed(index, sizeBytes);
-    // Without this node's disk a majority needs every follower that it can get.
-    if (sync.isSlow) raft.sendSpared();
     this.#proposedIndex = index;
     this.#proposedMs = clock.monotonicMs();
     this.#isAnswered = false;
@@ -142,7 +136,6 @@ export class GroupCommit {
     this.#isAnswered = true;
     const { trace } = this.#options;
     if (trace?.isOn === true) trace.mark("replied", index);
-    this.#sparing.answered(index);
     this.#sinceMs = this.#options.clock.monotonicMs();
     this.#answeredIndex = this.#proposedIndex;
     this.#commitMs = this.#sinceMs - this.#proposedMs;

@@ -108,7 +108,7 @@ export class WriteTrace {
       const isRequest = message.kind === "AppendEntries" && message.lastEntryIndex > message.prevLogIndex;
       if (isRequest) this.mark("written", message.lastEntryIndex);
       send(message);
-      // The first counts: a follower that is spared or behind gets its entries when they have long been answered.
+      // The first counts: a follower that is behind gets its entries when they have long been answered.
       if (isRequest) this.mark("sent", message.lastEntryIndex);
       else if (message.kind === "AppendEntriesResponse" && message.success)
         this.mark("answered", message.matchIndex);

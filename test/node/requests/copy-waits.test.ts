@@ -1,4 +1,4 @@
-// WAIT on three nodes of the simulated world, some of whose leaders spare a follower.
+// WAIT on three nodes of the simulated world.
 
 import { expect, test } from "bun:test";
 import { median } from "../../bench/parts/statistics.ts";

@@ -12,9 +12,6 @@ class Leader {
     canServe: true,
     isTransferring: false,
     commitIndex: 0,
-    membership: { members: [], usedIds: [] },
-    spareFollowers: () => undefined,
-    sendSpared: () => undefined,
   };
   readonly sync = { isUnderWay: false };
   readonly clients = Array.from({ length: 10 }, () => new RecordingRequester());
@@ -37,7 +34,7 @@ class Leader {
 
   propose(): void {
     expect(this.mayPropose).toBe(true);
-    this.groupCommit.proposed(++this.lastIndex, 100);
+    this.groupCommit.proposed(++this.lastIndex);
   }
 
   commit(): void {

@@ -131,8 +131,6 @@ export class VirtualProcess implements Station {
       commands,
       featureLevel: options.featureLevel,
       siblings: options.siblings && siblingsAt(options.siblings),
-      // Whether it spares followers when it leads.
-      areTogether: ({ members }) => members.length > 2 && options.seed % 3 === 0,
       snapshotWorker: this.snapshotWorker,
       clientsPossible: Number.POSITIVE_INFINITY,
       memory: virtualMemory,

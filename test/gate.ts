@@ -7,12 +7,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { leftOut, otherPrograms, releasesLeftOut } from "./comparisons.ts";
 import { runStages, type Stage } from "./stages.ts";
+import { upgradesLeftOut } from "./support/history.ts";
 import { countTests, type TestCount } from "./test-report.ts";
 
 const root = join(import.meta.dir, "..");
 const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
 
-/** Tests that ask how long something takes have the machine to themselves. */
+/** Tests in which busy nodes must keep their leader have the machine to themselves. */
 const timed = "test/integration/timed/*.test.ts";
 
 /** Tests that run whole nodes in this process, under virtual time. */
@@ -63,7 +64,7 @@ const stages: readonly Stage[] = [
           "--parallel=3",
           "--no-isolate",
           patience,
-          `--path-ignore-patterns=test/{integration,${simulated.join(",")}}/**`,
+          `--path-ignore-patterns=test/{integration,bench/timed,${simulated.join(",")}}/**`,
         ],
         withinRunner,
       ),
@@ -95,7 +96,7 @@ const stages: readonly Stage[] = [
 const isWell = runStages(stages, {
   print: (line) => console.log(line),
   nowMs: () => Bun.nanoseconds() / 1e6,
-  leftOut: [...leftOut(otherPrograms), ...releasesLeftOut()],
+  leftOut: [...leftOut(otherPrograms), ...releasesLeftOut(), ...upgradesLeftOut()],
 });
 for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });
 process.exit(isWell ? 0 : 1);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { matchesGlob } from "../../src/base/glob.ts";
+import { expectTimeBelow } from "../support/time-limits.ts";
 
 const matching: readonly [pattern: string, text: string][] = [
   ["*", "anything"],
@@ -59,7 +60,7 @@ describe("matchesGlob()", () => {
   test("takes at most text times pattern steps for a pattern of many stars", () => {
     const startedMs = performance.now();
     expect(matchesGlob(`${"a*".repeat(500)}b`, "a".repeat(5000))).toBe(false);
-    expect(performance.now() - startedMs).toBeLessThan(1000);
+    expectTimeBelow(performance.now() - startedMs, 1000);
   });
 
   test("gives up when it reaches a 1001st star", () => {

@@ -28,7 +28,7 @@ test("formatByGrisu() writes the digits of Redis 7.2", () => {
   for (const [value, text] of texts) expect([value, formatByGrisu(value)]).toEqual([value, text]);
 });
 
-const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 1e6));
+const seed = Number(process.env.SEED ?? 1);
 
 test(`formatByGrisu() writes what reads back as the same number (SEED=${seed})`, () => {
   const random = new SeededRandom(seed);

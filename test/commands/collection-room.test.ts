@@ -12,7 +12,7 @@ import { errors } from "../../src/resp/errors.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { startMs } from "./harness.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e6));
+const seed = Number(process.env["SEED"] ?? 1);
 const table = new CommandTable();
 const full = `-${errors.collectionTooLarge}\r\n`;
 

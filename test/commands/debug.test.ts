@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { CommandHarness } from "./harness.ts";
 import { serveTests } from "./serving-each.ts";
+import { expectTimeBelow } from "../support/time-limits.ts";
 
 const fixture = serveTests();
 const { ask, serving } = fixture;
@@ -22,7 +23,8 @@ test("DEBUG SLEEP lets its client wait, and nobody else", async () => {
   const startMs = performance.now();
   const slept = ask("DEBUG", "SLEEP", "0.2");
   expect(await other.exchange("PING\r\n", "+PONG\r\n")).toBe("+PONG\r\n");
-  expect(performance.now() - startMs).toBeLessThan(200);
+  expect(Bun.peek.status(slept)).toBe("pending");
+  expectTimeBelow(performance.now() - startMs, 200);
   expect(await slept).toBe("OK");
   expect(performance.now() - startMs).toBeGreaterThanOrEqual(199);
   expect(await ask("DEBUG", "SLEEP", "x")).toBe("OK");

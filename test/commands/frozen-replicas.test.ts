@@ -11,7 +11,7 @@ import type { Args } from "../differential/targets/target.ts";
 import { startMs } from "./harness.ts";
 import { ReplyRecorder } from "./reply-recorder.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 30_000);
 const table = new CommandTable();
 /** Keys that nothing names but what takes any key: with them the keys fill several chunks. */

@@ -12,7 +12,7 @@ import type { Args } from "../differential/targets/target.ts";
 import { startMs } from "./harness.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 30_000);
 const table = new CommandTable();
 

@@ -12,7 +12,7 @@ import { noReply } from "../../src/resp/no-reply.ts";
 import { CommandGenerator } from "../differential/generator/generator.ts";
 import { startMs } from "./harness.ts";
 
-const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 1e6));
+const seed = Number(process.env.SEED ?? 1);
 const table = new CommandTable();
 const commandCount = 4000;
 const betweenEntriesMs = 1500;

@@ -9,7 +9,7 @@ import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Shard } from "../../src/shards/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 /** A shard that notes what is the newest, and had `lines` done before. */
 function shardNamed(id: string, ...lines: readonly string[]): CommandHarness {

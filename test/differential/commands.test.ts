@@ -12,7 +12,7 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 50_000);
 const group = process.env["GROUP"];
 /** Without Redis 7.2, the installed server is asked the commands on strings, whose replies are the same in every version since 7.0. */

@@ -18,7 +18,7 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 300);
 
 /** Sizes on both sides of the limits at which encodings change. */

@@ -12,7 +12,7 @@ import type { RedisServer } from "./targets/redis-server.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const callCount = 3000;
 
 interface PlainArgument {

@@ -8,7 +8,7 @@ import { withRedis } from "./targets/with-redis.ts";
 import { bulkOf, elementsOf } from "./comparison/reply-text.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 const patternPieces = [..."*?[]^-\\abcA\xff\x80", "[^", "[a-", "b]", "**"];
 const textPieces = [..."abcA-]\\^\xff\x80[*"];

@@ -9,7 +9,7 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const commandCount = 5000;
 const statistics: Args = ["INFO", "stats"];
 

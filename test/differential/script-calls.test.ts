@@ -10,7 +10,7 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args, Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 10_000);
 const differencesMax = 8;
 

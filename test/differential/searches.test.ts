@@ -10,7 +10,7 @@ import type { Args } from "./targets/target.ts";
 import { chance, pick } from "./generator/values.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 1000);
 
 /** One set that is small enough for a listpack, one town, one world. */

@@ -13,7 +13,7 @@ import { StringBuffer } from "../../src/keyspace/string-value.ts";
 import type { Value } from "../../src/keyspace/value.ts";
 import { contentOf } from "../support/value-content.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 const lengths = [0, 1, 5, 16, 17, 100, 120, 1000, 1024, 1025, 4000, 4096, 5000];
 

@@ -4,6 +4,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts";
 import { RequestParser } from "../../src/resp/request-parser.ts";
 import { cutAtRandom, cutEvery, waysToCut } from "./cuts.ts";
+import { expectTimeBelow } from "../support/time-limits.ts";
 
 const megabyte = 1024 * 1024;
 
@@ -269,7 +270,7 @@ describe("RequestParser", () => {
     const args = parser.next();
     expect(args?.[1]?.length).toBe(bulkBytes);
     // About 0.1 s; joining every chunk to the ones before would copy 128 GB.
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    expectTimeBelow(performance.now() - startedMs, 5_000);
   });
 
   test("allocates nothing for what a header merely claims", () => {

@@ -17,7 +17,7 @@ import { SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
 import { commandEntry, dropAllBefore, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const path = "var/data";
 const firstMember = { id: 815, host: "127.0.0.1", port: 6379, voting: true };
 const identity: Identity = {

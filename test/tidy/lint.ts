@@ -2,11 +2,15 @@
 // file, and by the type checker.
 
 import { join } from "node:path";
+import { hasCommit, releasedCommits } from "../support/history.ts";
 
-const releasedCommit = "dfa6065";
+const releasedCommit = releasedCommits.level4;
 const root = join(import.meta.dir, "..", "..");
 
-process.exit(lint(addedFiles()));
+if (hasCommit(releasedCommit)) process.exit(lint(addedFiles()));
+console.log(
+  `LEFT OUT, the history lacks commit ${releasedCommit}: the linter cannot tell which files are new`,
+);
 
 function lint(files) {
   if (files.length === 0) return 0;

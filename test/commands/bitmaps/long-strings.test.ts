@@ -5,6 +5,7 @@ import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.t
 import { StringBuffer } from "../../../src/keyspace/string-value.ts";
 import { stringBytesMax } from "../../../src/keyspace/value.ts";
 import { CommandHarness } from "../harness.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const megabytes = 8_000_000;
 
@@ -78,7 +79,7 @@ describe("a string that is changed in place", () => {
       h.run(`GETRANGE k ${at} ${at + 5}`);
     }
     // Copying the string once a command would take a minute.
-    expect(performance.now() - started).toBeLessThan(5000);
+    expectTimeBelow(performance.now() - started, 5000);
     expect(h.run("STRLEN k")).toBe(`(integer) ${megabytes + 3000}`);
   });
 });

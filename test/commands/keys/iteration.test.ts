@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { harnessWith } from "../harness.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 describe("KEYS", () => {
   test("lists matching names in the order of creation", () => {
@@ -59,7 +60,7 @@ describe("SCAN", () => {
     expect(harnessWith("a").runArgs(["SCAN", "9".repeat(digits)])).toBe("(error) ERR invalid cursor");
     expect(harnessWith("a").runArgs(["SCAN", "0".repeat(digits)])).toBe('1) "0"\n2) 1) "a"');
     expect(harnessWith("a").runArgs(["SCAN", `${"0".repeat(digits)}x`])).toBe("(error) ERR invalid cursor");
-    expect(Bun.nanoseconds() - started).toBeLessThan(1e9);
+    expectTimeBelow((Bun.nanoseconds() - started) / 1e6, 1000);
   });
 
   test.each([

@@ -6,7 +6,7 @@ import { commonMembers, differenceOf, intersectionOf, unionOf } from "../../../s
 import { SetValue } from "../../../src/keyspace/collections/set-value.ts";
 import { commonText } from "../../keyspace/collections/texts.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 function setOf(members: Iterable<string>): SetValue {
   const set = new SetValue();

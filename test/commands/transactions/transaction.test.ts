@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { Transaction } from "../../../src/commands/transactions/transaction.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 test("Transaction keeps the first version of a key watched twice, in each database", () => {
   const transaction = new Transaction();
@@ -16,6 +17,6 @@ test("Transaction watches a hundred thousand keys in no time: the node has other
   const transaction = new Transaction();
   const startedMs = performance.now();
   transaction.watch(keys);
-  expect(performance.now() - startedMs).toBeLessThan(3000);
+  expectTimeBelow(performance.now() - startedMs, 3000);
   expect(transaction.watchedCount).toBe(100_000);
 });

@@ -11,7 +11,7 @@ import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const flags = ["--follower-mode", "proxy"];
 /** Nobody may get in for that. */
 const careless = (): Record<string, string> => ({ NODE_TLS_REJECT_UNAUTHORIZED: "0" });

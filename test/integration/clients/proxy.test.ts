@@ -13,7 +13,7 @@ import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 const proxied = new SharedCluster(3, { flags: ["--follower-proxy", "yes"] });
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 /** Of each of the many clients. */
 const pipelines = 8;

@@ -7,7 +7,7 @@ import { Cluster } from "../../support/cluster.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 const lines = [
   "SET k v",

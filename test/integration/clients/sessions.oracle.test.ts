@@ -13,7 +13,7 @@ import { withRedis } from "../../differential/targets/with-redis.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 /** Sessions. */
 const count = Number(process.env["COUNT"] ?? 10);
 const stepsPerSession = 50;

@@ -8,6 +8,7 @@ import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import { plain } from "../../server/test-client.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const proxied = new SharedCluster(3, { flags: ["--follower-proxy", "yes"] });
 const single = new SharedCluster(1);
@@ -52,7 +53,7 @@ scenario("waiting ends with its time, by CLIENT UNBLOCK, and with the connection
     expect(await client.ask("BZPOPMIN", "z", "0.3")).toBeNull();
     const tookMs = performance.now() - startedMs;
     expect(tookMs).toBeGreaterThan(290);
-    expect(tookMs).toBeLessThan(1500);
+    expectTimeBelow(tookMs, 1500);
 
     const id = String(await client.ask("CLIENT", "ID"));
     expect(await other.ask("CLIENT", "UNBLOCK", id)).toBe(0);

@@ -11,6 +11,7 @@ import { isUnanswered } from "../../support/resp-client.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const electionTimeoutMs = 1000;
 const clients = 8;
@@ -34,7 +35,7 @@ scenario(
       await leader.kill();
       const killedAtMs = performance.now();
       await load.more(20);
-      expect(load.pauseAfter(killedAtMs)).toBeLessThan(2 * electionTimeoutMs);
+      expectTimeBelow(load.pauseAfter(killedAtMs), 2 * electionTimeoutMs);
       await leader.start();
       await cluster.caughtUp();
     }

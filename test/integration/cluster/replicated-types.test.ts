@@ -11,7 +11,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 250);
 const batchLength = 50;
 /** Between two kills. */

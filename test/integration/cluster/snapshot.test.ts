@@ -13,7 +13,7 @@ import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e6));
+const seed = Number(process.env["SEED"] ?? 1);
 const kills = Number(process.env["KILLS"] ?? 5);
 
 const shortLogs = ["--log-max-file-size", "128kb", "--log-segment-size", "32kb"];

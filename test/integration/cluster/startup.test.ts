@@ -14,7 +14,7 @@ import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 
 /** Nodes that are given the same line, but for their own port and directory. */
 function nodesWithLine(

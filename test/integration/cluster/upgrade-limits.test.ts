@@ -1,19 +1,16 @@
 // A rolling upgrade from feature level 8, where Lua has 32-bit integers and only the leader checks maxmemory, while scripts run, keys are
 // evicted and a client is blocked.
 
-import { beforeAll, expect } from "bun:test";
+import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
-import { executableOf, vlotExecutable } from "../../support/executable.ts";
-import { scenario } from "../../support/scenario.ts";
+import { executableOf } from "../../support/executable.ts";
 import { until } from "../../support/until.ts";
 import { makeLeader, untilRisen, upgrade } from "../../support/upgrade-steps.ts";
+import { releasedCommits } from "../../support/history.ts";
+import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 
-const releasedCommit = "37b9cdc";
-
-beforeAll(() => {
-  executableOf(releasedCommit);
-  vlotExecutable();
-}, 90_000);
+const releasedCommit = releasedCommits.level8;
+const scenario = scenarioFrom(releasedCommit);
 
 const script = `
   local wide = string.format('%d', 2^40)

@@ -1,21 +1,17 @@
 // Two shards that the last build of feature level 7 has made are upgraded node by node, while slots move between them in both directions.
 
-import { beforeAll, expect } from "bun:test";
+import { expect } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
-import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { releasedCommits } from "../../support/history.ts";
+import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 
-const releasedCommit = "3b9bbf8";
-const buildMs = 90_000;
-
-beforeAll(() => {
-  executableOf(releasedCommit);
-  vlotExecutable();
-}, buildMs);
+const releasedCommit = releasedCommits.level7;
+const scenario = scenarioFrom(releasedCommit);
 
 async function upgrade(node: VlotProcess): Promise<void> {
   expect(await node.stop()).toBe(0);

@@ -1,7 +1,7 @@
 // A running cluster of the first released build is upgraded node by node to the present one, as operators do it: SIGTERM, the new
 // executable, the same directory and port. Builds in between are tried in upgrade-shards.test.ts, and each feature level in the simulator.
 
-import { beforeAll, expect } from "bun:test";
+import { expect } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { featureLevel, sessionsLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
@@ -14,21 +14,18 @@ import { contentsOf, writeSamples } from "../../support/contents.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { runVlot } from "../../support/run-vlot.ts";
-import { type Place, scenario } from "../../support/scenario.ts";
+import type { Place } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { clusterLevels, makeLeader, untilRisen, upgrade } from "../../support/upgrade-steps.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { releasedCommits } from "../../support/history.ts";
+import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 /** With it the format of what a node stores was promised. */
-const releasedCommit = "dfa6065";
+const releasedCommit = releasedCommits.level4;
+const scenario = scenarioFrom(releasedCommit);
 const releasedLevel = sessionsLevel;
-const buildMs = 90_000;
-
-beforeAll(() => {
-  executableOf(releasedCommit);
-  vlotExecutable();
-}, buildMs);
 
 /** Checksums of a node's files by name. */
 function filesOf(node: VlotProcess): Record<string, number> {

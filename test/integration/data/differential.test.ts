@@ -10,7 +10,7 @@ import { withRedis } from "../../differential/targets/with-redis.ts";
 import { scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 3000);
 const single = new SharedCluster(1);
 

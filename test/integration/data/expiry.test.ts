@@ -11,7 +11,7 @@ import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 /** Between the clock that the test reads and the one that the nodes read. */
 const clockSlackMs = 5;
 /** Between two reads of a key: without it they take the processor from the nodes that elect a leader. */

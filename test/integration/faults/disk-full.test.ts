@@ -6,6 +6,7 @@ import { scenario } from "../../support/scenario.ts";
 import { SmallDisk } from "../../support/small-disk.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const value = "x".repeat(200_000);
 const writesMax = 150;
@@ -78,7 +79,7 @@ scenario(
       "writes are taken",
       async () => (await (await cluster.leader()).ask("SET", "again", "1")) === "OK",
     );
-    expect(performance.now() - startMs).toBeLessThan(3000);
+    expectTimeBelow(performance.now() - startMs, 3000);
     const settled = await cluster.settled();
     await expectAll(settled, taken);
     for (const node of cluster.nodes) expect(await node.field("disk_full")).toBe("no");

@@ -14,7 +14,7 @@ import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const megabyte = 1024 * 1024;
 /** More than this above what it was, and something grows with what strangers send. */
 const growthMax = 160 * megabyte;

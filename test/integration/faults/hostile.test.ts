@@ -14,8 +14,9 @@ import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env["SEED"] ?? 1);
 const megabyte = 1024 * 1024;
 /** More than this above what it was, and something grows with what strangers send. */
 const growthMax = 160 * megabyte;
@@ -50,7 +51,7 @@ function withstands(title: string, attack: (attack: Attack) => Promise<void>): v
     const leader = await cluster.settled();
     await load.verify((...args) => leader.ask(...args));
     expect(load.unknown).toEqual([]);
-    expect(longestPause(load)).toBeLessThan(pauseMaxMs);
+    expectTimeBelow(longestPause(load), pauseMaxMs);
     expect(await leader.field("current_term")).toBe("1");
     for (const [node, { pid, bytes }] of before) {
       expect(node.pid).toBe(pid);

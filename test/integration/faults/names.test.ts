@@ -6,6 +6,7 @@ import { OwnNames } from "../../support/own-names.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const nameOf = (node: string): string => `${node}.nodes.test`;
 
@@ -29,7 +30,7 @@ scenario("a name server that does not answer keeps no node from writing", 60, as
     slowestMs = Math.max(slowestMs, performance.now() - startMs);
     await Bun.sleep(50);
   }
-  expect(slowestMs).toBeLessThan(1000);
+  expectTimeBelow(slowestMs, 1000);
   // The others remember where it was, and nothing is committed without it.
   await third!.kill();
   await third!.start();

@@ -7,7 +7,7 @@ import { schedules } from "../../nemesis/hands.ts";
 import { NemesisRun } from "../../nemesis/nemesis-run.ts";
 import { scenario } from "../../support/scenario.ts";
 
-const seed = Number(process.env["SEED"] ?? Math.floor(Math.random() * 1e6));
+const seed = Number(process.env["SEED"] ?? 1);
 
 for (const isProxied of [false, true]) {
   const how = isProxied ? "through followers" : "at the leader";

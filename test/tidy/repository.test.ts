@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { vlotVersion } from "../../src/base/version.ts";
+import { featureLevel, vlotVersion } from "../../src/base/version.ts";
 import { errorFor, errors } from "../../src/resp/errors.ts";
 import { root, sourceFiles } from "./source-text.ts";
 
@@ -13,6 +13,11 @@ test("the lock file names no registry, so that every machine asks its own", () =
 
 test("the version is said once in two places", () => {
   expect(JSON.parse(read("package.json"))).toMatchObject({ version: vlotVersion });
+});
+
+test("the version rises with the feature level, and the upgrade table has a row for it", () => {
+  expect(vlotVersion.split(".")[1]).toBe(String(featureLevel));
+  expect(read("docs/upgrades.md")).toContain(`| ${vlotVersion} | ${featureLevel} |`);
 });
 
 test("packages are pinned", () => {

@@ -1,9 +1,9 @@
 // Whether a command may add what its arguments bring to a collection that is nearly as large as one can be. It is asked before it
 // changes anything, so that all of its elements come or none.
 
-import { HashValue } from "../keyspace/collections/hash-value.ts";
-import { SetValue } from "../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../keyspace/collections/sorted-set-value.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
+import { SetValue } from "../values/set/set-value.ts";
+import { SortedSetValue } from "../values/sorted-set/sorted-set-value.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { CommandFacts, KeySpec } from "./command.ts";
 import { keysOf } from "./keys-of.ts";

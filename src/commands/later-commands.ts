@@ -4,9 +4,9 @@
 import { bytesOf } from "../base/byte-strings.ts";
 import { featureLevel, redis8Level } from "../base/version.ts";
 import { parseId } from "./streams/ids.ts";
-import { HashValue } from "../keyspace/collections/hash-value.ts";
-import { compareIds, type StreamId } from "../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../keyspace/collections/stream-value.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
+import { compareIds, type StreamId } from "../values/stream/stream-id.ts";
+import { StreamValue } from "../values/stream/stream-value.ts";
 import type { Database } from "../keyspace/database.ts";
 import { dumpOf, laterValue } from "../rdb/dump.ts";
 

@@ -9,8 +9,8 @@
 
 import { Heap } from "../base/heap.ts";
 import type { Random } from "../base/random.ts";
-import type { FieldDeadlines } from "./collections/field-deadlines.ts";
-import { HashValue } from "./collections/hash-value.ts";
+import type { FieldDeadlines } from "../values/hash/field-deadlines.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
 import { FrozenKeys, type Moment } from "./frozen-keys.ts";
 import { KeyEntry, type StoredKey } from "./key-entry.ts";
 import { KeyStore } from "./key-store.ts";

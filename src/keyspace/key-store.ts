@@ -8,7 +8,7 @@
 // puts small collections to rest. Nobody may keep the number of a row meanwhile, but an entry of `FieldDeadlines`.
 
 import { expiryBytes } from "./collections/data-size.ts";
-import { HashValue } from "./collections/hash-value.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { KeyEntry } from "./key-entry.ts";
 import { KeyOrder } from "./key-order.ts";

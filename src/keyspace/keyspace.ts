@@ -12,7 +12,7 @@ import { assert } from "../base/assert.ts";
 import { featureLevel } from "../base/version.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { someBlocksAreScarce } from "./blocks.ts";
-import { defaultStreamSettings, type StreamSettings } from "./collections/stream-settings.ts";
+import { defaultStreamSettings, type StreamSettings } from "../values/stream/stream-settings.ts";
 import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
 import { type Editions, isShared } from "./editions.ts";

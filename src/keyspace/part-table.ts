@@ -2,7 +2,7 @@
 // when it is present, so that a build that does not know a part can read every state that lacks it.
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
-import { areSameStreamSettings, defaultStreamSettings } from "./collections/stream-settings.ts";
+import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/stream-settings.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
 import { readShard, writeShard } from "./shard-part.ts";

@@ -22,12 +22,12 @@
 
 import { assert } from "../base/assert.ts";
 import type { Collection, PartReader, PartSteps } from "./collections/collection.ts";
-import { HashValue } from "./collections/hash-value.ts";
-import { ListValue } from "./collections/list-value.ts";
-import { SetValue } from "./collections/set-value.ts";
-import { SortedSetValue } from "./collections/sorted-set-value.ts";
-import { readStream } from "./collections/stream-builder.ts";
-import { StreamValue } from "./collections/stream-value.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
+import { ListValue } from "../values/list/list-value.ts";
+import { SetValue } from "../values/set/set-value.ts";
+import { SortedSetValue } from "../values/sorted-set/sorted-set-value.ts";
+import { readStream } from "../values/stream/stream-builder.ts";
+import { StreamValue } from "../values/stream/stream-value.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";

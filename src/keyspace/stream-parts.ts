@@ -2,7 +2,7 @@
 // claim an entry.
 
 import { more, type PartReader, type PartSteps, type PartWriter } from "./collections/collection.ts";
-import { streamSettingsOf, streamSettingValues } from "./collections/stream-settings.ts";
+import { streamSettingsOf, streamSettingValues } from "../values/stream/stream-settings.ts";
 import type { Keyspace } from "./keyspace.ts";
 import type { Waiter } from "./waiters.ts";
 

@@ -7,7 +7,7 @@ import {
   areSameStreamSettings,
   nodeBytesCeiling,
   type StreamSettings,
-} from "../keyspace/collections/stream-settings.ts";
+} from "../values/stream/stream-settings.ts";
 import type { EvictionOptions } from "./eviction.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";

@@ -2,7 +2,7 @@
 // the user can decide whether to go on without it.
 
 import { keySlot } from "../base/key-slot.ts";
-import { HashValue } from "../keyspace/collections/hash-value.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isString } from "../keyspace/value.ts";
 import type { LoggedCommand } from "./logged-commands.ts";

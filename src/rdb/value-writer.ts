@@ -3,16 +3,16 @@
 // Redis chooses its own encoding when it loads.
 
 import { uint64Max } from "../base/numbers/uint64.ts";
-import { HashValue } from "../keyspace/collections/hash-value.ts";
-import { ListValue } from "../keyspace/collections/list-value.ts";
-import { SetValue } from "../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../keyspace/collections/sorted-set-value.ts";
-import { StreamValue } from "../keyspace/collections/stream-value.ts";
+import { HashValue } from "../values/hash/hash-value.ts";
+import { ListValue } from "../values/list/list-value.ts";
+import { SetValue } from "../values/set/set-value.ts";
+import { SortedSetValue } from "../values/sorted-set/sorted-set-value.ts";
+import { StreamValue } from "../values/stream/stream-value.ts";
 import { type StringValue, stringOf } from "../keyspace/string-value.ts";
 import { isString, type Value, valueType } from "../keyspace/value.ts";
 import type { Chunks, RdbOutput } from "./rdb-output.ts";
-import { streamFormOf, versionOfStreamForm, writeStream } from "./stream-writer.ts";
-import { boundedDeadline } from "./values/hash.ts";
+import { streamFormOf, versionOfStreamForm, writeStream } from "../values/stream/rdb-writer.ts";
+import { boundedDeadline } from "../values/hash/rdb-reader.ts";
 
 const formats = { string: 0, list: 1, set: 2, zset: 5, hash: 4, stream: 19 } as const;
 const volatileHashFormat = 24;
@@ -62,7 +62,7 @@ function* writeSet(output: RdbOutput, set: SetValue): Chunks {
   for (let at = set.first(); at >= 0; at = set.next(at)) yield* output.string(set.memberAt(at));
 }
 
-/** With deadlines of fields, the earliest goes first, and the others count from it; see values/hash.ts. */
+/** With deadlines of fields, the earliest goes first, and the others count from it; see values/hash/rdb-reader.ts. */
 function* writeHash(output: RdbOutput, hash: HashValue): Chunks {
   const deadlines = isVolatileHash(hash) ? hash.deadlines : null;
   const earliestMs = boundedDeadline(deadlines?.earliestMs ?? 0, output.level);

@@ -1,5 +1,5 @@
 import { describe, expect, spyOn, test } from "bun:test";
-import { SetValue } from "../../src/keyspace/collections/set-value.ts";
+import { SetValue } from "../../src/values/set/set-value.ts";
 import { MomentLostError } from "../../src/keyspace/frozen-keys.ts";
 import { KeyRows } from "../../src/keyspace/key-rows.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";

@@ -3,10 +3,10 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { HashValue } from "../../src/keyspace/collections/hash-value.ts";
-import { ListValue } from "../../src/keyspace/collections/list-value.ts";
-import { SetValue } from "../../src/keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../src/keyspace/collections/sorted-set-value.ts";
+import { HashValue } from "../../src/values/hash/hash-value.ts";
+import { ListValue } from "../../src/values/list/list-value.ts";
+import { SetValue } from "../../src/values/set/set-value.ts";
+import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
 import type { Database } from "../../src/keyspace/database.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { StringBuffer } from "../../src/keyspace/string-value.ts";

@@ -1,11 +1,11 @@
 // The size of the data, counted from the elements and with the formula's terms spelled out: it shares no counter with the keyspace.
 
-import { HashValue } from "../../src/keyspace/collections/hash-value.ts";
-import { integerRow } from "../../src/keyspace/collections/integer-row.ts";
-import { ListValue } from "../../src/keyspace/collections/list-value.ts";
-import { SetValue } from "../../src/keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../src/keyspace/collections/sorted-set-value.ts";
-import { StreamValue } from "../../src/keyspace/collections/stream-value.ts";
+import { HashValue } from "../../src/values/hash/hash-value.ts";
+import { integerRow } from "../../src/values/set/integer-row.ts";
+import { ListValue } from "../../src/values/list/list-value.ts";
+import { SetValue } from "../../src/values/set/set-value.ts";
+import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
+import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { definitionKinds } from "../../src/keyspace/definitions.ts";
 import type { StoredKey } from "../../src/keyspace/key-entry.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { Packr, Unpackr } from "msgpackr/pack";
 import { type Random, SeededRandom } from "../../src/base/random.ts";
-import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/keyspace/collections/stream-group.ts";
-import { StreamValue } from "../../src/keyspace/collections/stream-value.ts";
+import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
+import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../src/keyspace/snapshot-chunk.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";

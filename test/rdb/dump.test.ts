@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { HashValue } from "../../src/keyspace/collections/hash-value.ts";
+import { HashValue } from "../../src/values/hash/hash-value.ts";
 import { appendEntries, bytesOfPack, emptyListpack } from "../../src/keyspace/collections/listpack.ts";
-import { StreamConsumer, StreamGroup } from "../../src/keyspace/collections/stream-group.ts";
-import { minStreamId } from "../../src/keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../src/keyspace/collections/stream-value.ts";
+import { StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
+import { minStreamId } from "../../src/values/stream/stream-id.ts";
+import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { dumpOf, restoredValue } from "../../src/rdb/dump.ts";
 
 /** Of a hash in one listpack, with deadlines of its fields. */

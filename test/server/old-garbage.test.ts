@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ListValue } from "../../src/keyspace/collections/list-value.ts";
+import { ListValue } from "../../src/values/list/list-value.ts";
 import type { Database } from "../../src/keyspace/database.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { bytesLeftBehind } from "../../src/keyspace/left-behind.ts";

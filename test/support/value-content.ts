@@ -1,11 +1,11 @@
 // What a value holds, whatever its form, as plain data to be compared and shown.
 
-import { HashValue } from "../../src/keyspace/collections/hash-value.ts";
-import { ListValue } from "../../src/keyspace/collections/list-value.ts";
-import { SetValue } from "../../src/keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../src/keyspace/collections/sorted-set-value.ts";
-import { idText } from "../../src/keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../src/keyspace/collections/stream-value.ts";
+import { HashValue } from "../../src/values/hash/hash-value.ts";
+import { ListValue } from "../../src/values/list/list-value.ts";
+import { SetValue } from "../../src/values/set/set-value.ts";
+import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
+import { idText } from "../../src/values/stream/stream-id.ts";
+import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { stringOf } from "../../src/keyspace/string-value.ts";
 import { isString, type Value } from "../../src/keyspace/value.ts";
 

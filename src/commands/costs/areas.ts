@@ -1,6 +1,6 @@
 // The work of searching for positions: the members in the cells around the area are all looked at, however few are inside.
 
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { positionOf } from "../geo/geohash.ts";
 import { distanceInside, rangesOf } from "../geo/search-area.ts";
 import { type SearchForm, SearchReader, type SearchRequest } from "../geo/search-arguments.ts";

@@ -2,8 +2,8 @@
 // result only after it.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { packedSearchSteps, stepsPerInsertion, stepsPerScoredInsertion, storedSteps } from "./elements.ts";
 import type { WorkMeter } from "./meter.ts";
 import { lookup, plainWith, scannedByte, type Work } from "./work.ts";

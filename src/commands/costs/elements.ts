@@ -2,7 +2,7 @@
 // a tree; a small one is a listpack, which is searched from its beginning.
 
 import type { Collection } from "../../keyspace/collections/collection.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import type { WorkMeter } from "./meter.ts";
 import {
   bytesOfArguments,

@@ -1,6 +1,6 @@
 // The work of commands on lists. Both ends take constant time; a list counts how far a command walks into it.
 
-import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import type { WorkMeter } from "./meter.ts";
 import { plainWith } from "./work.ts";
 import { storesValue } from "./strings.ts";

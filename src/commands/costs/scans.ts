@@ -1,8 +1,8 @@
 // The work of commands that go through the keys of a database or the elements of a collection, and may answer with few of them.
 
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { stepFrom } from "../positions.ts";
 import { listedCount, planScan } from "../cluster/scan-step.ts";

@@ -1,10 +1,10 @@
 // The work of SORT and SORT_RO.
 
 import type { Database } from "../../keyspace/database.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { readSortOptions, type SortOptions, type SortPattern } from "../keys/sort-options.ts";
 import { elementsFrom, limits, type Sortable } from "../keys/sort-order.ts";
 import { packedSearchSteps } from "./elements.ts";

@@ -2,9 +2,9 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
-import type { StreamGroup } from "../../keyspace/collections/stream-group.ts";
-import { compareIds } from "../../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { StreamGroup } from "../../values/stream/stream-group.ts";
+import { compareIds } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { readClaimOptions } from "../streams/claim-arguments.ts";
 import { readDeletionOptions } from "../streams/deletion-arguments.ts";
 import { parseRange } from "../streams/ids.ts";

@@ -5,7 +5,7 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import { denseLength } from "../../keyspace/hyperloglog/layout.ts";
 import { bufferLengthMin } from "../../keyspace/string-bytes.ts";
 import { stringOf } from "../../keyspace/string-value.ts";

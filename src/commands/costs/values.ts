@@ -1,8 +1,8 @@
 // The work of commands on whole values and databases, whatever the type. Deleting and renaming take constant time.
 
 import type { Collection } from "../../keyspace/collections/collection.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { databaseCount } from "../../keyspace/keyspace.ts";
 import { orderSteps, packedSearchSteps } from "./elements.ts";
 import { globCost, globSteps } from "./glob.ts";

@@ -8,11 +8,11 @@
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { stringOf } from "../../keyspace/string-value.ts";

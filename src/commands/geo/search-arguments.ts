@@ -5,7 +5,7 @@ import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import type { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Position, positionOf } from "./geohash.ts";
 import { readPosition } from "./position-arguments.ts";

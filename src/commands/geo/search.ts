@@ -1,6 +1,6 @@
 // Searching a sorted set for the members of an area, and what becomes of them: an answer or another sorted set.
 
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { DataContext } from "../context.ts";
 import { readCollection } from "../typed-entry.ts";
 import { answerPosition } from "./answer-position.ts";

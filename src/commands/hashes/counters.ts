@@ -9,7 +9,7 @@ import {
 } from "../../base/numbers/long-double.ts";
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";

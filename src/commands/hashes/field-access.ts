@@ -1,7 +1,7 @@
 // Setting or reading fields and changing their expiry in one command: HSETEX, HGETEX, and HGETDEL, which deletes them.
 
 import { redis8Level } from "../../base/version.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

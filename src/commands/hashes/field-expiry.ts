@@ -2,7 +2,7 @@
 // deadline comes is deleted on every node at the same place of the log, like a key; the last one takes the key along.
 
 import { collectionsLevel, redis8Level } from "../../base/version.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,7 +1,7 @@
 // Fields of a hash one by one: HSET and its kin, HGET, HMGET, HDEL, and what they hold without showing it.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import { errorFor } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

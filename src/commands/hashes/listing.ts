@@ -1,6 +1,6 @@
 // All fields of a hash, a walk over them, and some at random: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
 
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import {
   type PickedElements,

@@ -3,7 +3,7 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel, sessionsLevel } from "../../base/version.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { dumpOf, isIntact, restoredValue } from "../../rdb/dump.ts";
 import { errors } from "../../resp/errors.ts";

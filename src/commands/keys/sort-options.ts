@@ -8,7 +8,7 @@
 //   anything else    nothing: it names no element
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { stringOf } from "../../keyspace/string-value.ts";
 import { isString } from "../../keyspace/value.ts";

@@ -5,9 +5,9 @@
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { sortedRange } from "../../base/sorted-range.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { type PatternKeys, type SortOptions, valueFor } from "./sort-options.ts";
 
 export type Sortable = ListValue | SetValue | SortedSetValue;

@@ -3,7 +3,7 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,6 +1,6 @@
 // The two ends of a list, as commands name them: LEFT is the front.
 
-import type { ListValue } from "../../keyspace/collections/list-value.ts";
+import type { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec } from "../command.ts";
 
 export type ListEnd = "left" | "right";

@@ -2,7 +2,7 @@
 // BRPOPLPUSH, which wait for it.
 
 import { collectionsLevel, sessionsLevel } from "../../base/version.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

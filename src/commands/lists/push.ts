@@ -1,7 +1,7 @@
 // Elements that come to an end of a list: LPUSH, RPUSH, and their forms for lists that exist.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";

@@ -3,7 +3,7 @@
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
 import { soughtText } from "../../keyspace/collections/listpack-entry.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,7 +1,7 @@
 // Elements that leave a list as soon as there is one: BLPOP, BRPOP and BLMPOP.
 
 import { sessionsLevel } from "../../base/version.ts";
-import { ListValue } from "../../keyspace/collections/list-value.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { Database } from "../../keyspace/database.ts";

@@ -3,7 +3,7 @@
 //
 // A key that does not exist is an empty set, here undefined.
 
-import { SetValue } from "../../keyspace/collections/set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
 
 export type MaybeSet = SetValue | undefined;
 

@@ -1,6 +1,6 @@
 // All members of a set, and a walk over them: SMEMBERS, SSCAN.
 
-import { SetValue } from "../../keyspace/collections/set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { scanElements, walkArguments, type WalkedElements } from "../elements.ts";

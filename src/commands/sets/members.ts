@@ -1,7 +1,7 @@
 // Members of a set by name: SADD, SREM, SMOVE, and whether they are there.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../key-specs.ts";

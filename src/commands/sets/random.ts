@@ -2,7 +2,7 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

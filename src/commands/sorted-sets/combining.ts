@@ -3,8 +3,8 @@
 // Sums of floats depend on their order: as in Redis the smallest input comes first, and of equal ones the one named first.
 
 import { redis8Level } from "../../base/version.ts";
-import { SetValue } from "../../keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 
 /** `count` is a sum in which every score is 1. */
 export type Aggregate = "sum" | "min" | "max" | "count";

@@ -1,6 +1,6 @@
 // Where members of a sorted set stand and how many there are: ZCARD, ZCOUNT, ZLEXCOUNT, ZRANK, ZREVRANK.
 
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,7 +1,7 @@
 // Members of a sorted set in no order of theirs: a walk over all (ZSCAN), and some at random (ZRANDMEMBER).
 
 import { formatDouble, formatLongDigits } from "../../base/numbers/format-double.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import {
   type PickedElements,

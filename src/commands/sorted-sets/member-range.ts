@@ -5,7 +5,7 @@
 
 import { parseDoubleLoosely } from "../../base/numbers/parse-double.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import type { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import type { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 
 export type RangeOrder = "rank" | "score" | "text";

@@ -1,7 +1,7 @@
 // Members of a sorted set one by one: ZADD, ZINCRBY, ZREM, and their scores.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { deleteElements } from "../elements.ts";

@@ -2,7 +2,7 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,7 +1,7 @@
 // Ranges of members taken out of a sorted set: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";

@@ -1,6 +1,6 @@
 // What the commands of sorted sets do with members that they have found: answer them in order, or store them as a key.
 
-import type { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import type { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Ranks } from "./member-range.ts";
 

@@ -1,7 +1,7 @@
 // ZADD with all its options, which ZINCRBY shares: what they allow, and what comes of it.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { DataContext } from "../context.ts";
 import { findCollection, keepCollectionAs } from "../typed-entry.ts";

@@ -2,7 +2,7 @@
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { sessionsLevel } from "../../base/version.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { countedKeys, keyRange } from "../key-specs.ts";

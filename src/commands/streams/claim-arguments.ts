@@ -2,7 +2,7 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import { minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
+import { minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { parseId, parseRangeStart } from "./ids.ts";
 

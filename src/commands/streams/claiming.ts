@@ -2,9 +2,9 @@
 // that were deleted from the stream are taken out of the pending ones on the way.
 
 import { collectionsLevel } from "../../base/version.ts";
-import type { PendingEntry, StreamConsumer, StreamGroup } from "../../keyspace/collections/stream-group.ts";
-import { compareIds, idAfter, minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { PendingEntry, StreamConsumer, StreamGroup } from "../../values/stream/stream-group.ts";
+import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

@@ -8,7 +8,7 @@ import {
   type PendingEntry,
   StreamConsumer,
   type StreamGroup,
-} from "../../keyspace/collections/stream-group.ts";
+} from "../../values/stream/stream-group.ts";
 
 /** The consumer of that name in a group of the stream `key`, made if there was none; it is seen now. */
 export function consumerOf(

@@ -1,7 +1,7 @@
 // The options of XDELEX and XACKDEL.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
+import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
 import { isPolicy } from "./reference-policy.ts";

@@ -1,9 +1,9 @@
 // XDELEX and XACKDEL: deleting entries with regard to the consumer groups that refer to them.
 
 import { redis8Level } from "../../base/version.ts";
-import { compareIds, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { compareIds, type StreamId } from "../../values/stream/stream-id.ts";
+import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

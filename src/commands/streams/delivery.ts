@@ -1,10 +1,10 @@
 // What XREADGROUP gives a consumer from one stream: idle entries of others, new entries, or its own pending entries again.
 
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import type { PendingEntry, StreamConsumer, StreamGroup } from "../../keyspace/collections/stream-group.ts";
-import { idAfter, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import { advanceTo } from "../../keyspace/collections/stream-progress.ts";
-import type { StreamEntry, StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { PendingEntry, StreamConsumer, StreamGroup } from "../../values/stream/stream-group.ts";
+import { idAfter, type StreamId } from "../../values/stream/stream-id.ts";
+import { advanceTo } from "../../values/stream/stream-progress.ts";
+import type { StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataContext } from "../context.ts";
 import { countDelivery } from "./consumers.ts";
 import { take } from "./entry-reply.ts";

@@ -3,8 +3,8 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { collectionsLevel, orderedValuesLevel } from "../../base/version.ts";
-import { compareIds, idAfter, minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import { entryBytesMax, StreamValue, textBytesOf } from "../../keyspace/collections/stream-value.ts";
+import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
+import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,7 +1,7 @@
 // Entries of streams in replies: an ID and an array of fields, each followed by its value.
 
-import { idText, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import type { StreamEntry } from "../../keyspace/collections/stream-value.ts";
+import { idText, type StreamId } from "../../values/stream/stream-id.ts";
+import type { StreamEntry } from "../../values/stream/stream-value.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 /** Up to `count` of what comes; with a count of 0, all of it. */

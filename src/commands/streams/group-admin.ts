@@ -3,9 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { StreamGroup } from "../../keyspace/collections/stream-group.ts";
-import { minStreamId } from "../../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { StreamGroup } from "../../values/stream/stream-group.ts";
+import { minStreamId } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

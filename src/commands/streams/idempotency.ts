@@ -4,13 +4,13 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { addToUint64 } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
 import { xxh128 } from "../../base/xxh128.ts";
-import { compareIds, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import { StreamIdempotency } from "../../keyspace/collections/stream-idempotency.ts";
+import { compareIds, type StreamId } from "../../values/stream/stream-id.ts";
+import { StreamIdempotency } from "../../values/stream/stream-idempotency.ts";
 import {
   idempotencyRecordsCeiling,
   idempotencySecondsCeiling,
-} from "../../keyspace/collections/stream-settings.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+} from "../../values/stream/stream-settings.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

@@ -9,7 +9,7 @@ import {
   maxStreamId,
   minStreamId,
   type StreamId,
-} from "../../keyspace/collections/stream-id.ts";
+} from "../../values/stream/stream-id.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec } from "../command.ts";
 

@@ -2,10 +2,10 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { signedOf, type Uint64 } from "../../base/numbers/uint64.ts";
-import type { StreamConsumer, StreamGroup } from "../../keyspace/collections/stream-group.ts";
-import { StreamIdempotency } from "../../keyspace/collections/stream-idempotency.ts";
-import { lagOf } from "../../keyspace/collections/stream-progress.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { StreamConsumer, StreamGroup } from "../../values/stream/stream-group.ts";
+import { StreamIdempotency } from "../../values/stream/stream-idempotency.ts";
+import { lagOf } from "../../values/stream/stream-progress.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../command.ts";

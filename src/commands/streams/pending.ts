@@ -3,9 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { signedOf } from "../../base/numbers/uint64.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import type { PendingEntry, StreamGroup } from "../../keyspace/collections/stream-group.ts";
-import { compareIds } from "../../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import type { PendingEntry, StreamGroup } from "../../values/stream/stream-group.ts";
+import { compareIds } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

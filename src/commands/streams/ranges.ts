@@ -1,7 +1,7 @@
 // Entries of a stream between two IDs: XRANGE and XREVRANGE.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -2,7 +2,7 @@
 
 import { signedOf } from "../../base/numbers/uint64.ts";
 import { collectionsLevel, redis8Level } from "../../base/version.ts";
-import type { StreamGroup } from "../../keyspace/collections/stream-group.ts";
+import type { StreamGroup } from "../../values/stream/stream-group.ts";
 import {
   compareIds,
   idAfter,
@@ -10,8 +10,8 @@ import {
   maxStreamId,
   minStreamId,
   type StreamId,
-} from "../../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+} from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { Claim } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor, errors } from "../../resp/errors.ts";

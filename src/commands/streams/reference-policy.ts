@@ -1,6 +1,6 @@
 // The options KEEPREF, DELREF and ACKED of the commands that delete entries.
 
-import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
+import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { ArgumentSpec } from "../command.ts";
 
 export const policyArgument: ArgumentSpec = {

@@ -3,7 +3,7 @@
 import { int64Max, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { addToUint64, type Uint64 } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
 import type { Command, DataCommand } from "../command.ts";

@@ -6,7 +6,7 @@ import {
   type StreamSettings,
   streamSettingsOf,
   streamSettingValues,
-} from "../../keyspace/collections/stream-settings.ts";
+} from "../../values/stream/stream-settings.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../command.ts";
 

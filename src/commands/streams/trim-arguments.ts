@@ -2,9 +2,9 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
-import type { StreamId } from "../../keyspace/collections/stream-id.ts";
-import type { ReferencePolicy } from "../../keyspace/collections/stream-references.ts";
-import type { StreamTrim } from "../../keyspace/collections/stream-value.ts";
+import type { StreamId } from "../../values/stream/stream-id.ts";
+import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
+import type { StreamTrim } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
 import type { ArgumentSpec } from "../command.ts";

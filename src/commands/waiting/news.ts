@@ -2,8 +2,8 @@
 // microseconds, and of a thousand consumers that wait for a stream a new entry is for one.
 
 import { redis8Level } from "../../base/version.ts";
-import { compareIds } from "../../keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../keyspace/collections/stream-value.ts";
+import { compareIds } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import { type Value, valueType } from "../../keyspace/value.ts";
 import type { Wait, Waiter } from "../../keyspace/waiters.ts";
 

@@ -4,12 +4,12 @@
 import { assert } from "../../base/assert.ts";
 import type { Value } from "../value.ts";
 import type { Collection, CollectionType } from "./collection.ts";
-import { HashValue } from "./hash-value.ts";
-import { integerRow, integerRowBytes, integersIn } from "./integer-row.ts";
-import { ListValue } from "./list-value.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
+import { integerRow, integerRowBytes, integersIn } from "../../values/set/integer-row.ts";
+import { ListValue } from "../../values/list/list-value.ts";
 import { bytesOfPack, type Listpack } from "./listpack.ts";
-import { SetValue } from "./set-value.ts";
-import { SortedSetValue } from "./sorted-set-value.ts";
+import { SetValue } from "../../values/set/set-value.ts";
+import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 
 /** By number, from 1 on. */
 export const restingForms = ["list", "set", "integers", "hash", "zset"] as const;

@@ -2,12 +2,12 @@
 
 import type { Writer } from "../opcodes.ts";
 import { redisArrayFormats } from "./array.ts";
-import { hashFormats, redisHashFormats, valkeyHashFormats } from "./hash.ts";
-import { listFormats } from "./list.ts";
+import { hashFormats, redisHashFormats, valkeyHashFormats } from "../../values/hash/rdb-reader.ts";
+import { listFormats } from "../../values/list/rdb-reader.ts";
 import { moduleFormats } from "./module.ts";
-import { setFormats } from "./set.ts";
-import { sortedSetFormats } from "./sorted-set.ts";
-import { redisStreamFormats, streamFileFormats, streamFormats } from "./stream.ts";
+import { setFormats } from "../../values/set/rdb-reader.ts";
+import { sortedSetFormats } from "../../values/sorted-set/rdb-reader.ts";
+import { redisStreamFormats, streamFileFormats, streamFormats } from "../../values/stream/rdb-reader.ts";
 import { stringFormats } from "./string.ts";
 import type { ValueFormats } from "./value-format.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { CommandHistory } from "../../../src/cli/import/command-history.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
+import { StreamValue } from "../../../src/values/stream/stream-value.ts";
 import { bytesOf } from "../../../src/base/byte-strings.ts";
 import { checksumOf } from "../../rdb/rdb-bytes.ts";
 import { contentOf } from "../../support/value-content.ts";

@@ -1,8 +1,8 @@
 // SORT on values that other families make; scripts/sort.txt shows it on sets and on what it has stored itself.
 
 import { expect, test } from "bun:test";
-import { ListValue } from "../../../src/keyspace/collections/list-value.ts";
-import { SortedSetValue } from "../../../src/keyspace/collections/sorted-set-value.ts";
+import { ListValue } from "../../../src/values/list/list-value.ts";
+import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.ts";
 import { CommandHarness } from "../harness.ts";
 
 /** A list `l` of the elements, and a sorted set `z` with each element's place as its score. */

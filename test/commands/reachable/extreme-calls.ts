@@ -4,8 +4,8 @@
 import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { allCommands } from "../../../src/commands/table.ts";
-import { idText } from "../../../src/keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
+import { idText } from "../../../src/values/stream/stream-id.ts";
+import { StreamValue } from "../../../src/values/stream/stream-value.ts";
 import { dumpOf } from "../../../src/rdb/dump.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { chance, pick } from "../../differential/generator/values.ts";

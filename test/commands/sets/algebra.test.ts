@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { commonMembers, differenceOf, intersectionOf, unionOf } from "../../../src/commands/sets/algebra.ts";
-import { SetValue } from "../../../src/keyspace/collections/set-value.ts";
+import { SetValue } from "../../../src/values/set/set-value.ts";
 import { commonText } from "../../keyspace/collections/texts.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);

@@ -6,8 +6,8 @@ import {
   intersectionSize,
   unionOf,
 } from "../../../src/commands/sorted-sets/combining.ts";
-import { SetValue } from "../../../src/keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../../src/keyspace/collections/sorted-set-value.ts";
+import { SetValue } from "../../../src/values/set/set-value.ts";
+import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.ts";
 
 function sorted(scores: Readonly<Record<string, number>>, weight = 1): Input {
   const set = new SortedSetValue();

@@ -4,8 +4,8 @@
 import { bytesOf } from "../../../src/base/byte-strings.ts";
 import { restoredValue } from "../../../src/rdb/dump.ts";
 import { librarySources } from "../../../src/rdb/function-payload.ts";
-import { HashValue } from "../../../src/keyspace/collections/hash-value.ts";
-import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
+import { HashValue } from "../../../src/values/hash/hash-value.ts";
+import { StreamValue } from "../../../src/values/stream/stream-value.ts";
 import type { Value } from "../../../src/keyspace/value.ts";
 import { contentOf, type ValueContent } from "../../support/value-content.ts";
 import { errors } from "../../../src/resp/errors.ts";

@@ -3,11 +3,11 @@
 import { expect, test } from "bun:test";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
 import type { Collection, PartReader, PartSteps } from "../../../src/keyspace/collections/collection.ts";
-import { HashValue } from "../../../src/keyspace/collections/hash-value.ts";
+import { HashValue } from "../../../src/values/hash/hash-value.ts";
 import { soughtText } from "../../../src/keyspace/collections/listpack-entry.ts";
-import { ListValue } from "../../../src/keyspace/collections/list-value.ts";
-import { SetValue } from "../../../src/keyspace/collections/set-value.ts";
-import { SortedSetValue } from "../../../src/keyspace/collections/sorted-set-value.ts";
+import { ListValue } from "../../../src/values/list/list-value.ts";
+import { SetValue } from "../../../src/values/set/set-value.ts";
+import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.ts";
 import { recountValue } from "../recount.ts";
 import { fromParts, partsOf } from "./parts.ts";
 import { awkwardText, commonText } from "./texts.ts";

@@ -4,9 +4,9 @@
 // Fields and values are reached by position: `first()`, `next(position)` until -1. The order is that in which fields were
 // added; in a table the last field takes the place of one that is removed.
 
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
-import { fieldExpiriesBytes, fieldExpiryBytes } from "./data-size.ts";
-import { type TextOutput, textAt, writeTextAt } from "./listpack-entry.ts";
+import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import { fieldExpiriesBytes, fieldExpiryBytes } from "../../keyspace/collections/data-size.ts";
+import { type TextOutput, textAt, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
 import {
   bytesOfPack,
@@ -23,9 +23,9 @@ import {
   nextEntry,
   removeEntries,
   replaceEntry,
-} from "./listpack.ts";
-import { readPack, writePack } from "./pack-parts.ts";
-import { StringTable } from "./string-table.ts";
+} from "../../keyspace/collections/listpack.ts";
+import { readPack, writePack } from "../../keyspace/collections/pack-parts.ts";
+import { StringTable } from "../../keyspace/collections/string-table.ts";
 
 /** Redis' hash-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const packedFieldsMax = 512;

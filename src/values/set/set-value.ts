@@ -5,9 +5,9 @@
 // which they were added; in a table the last member takes the place of one that is removed.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
+import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
 import { integerRowBytes, type Integers } from "./integer-row.ts";
-import { textAt, type TextOutput, writeTextAt } from "./listpack-entry.ts";
+import { textAt, type TextOutput, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import {
   bytesOfPack,
   copyOfPack,
@@ -22,9 +22,9 @@ import {
   type Listpack,
   nextEntry,
   removeEntries,
-} from "./listpack.ts";
-import { readPack, writePack } from "./pack-parts.ts";
-import { StringTable } from "./string-table.ts";
+} from "../../keyspace/collections/listpack.ts";
+import { readPack, writePack } from "../../keyspace/collections/pack-parts.ts";
+import { StringTable } from "../../keyspace/collections/string-table.ts";
 
 /** Redis' set-max-intset-entries, set-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const integersMax = 512;

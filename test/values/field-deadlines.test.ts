@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { SeededRandom } from "../../../src/base/random.ts";
-import { FieldDeadlines } from "../../../src/keyspace/collections/field-deadlines.ts";
+import { SeededRandom } from "../../src/base/random.ts";
+import { FieldDeadlines } from "../../src/values/hash/field-deadlines.ts";
 
 test("FieldDeadlines shows no deleted field, though it removes them in batches", () => {
   const random = new SeededRandom(1);

@@ -2,19 +2,19 @@
 // through a snapshot.
 
 import { expect, test } from "bun:test";
-import { SeededRandom } from "../../../src/base/random.ts";
-import { type Uint64, uint64Max, uint64Of } from "../../../src/base/numbers/uint64.ts";
-import { readStream, StreamBuilder } from "../../../src/keyspace/collections/stream-builder.ts";
-import { PendingEntry, StreamConsumer, StreamGroup } from "../../../src/keyspace/collections/stream-group.ts";
+import { SeededRandom } from "../../src/base/random.ts";
+import { type Uint64, uint64Max, uint64Of } from "../../src/base/numbers/uint64.ts";
+import { readStream, StreamBuilder } from "../../src/values/stream/stream-builder.ts";
+import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import {
   idText,
   maxStreamId,
   minStreamId,
   type StreamId,
-} from "../../../src/keyspace/collections/stream-id.ts";
-import { StreamValue } from "../../../src/keyspace/collections/stream-value.ts";
-import { fromParts, partsOf } from "./parts.ts";
-import { awkwardText, commonText } from "./texts.ts";
+} from "../../src/values/stream/stream-id.ts";
+import { StreamValue } from "../../src/values/stream/stream-value.ts";
+import { fromParts, partsOf } from "../keyspace/collections/parts.ts";
+import { awkwardText, commonText } from "../keyspace/collections/texts.ts";
 
 const seed = Number(process.env["SEED"] ?? 12);
 

@@ -7,7 +7,7 @@ import {
   type TextOutput,
   textAt,
   writeTextAt,
-} from "./listpack-entry.ts";
+} from "../../keyspace/collections/listpack-entry.ts";
 import {
   bytesOfEntry,
   bytesOfPack,
@@ -23,7 +23,7 @@ import {
   nextEntry,
   previousEntry,
   removeEntries,
-} from "./listpack.ts";
+} from "../../keyspace/collections/listpack.ts";
 
 /** Redis' list-max-listpack-size -2: the same on all nodes, whatever their configuration. */
 export const nodeBytesMax = 8192;

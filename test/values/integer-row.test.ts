@@ -1,15 +1,15 @@
 // Small sets of integers at rest: as wide as their widest member, and the same when they wake.
 
 import { expect, test } from "bun:test";
-import { int64Max, int64Min } from "../../../src/base/numbers/parse-integer.ts";
+import { int64Max, int64Min } from "../../src/base/numbers/parse-integer.ts";
 import {
   integerRow,
   integerRowBytes,
   type Integers,
   integersIn,
-} from "../../../src/keyspace/collections/integer-row.ts";
-import { SetValue } from "../../../src/keyspace/collections/set-value.ts";
-import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+} from "../../src/values/set/integer-row.ts";
+import { SetValue } from "../../src/values/set/set-value.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 const rows: readonly (readonly [width: number, integers: Integers])[] = [
   [1, [0]],

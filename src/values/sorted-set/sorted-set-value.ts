@@ -7,9 +7,9 @@
 // takes the place of one that is removed.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
-import { treeBytes, treeElementBytes } from "./data-size.ts";
-import { numberAt, textAt, type TextOutput, writeTextAt } from "./listpack-entry.ts";
+import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import { treeBytes, treeElementBytes } from "../../keyspace/collections/data-size.ts";
+import { numberAt, textAt, type TextOutput, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import {
   bytesOfPack,
   copyOfPack,
@@ -25,10 +25,10 @@ import {
   nextEntry,
   previousEntry,
   removeEntries,
-} from "./listpack.ts";
-import { readPack, writePack } from "./pack-parts.ts";
+} from "../../keyspace/collections/listpack.ts";
+import { readPack, writePack } from "../../keyspace/collections/pack-parts.ts";
 import { type ScoredPlace, ScoreTree } from "./score-tree.ts";
-import { StringTable } from "./string-table.ts";
+import { StringTable } from "../../keyspace/collections/string-table.ts";
 
 /** Redis' zset-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const packedMembersMax = 128;

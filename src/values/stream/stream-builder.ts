@@ -15,7 +15,7 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import { type Uint64, uint64FromHalves } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
-import { more, type PartReader, type PartSteps } from "./collection.ts";
+import { more, type PartReader, type PartSteps } from "../../keyspace/collections/collection.ts";
 import { OrderedItems } from "./ordered-items.ts";
 import { PendingEntry, StreamConsumer, StreamGroup } from "./stream-group.ts";
 import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";

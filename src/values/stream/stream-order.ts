@@ -3,8 +3,8 @@
 // XSETID may set the last ID below an entry that was deleted but is still in its node. Redis, and vlot below feature level 9, then
 // append lower IDs behind that entry, so the IDs in such a stream ascend only if deleted entries are left out.
 
-import { compareIds, minStreamId, type StreamId } from "../../keyspace/collections/stream-id.ts";
-import type { StreamNode } from "../../keyspace/collections/stream-node.ts";
+import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";
+import type { StreamNode } from "./stream-node.ts";
 
 /**
  * The same entries in nodes whose IDs all ascend, those of deleted entries included. Null when the entries that are not deleted do not

@@ -1,12 +1,12 @@
-// Writes a stream as Redis 7.0 does (form 19), or as 8.6 (26) or 8.8 (27) if it needs that. values/stream.ts tells the parts.
+// Writes a stream as Redis 7.0 does (form 19), or as 8.6 (26) or 8.8 (27) if it needs that. values/stream/rdb-reader.ts tells the parts.
 
-import { byteStringOf } from "../base/byte-strings.ts";
-import { lowerHalfOf, uint64Max, upperHalfOf } from "../base/numbers/uint64.ts";
-import type { StreamGroup } from "../keyspace/collections/stream-group.ts";
-import type { StreamId } from "../keyspace/collections/stream-id.ts";
-import { StreamIdempotency } from "../keyspace/collections/stream-idempotency.ts";
-import type { StreamValue } from "../keyspace/collections/stream-value.ts";
-import type { Chunks, RdbOutput } from "./rdb-output.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
+import { lowerHalfOf, uint64Max, upperHalfOf } from "../../base/numbers/uint64.ts";
+import type { StreamGroup } from "./stream-group.ts";
+import type { StreamId } from "./stream-id.ts";
+import { StreamIdempotency } from "./stream-idempotency.ts";
+import type { StreamValue } from "./stream-value.ts";
+import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
 
 export type StreamForm = 19 | 26 | 27;
 

@@ -2,13 +2,13 @@
 
 import { orderedValuesLevel } from "../../base/version.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { HashValue } from "../../keyspace/collections/hash-value.ts";
-import { listpackTexts } from "../packed/listpack.ts";
-import { ziplistTexts } from "../packed/ziplist.ts";
-import { zipmapTexts } from "../packed/zipmap.ts";
-import type { RdbInput, Steps } from "../rdb-input.ts";
-import { readBytes, readLength, readString } from "../strings.ts";
-import type { PackedTexts, ValueFormat, ValueFormats } from "./value-format.ts";
+import { HashValue } from "./hash-value.ts";
+import { listpackTexts } from "../../rdb/packed/listpack.ts";
+import { ziplistTexts } from "../../rdb/packed/ziplist.ts";
+import { zipmapTexts } from "../../rdb/packed/zipmap.ts";
+import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
+import { readBytes, readLength, readString } from "../../rdb/strings.ts";
+import type { PackedTexts, ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
 
 export const hashFormats: ValueFormats = {
   4: readFields,

@@ -4,7 +4,7 @@
 
 import { Heap, type HeapItem } from "../../base/heap.ts";
 import { LargeMap } from "../../base/large-map.ts";
-import type { KeyEntry } from "../key-entry.ts";
+import type { KeyEntry } from "../../keyspace/key-entry.ts";
 
 /** What an entry of a map takes beside its key. */
 const deletedEntryBytes = 64;

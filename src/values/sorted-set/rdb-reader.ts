@@ -1,12 +1,12 @@
 // Sorted sets.
 
 import { redis8Level } from "../../base/version.ts";
-import { SortedSetValue } from "../../keyspace/collections/sorted-set-value.ts";
-import { listpackTexts } from "../packed/listpack.ts";
-import { ziplistTexts } from "../packed/ziplist.ts";
-import type { RdbInput, Steps } from "../rdb-input.ts";
-import { readBytes, readLength, readString } from "../strings.ts";
-import type { PackedTexts, ValueFormat, ValueFormats } from "./value-format.ts";
+import { SortedSetValue } from "./sorted-set-value.ts";
+import { listpackTexts } from "../../rdb/packed/listpack.ts";
+import { ziplistTexts } from "../../rdb/packed/ziplist.ts";
+import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
+import { readBytes, readLength, readString } from "../../rdb/strings.ts";
+import type { PackedTexts, ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
 
 export const sortedSetFormats: ValueFormats = {
   3: readTextScores,

@@ -19,14 +19,14 @@
 
 import { orderedValuesLevel } from "../../base/version.ts";
 import { type Uint64, uint64FromHalves, uint64Max } from "../../base/numbers/uint64.ts";
-import { StreamBuilder } from "../../keyspace/collections/stream-builder.ts";
-import type { StreamId } from "../../keyspace/collections/stream-id.ts";
-import type { StreamNode } from "../../keyspace/collections/stream-node.ts";
-import type { StreamValue } from "../../keyspace/collections/stream-value.ts";
-import type { RdbInput, Steps } from "../rdb-input.ts";
-import { readBytes, readLength, readString, readUint64 } from "../strings.ts";
+import { StreamBuilder } from "./stream-builder.ts";
+import type { StreamId } from "./stream-id.ts";
+import type { StreamNode } from "./stream-node.ts";
+import type { StreamValue } from "./stream-value.ts";
+import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
+import { readBytes, readLength, readString, readUint64 } from "../../rdb/strings.ts";
 import { legacyNodes, orderedNodes } from "./stream-order.ts";
-import type { ValueFormat, ValueFormats } from "./value-format.ts";
+import type { ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
 
 type Version = 1 | 2 | 3 | 4 | 5;
 

@@ -2,8 +2,8 @@
 // index is found by the counts of the nodes. A text too long for a node stands alone in the row.
 
 import { bytesOf } from "../../base/byte-strings.ts";
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "./collection.ts";
-import { nodeBytes } from "./data-size.ts";
+import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import { nodeBytes } from "../../keyspace/collections/data-size.ts";
 import {
   distancesTo,
   elementBytesOf,
@@ -20,7 +20,7 @@ import {
   packFrameBytes,
   writeElements,
 } from "./list-nodes.ts";
-import { soughtText, textAt, type TextOutput } from "./listpack-entry.ts";
+import { soughtText, textAt, type TextOutput } from "../../keyspace/collections/listpack-entry.ts";
 import {
   bytesOfPack,
   checkedListpack,
@@ -34,7 +34,7 @@ import {
   previousEntry,
   removeEntries,
   replaceEntry,
-} from "./listpack.ts";
+} from "../../keyspace/collections/listpack.ts";
 
 export class ListValue implements Collection {
   readonly type = "list";

@@ -7,11 +7,10 @@ import { definitionKinds } from "./definitions.ts";
 import { Editions, sharedKinds } from "./editions.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { evictionScopes } from "./limits.ts";
-import type { ValueType } from "./value.ts";
+import { valueTypeNames } from "../values/table.ts";
 import { type Wait, Waiter } from "./waiters.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
-const valueTypes: readonly ValueType[] = ["string", "list", "set", "hash", "zset", "stream"];
 
 /** Pauses after every few texts, as collections do. */
 export function* writeDefinitions(
@@ -160,7 +159,7 @@ export function* writeWaiters({ waiters }: Keyspace, writer: PartWriter): Genera
     writer.number(caller.noMemory ? 1 : 0);
     writer.text(caller.user);
     yield;
-    writer.number(valueTypes.indexOf(wait.type));
+    writer.number(valueTypeNames.indexOf(wait.type));
     writer.number(wait.group === null ? 0 : 1);
     writer.text(wait.group ?? "");
     // Without an end: -1.
@@ -187,7 +186,7 @@ export function* readWaiters(first: PartReader, { waiters, databases }: Keyspace
     const noMemory = reader.integer("flag", 0, 1) === 1;
     const user = reader.text();
     reader = yield* more(reader);
-    const type = valueTypes[reader.integer("type", 0, valueTypes.length - 1)] ?? "string";
+    const type = valueTypeNames[reader.integer("type", 0, valueTypeNames.length - 1)] ?? "string";
     const hasGroup = reader.integer("flag", 0, 1) === 1;
     const groupName = reader.text();
     const group = hasGroup ? groupName : null;

@@ -12,8 +12,8 @@
 //
 // Sequences and versions are differences from the key before, so most take a byte or two; each chunk starts from zero.
 // `form` is the type of the value and two flags. A collection writes and reads itself; when a chunk is full in its midst, the
-// next one begins with the rest of it, and then names the database anew. A type to come adds a row to `forms` and one to
-// `collectionReaders`. Whatever else replicas share becomes a kind. A version that does not know a kind or a form names it
+// next one begins with the rest of it, and then names the database anew. Each type's forms are in its record
+// (values/table.ts). Whatever else replicas share becomes a kind. A version that does not know a kind or a form names it
 // and refuses the snapshot.
 //
 // Measured with a million keys of 100-byte values (test/bench/snapshot.ts; seconds of CPU, as the machine was busy): saved in
@@ -21,13 +21,10 @@
 // come. Chunks of 64 kB to 1 MB make no difference to that; a small one keeps a node that serves for half a millisecond.
 
 import { assert } from "../base/assert.ts";
-import type { Collection, PartReader, PartSteps } from "./collections/collection.ts";
-import { HashValue } from "../values/hash/hash-value.ts";
-import { ListValue } from "../values/list/list-value.ts";
-import { SetValue } from "../values/set/set-value.ts";
-import { SortedSetValue } from "../values/sorted-set/sorted-set-value.ts";
-import { readStream } from "../values/stream/stream-builder.ts";
-import { StreamValue } from "../values/stream/stream-value.ts";
+import { stringForms } from "../values/string/record.ts";
+import { recordOf, typeRecords } from "../values/table.ts";
+import type { SnapshotCodec } from "../values/value-type.ts";
+import type { Collection, PartSteps } from "./collections/collection.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
@@ -37,29 +34,15 @@ import { isString, type Value } from "./value.ts";
 /** Counts up when older versions would misread a chunk of a kind that they know. */
 const formatVersion = 1;
 
-/** How a value is written, in steps of 4 to leave room for the flags. */
-const forms = {
-  text: 0,
-  integer: 4,
-  list: 8,
-  set: 12,
-  hash: 16,
-  zset: 20,
-  stream: 24,
-  extendedStream: 28,
-} as const;
+/** Flags that are added to the form of a value. */
 const hasDeadline = 1;
 const isRawEncoded = 2;
 
 /** By form. */
-const collectionReaders: Readonly<Record<number, (reader: PartReader) => PartSteps<Collection>>> = {
-  [forms.list]: (reader) => ListValue.read(reader),
-  [forms.set]: (reader) => SetValue.read(reader),
-  [forms.hash]: (reader) => HashValue.read(reader),
-  [forms.zset]: (reader) => SortedSetValue.read(reader),
-  [forms.stream]: readStream,
-  [forms.extendedStream]: (reader) => readStream(reader, true),
-};
+const collectionReaders: SnapshotCodec<Value>["readers"] = Object.assign(
+  {},
+  ...typeRecords.map(({ snapshot }) => snapshot.readers),
+);
 
 const { MAX_SAFE_INTEGER } = Number;
 
@@ -199,16 +182,12 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
 /** All but the value. */
 function writeHead(writer: ChunkWriter, entry: WrittenKey, value: Value, before: StoredKey | null): void {
   const { expireAtMs } = entry;
-  const form = typeof value === "number" ? forms.integer : isString(value) ? forms.text : formOf(value);
+  const form = recordOf(value).snapshot.formOf(value);
   writer.number(form + (expireAtMs === 0 ? 0 : hasDeadline) + (entry.rawEncoded ? isRawEncoded : 0));
   writer.number(entry.sequence - (before === null ? 0 : before.sequence));
   writer.number(entry.version - (before === null ? 0 : before.version));
   if (expireAtMs !== 0) writer.number(expireAtMs);
   entry.writeName(writer);
-}
-
-function formOf(value: Collection): number {
-  return value instanceof StreamValue && value.isExtended ? forms.extendedStream : forms[value.type];
 }
 
 /** What the first chunk says of the keyspace. */
@@ -316,8 +295,8 @@ export class KeyspaceLoader {
       const key = { key: reader.text(), value: 0, expireAtMs, version, sequence, rawEncoded };
       const loading: LoadingKey = { database, key, accessedMs: head.clockMs };
       const type = form & ~(hasDeadline | isRawEncoded);
-      if (type === forms.text) loading.key.value = reader.text();
-      else if (type === forms.integer)
+      if (type === stringForms.text) loading.key.value = reader.text();
+      else if (type === stringForms.integer)
         loading.key.value = reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER);
       else if (!this.#readCollection(type, loading, reader)) return;
       restore(loading);

@@ -4,11 +4,11 @@
 
 import { featureLevel, redis8Level } from "../base/version.ts";
 import { isString, stringBytesMax, type Value } from "../keyspace/value.ts";
+import { recordOf } from "../values/table.ts";
 import { Crc64 } from "./crc64.ts";
 import { RdbError } from "./rdb-error.ts";
 import { RdbInput } from "./rdb-input.ts";
 import { RdbOutput } from "./rdb-output.ts";
-import { formatOf, versionOf, writeValue } from "./value-writer.ts";
 import { payloadFormats, valueFormats } from "./values/formats.ts";
 import { LeftOut, type ValueFormats } from "./values/value-format.ts";
 
@@ -38,9 +38,10 @@ export function dumpOf(value: Value, level: number = featureLevel): string | nul
 function* chunksOf(value: Value, level: number): Generator<Buffer, void, void> {
   const output = new RdbOutput();
   output.level = level;
-  yield* output.byte(formatOf(value));
-  yield* writeValue(output, value);
-  yield* output.byte(versionOf(value));
+  const { rdb } = recordOf(value);
+  yield* output.byte(rdb.formatOf(value));
+  yield* rdb.write(output, value);
+  yield* output.byte(rdb.versionOf(value));
   yield* output.byte(0);
   yield* output.end();
 }
@@ -74,7 +75,9 @@ export function laterValue(payload: Buffer): Value | null {
 /** The value of an intact payload; null when there is none, or one that only a module can read. */
 export function restoredValue(payload: Buffer, level: number = featureLevel): Value | null {
   if (level < redis8Level) return valueIn(payload, valueFormats, level);
-  return valueIn(payload, payloadFormats[versionIn(payload) < valkeyVersionMin ? "redis" : "valkey"], level);
+  const writer = versionIn(payload) < valkeyVersionMin ? "redis" : "valkey";
+  const value = valueIn(payload, payloadFormats[writer], level);
+  return value !== null && recordOf(value).level <= level ? value : null;
 }
 
 function valueIn(payload: Buffer, formats: ValueFormats, level: number): Value | null {

@@ -5,7 +5,7 @@ import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { opcode } from "./opcodes.ts";
 import { type Chunks, RdbOutput } from "./rdb-output.ts";
-import { formatOf, versionOf, writeValue } from "./value-writer.ts";
+import { recordOf } from "../values/table.ts";
 
 /** The highest double that is a 64-bit integer. An expiry time of 2^63 - 1 is kept as 2^63, which would be read as negative. */
 export const int64DoubleMax = 2 ** 63 - 1024;
@@ -41,7 +41,8 @@ export function* writeRdb(keyspace: Keyspace, origin: RdbOrigin): Chunks {
 function versionFor({ databases, definitions }: Keyspace): number {
   let version = definitions.count("library") > 0 ? 10 : 9;
   for (const database of databases)
-    for (const { value } of database.entries()) version = Math.max(version, versionOf(value));
+    for (const { value } of database.entries())
+      version = Math.max(version, recordOf(value).rdb.versionOf(value));
   return version;
 }
 
@@ -62,8 +63,8 @@ function* writeDatabase(output: RdbOutput, database: Database): Chunks {
       yield* output.byte(opcode.deadlineMs);
       yield* output.int64(Math.min(expireAtMs, int64DoubleMax));
     }
-    yield* output.byte(formatOf(value));
+    yield* output.byte(recordOf(value).rdb.formatOf(value));
     yield* output.string(key);
-    yield* writeValue(output, value);
+    yield* recordOf(value).rdb.write(output, value);
   }
 }

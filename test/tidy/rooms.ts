@@ -26,6 +26,7 @@ const all = [
   "resp",
   "shards",
   "keyspace",
+  "values",
   "rdb",
   "script",
   "commands",
@@ -48,8 +49,14 @@ export const rooms: Readonly<Record<string, Room>> = {
   resp: { rooms: ["base"], modules: [] },
   shards: { rooms: ["base"], modules: [] },
   // Whose slots the keys are in is state that replicas share as well.
-  keyspace: { rooms: ["base", platform, "shards"], modules: ["msgpackr/pack"] },
-  rdb: { rooms: ["base", "keyspace"], modules: [] },
+  keyspace: { rooms: ["base", platform, "shards", "values"], modules: ["msgpackr/pack"] },
+  // A value type is built from the parts that collections share, and reads and writes itself. It knows no database.
+  values: {
+    rooms: ["base", "keyspace", "rdb"],
+    except: ["keyspace/keyspace.ts", "keyspace/database.ts", "keyspace/snapshot.ts", "rdb/dump.ts"],
+    modules: [],
+  },
+  rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
   script: {
     rooms: ["base", platform],
     // The engine's binary, and the Lua that runs in it first.
@@ -62,7 +69,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // DUMP and RESTORE speak Redis' format; of passwords only hashes are kept.
   commands: {
-    rooms: ["base", "config", "resp", "shards", "keyspace", "rdb", "script"],
+    rooms: ["base", "config", "resp", "shards", "keyspace", "values", "rdb", "script"],
     modules: [],
   },
   node: {
@@ -76,6 +83,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer",
       "shards",
       "keyspace",
+      "values",
       "rdb",
       "script",
       "commands",
@@ -93,6 +101,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "config",
       "resp",
       "keyspace",
+      "values",
       "commands",
       "node",
       "peer/connection.ts",
@@ -143,6 +152,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "storage",
       "commands",
       "keyspace",
+      "values",
       "rdb",
       "shards",
       "watch",

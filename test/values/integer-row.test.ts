@@ -2,12 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { int64Max, int64Min } from "../../src/base/numbers/parse-integer.ts";
-import {
-  integerRow,
-  integerRowBytes,
-  type Integers,
-  integersIn,
-} from "../../src/values/set/integer-row.ts";
+import { integerRow, integerRowBytes, type Integers, integersIn } from "../../src/values/set/integer-row.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 

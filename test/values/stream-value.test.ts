@@ -6,12 +6,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { type Uint64, uint64Max, uint64Of } from "../../src/base/numbers/uint64.ts";
 import { readStream, StreamBuilder } from "../../src/values/stream/stream-builder.ts";
 import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
-import {
-  idText,
-  maxStreamId,
-  minStreamId,
-  type StreamId,
-} from "../../src/values/stream/stream-id.ts";
+import { idText, maxStreamId, minStreamId, type StreamId } from "../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { fromParts, partsOf } from "../keyspace/collections/parts.ts";
 import { awkwardText, commonText } from "../keyspace/collections/texts.ts";

@@ -7,6 +7,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
 import type { Shard } from "../../shards/shard.ts";
 import { slotCount, type SlotRange } from "../../shards/slots.ts";
+import { valueTypeNames } from "../../values/table.ts";
 import { readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import {
   cursorText,
@@ -17,7 +18,7 @@ import {
   slotOfPattern,
 } from "./scan-cursor.ts";
 
-const typeNames: ReadonlySet<string> = new Set(["string", "list", "set", "zset", "hash", "stream"]);
+const typeNames: ReadonlySet<string> = new Set(valueTypeNames);
 /** A slot with less than one in so many keys of its database is listed directly, in so many steps at most. */
 const listedShare = 64;
 

@@ -1,9 +1,10 @@
 // The ACL categories of a command, from its facts: COMMAND INFO and COMMAND LIST show them, permissions go by them.
 
+import { typeRecords } from "../../values/table.ts";
 import type { Command, CommandFlag, CommandGroup } from "../command.ts";
 
-/** All categories, in the order in which Redis prints them; the last one is vlot's own. */
-export const categoryNames: readonly string[] = [
+/** In the order in which Redis prints them. */
+const redisCategories: readonly string[] = [
   "keyspace",
   "read",
   "write",
@@ -25,23 +26,22 @@ export const categoryNames: readonly string[] = [
   "connection",
   "transaction",
   "scripting",
-  "raft",
+];
+
+/** All categories; the last one is vlot's own. */
+export const categoryNames: readonly string[] = [
+  ...new Set([...redisCategories, ...typeRecords.map(({ aclCategory }) => aclCategory), "raft"]),
 ];
 
 const byGroup: Readonly<Partial<Record<CommandGroup, string>>> = {
+  ...Object.fromEntries(typeRecords.map(({ commandGroup, aclCategory }) => [commandGroup, aclCategory])),
   bitmap: "bitmap",
   connection: "connection",
   generic: "keyspace",
   geo: "geo",
-  hash: "hash",
   hyperloglog: "hyperloglog",
-  list: "list",
   raft: "raft",
   scripting: "scripting",
-  set: "set",
-  "sorted-set": "sortedset",
-  stream: "stream",
-  string: "string",
   transactions: "transaction",
 };
 

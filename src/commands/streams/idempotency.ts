@@ -6,10 +6,7 @@ import { redis8Level } from "../../base/version.ts";
 import { xxh128 } from "../../base/xxh128.ts";
 import { compareIds, type StreamId } from "../../values/stream/stream-id.ts";
 import { StreamIdempotency } from "../../values/stream/stream-idempotency.ts";
-import {
-  idempotencyRecordsCeiling,
-  idempotencySecondsCeiling,
-} from "../../values/stream/stream-settings.ts";
+import { idempotencyRecordsCeiling, idempotencySecondsCeiling } from "../../values/stream/stream-settings.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";

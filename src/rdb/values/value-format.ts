@@ -1,4 +1,4 @@
-// One of the forms in which a value may be written. Each type has a file beside this one, which lists its forms by the
+// One of the forms in which a value may be written. Each type has an `rdb-reader.ts` under `values/`, which lists its forms by the
 // numbers that Redis gave them; `formats.ts` joins the lists.
 //
 // A collection is built element by element, whatever its form, so that it gets the encoding that Redis 7.2 would give it and

@@ -3,6 +3,7 @@
 // in several ways, the change itself carries the name (keyspace/database.ts).
 
 import type { ChangingCommand, KeyChange } from "../../keyspace/keyspace-observer.ts";
+import { typeRecords, valueTypes } from "../../values/table.ts";
 
 /** Publishes an event of a class (a letter of notify-keyspace-events) about a key. */
 export type EventSink = (eventClass: string, event: string) => void;
@@ -54,13 +55,8 @@ const classOf: Readonly<Record<string, string>> = {
 };
 
 const classOfGroup: Readonly<Record<string, string>> = {
-  string: "$",
-  bitmap: "$",
-  hyperloglog: "$",
-  list: "l",
-  set: "s",
-  hash: "h",
-  "sorted-set": "z",
-  geo: "z",
-  stream: "t",
+  ...Object.fromEntries(typeRecords.map(({ commandGroup, eventClass }) => [commandGroup, eventClass])),
+  bitmap: valueTypes.string.eventClass,
+  hyperloglog: valueTypes.string.eventClass,
+  geo: valueTypes.zset.eventClass,
 };

@@ -4,7 +4,13 @@
 // Fields and values are reached by position: `first()`, `next(position)` until -1. The order is that in which fields were
 // added; in a table the last field takes the place of one that is removed.
 
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import {
+  type Collection,
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../keyspace/collections/collection.ts";
 import { fieldExpiriesBytes, fieldExpiryBytes } from "../../keyspace/collections/data-size.ts";
 import { type TextOutput, textAt, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";

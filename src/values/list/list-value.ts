@@ -2,7 +2,13 @@
 // index is found by the counts of the nodes. A text too long for a node stands alone in the row.
 
 import { bytesOf } from "../../base/byte-strings.ts";
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import {
+  type Collection,
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../keyspace/collections/collection.ts";
 import { nodeBytes } from "../../keyspace/collections/data-size.ts";
 import {
   distancesTo,

@@ -5,7 +5,13 @@
 // which they were added; in a table the last member takes the place of one that is removed.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import {
+  type Collection,
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../keyspace/collections/collection.ts";
 import { integerRowBytes, type Integers } from "./integer-row.ts";
 import { textAt, type TextOutput, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import {

@@ -7,7 +7,13 @@
 // takes the place of one that is removed.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
-import { type Collection, more, type PartReader, type PartSteps, type PartWriter } from "../../keyspace/collections/collection.ts";
+import {
+  type Collection,
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../keyspace/collections/collection.ts";
 import { treeBytes, treeElementBytes } from "../../keyspace/collections/data-size.ts";
 import { numberAt, textAt, type TextOutput, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import {

@@ -9,7 +9,13 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { addToUint64, differenceOf, type Uint64 } from "../../base/numbers/uint64.ts";
-import { integerAt, isInteger, isText, isThisInteger, textAt } from "../../keyspace/collections/listpack-entry.ts";
+import {
+  integerAt,
+  isInteger,
+  isText,
+  isThisInteger,
+  textAt,
+} from "../../keyspace/collections/listpack-entry.ts";
 import { nodeBytes } from "../../keyspace/collections/data-size.ts";
 import {
   appendEntries,

@@ -1,0 +1,58 @@
+// The hash type's row in the table of value types.
+
+import { uint64Max } from "../../base/numbers/uint64.ts";
+import { collectionsLevel } from "../../base/version.ts";
+import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import { addPair, type RedisDigest } from "../redis-digest.ts";
+import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { HashValue } from "./hash-value.ts";
+import { boundedDeadline, hashFormats, redisHashFormats, valkeyHashFormats } from "./rdb-reader.ts";
+
+const snapshotForm = 16;
+
+export const hashType: TypeRecord<HashValue> = {
+  level: collectionsLevel,
+  commandGroup: "hash",
+  aclCategory: "hash",
+  eventClass: "h",
+  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => HashValue.read(reader) } },
+  rdb: {
+    // TTLs of fields need Redis 7.4.
+    formatOf: (hash) => (hasFieldTtls(hash) ? 24 : 4),
+    versionOf: (hash) => (hasFieldTtls(hash) ? 12 : oldestRdbVersion),
+    write: writeHash,
+    readers: ({ writer }) => ({
+      ...hashFormats,
+      ...(writer === "redis" ? redisHashFormats : valkeyHashFormats),
+    }),
+  },
+  digest: { typeNumber: 4, add: addHash },
+};
+
+function hasFieldTtls({ deadlines }: HashValue): boolean {
+  return deadlines !== null && deadlines.size > 0;
+}
+
+/** With TTLs of fields, the earliest expiry time goes first, and the others are offsets from it. */
+function* writeHash(output: RdbOutput, hash: HashValue): Chunks {
+  const deadlines = hasFieldTtls(hash) ? hash.deadlines : null;
+  const earliestMs = boundedDeadline(deadlines?.earliestMs ?? 0, output.level);
+  if (deadlines !== null) yield* output.int64(earliestMs);
+  yield* output.length(hash.size);
+  for (let at = hash.first(); at >= 0; at = hash.next(at)) {
+    if (deadlines !== null) {
+      const deadlineMs = boundedDeadline(deadlines.of(hash.fieldAt(at)), output.level);
+      const offsetMs = deadlineMs === 0 ? 0 : deadlineMs - earliestMs + 1;
+      yield* output.uint64(offsetMs < 2 ** 64 ? offsetMs : uint64Max);
+    }
+    yield* output.string(hash.fieldAt(at));
+    yield* output.string(hash.valueAt(at));
+  }
+}
+
+function addHash(digest: RedisDigest, hash: HashValue): void {
+  for (let at = hash.first(); at >= 0; at = hash.next(at)) {
+    const field = hash.fieldAt(at);
+    addPair(digest, field, hash.valueAt(at), (hash.deadlines?.of(field) ?? 0) > 0);
+  }
+}

@@ -1,0 +1,37 @@
+// The list type's row in the table of value types.
+
+import { collectionsLevel } from "../../base/version.ts";
+import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import type { RedisDigest } from "../redis-digest.ts";
+import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { ListValue } from "./list-value.ts";
+import { listFormats } from "./rdb-reader.ts";
+
+const snapshotForm = 8;
+
+export const listType: TypeRecord<ListValue> = {
+  level: collectionsLevel,
+  commandGroup: "list",
+  aclCategory: "list",
+  eventClass: "l",
+  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => ListValue.read(reader) } },
+  rdb: { formatOf: () => 1, versionOf: () => oldestRdbVersion, write: writeList, readers: () => listFormats },
+  digest: { typeNumber: 1, add: addList },
+};
+
+function* writeList(output: RdbOutput, list: ListValue): Chunks {
+  yield* output.length(list.size);
+  const place = list.placeAt(0);
+  for (let left = list.size; left > 0; left--) {
+    yield* output.string(place.text);
+    place.forward();
+  }
+}
+
+function addList(digest: RedisDigest, list: ListValue): void {
+  const place = list.placeAt(0);
+  for (let left = list.size; left > 0; left--) {
+    digest.chain(place.text);
+    place.forward();
+  }
+}

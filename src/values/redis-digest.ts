@@ -1,0 +1,43 @@
+// The 20-byte digest of Redis' DEBUG DIGEST. It starts as zeros, and there are two ways to add bytes:
+//   toggle   digest ^= sha1(bytes)                    the order does not matter
+//   chain    toggle, then digest = sha1(digest)       the order does
+
+import { byteStringOf, bytesOf } from "../base/byte-strings.ts";
+
+const digestBytes = 20;
+
+/** Stands for any TTL of a hash field, as in Redis since 7.4. Valkey leaves those out. */
+const fieldDeadlineMark = "!!hexpire!!";
+
+export class RedisDigest {
+  readonly #bytes = new Uint8Array(digestBytes);
+  readonly #hash = new Uint8Array(digestBytes);
+
+  toggle(text: string): void {
+    Bun.CryptoHasher.hash("sha1", bytesOf(text), this.#hash);
+    for (let at = 0; at < digestBytes; at++) this.#bytes[at] = (this.#bytes[at] ?? 0) ^ (this.#hash[at] ?? 0);
+  }
+
+  chain(text: string): void {
+    this.toggle(text);
+    Bun.CryptoHasher.hash("sha1", this.#bytes, this.#hash);
+    this.#bytes.set(this.#hash);
+  }
+
+  get text(): string {
+    return byteStringOf(this.#bytes);
+  }
+
+  get hex(): string {
+    return this.#bytes.toHex();
+  }
+}
+
+/** Pairs in any order give the same digest. */
+export function addPair(digest: RedisDigest, first: string, second: string, hasDeadline = false): void {
+  const pair = new RedisDigest();
+  pair.chain(first);
+  pair.chain(second);
+  if (hasDeadline) pair.toggle(fieldDeadlineMark);
+  digest.toggle(pair.text);
+}

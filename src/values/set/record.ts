@@ -1,0 +1,29 @@
+// The set type's row in the table of value types.
+
+import { collectionsLevel } from "../../base/version.ts";
+import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import type { RedisDigest } from "../redis-digest.ts";
+import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { SetValue } from "./set-value.ts";
+import { setFormats } from "./rdb-reader.ts";
+
+const snapshotForm = 12;
+
+export const setType: TypeRecord<SetValue> = {
+  level: collectionsLevel,
+  commandGroup: "set",
+  aclCategory: "set",
+  eventClass: "s",
+  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => SetValue.read(reader) } },
+  rdb: { formatOf: () => 2, versionOf: () => oldestRdbVersion, write: writeSet, readers: () => setFormats },
+  digest: { typeNumber: 2, add: addSet },
+};
+
+function* writeSet(output: RdbOutput, set: SetValue): Chunks {
+  yield* output.length(set.size);
+  for (let at = set.first(); at >= 0; at = set.next(at)) yield* output.string(set.memberAt(at));
+}
+
+function addSet(digest: RedisDigest, set: SetValue): void {
+  for (let at = set.first(); at >= 0; at = set.next(at)) digest.toggle(set.memberAt(at));
+}

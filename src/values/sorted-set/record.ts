@@ -1,0 +1,46 @@
+// The sorted set type's row in the table of value types.
+
+import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
+import { collectionsLevel } from "../../base/version.ts";
+import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import { addPair, type RedisDigest } from "../redis-digest.ts";
+import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { SortedSetValue } from "./sorted-set-value.ts";
+import { sortedSetFormats } from "./rdb-reader.ts";
+
+const snapshotForm = 20;
+
+export const sortedSetType: TypeRecord<SortedSetValue> = {
+  level: collectionsLevel,
+  commandGroup: "sorted-set",
+  aclCategory: "sortedset",
+  eventClass: "z",
+  snapshot: {
+    formOf: () => snapshotForm,
+    readers: { [snapshotForm]: (reader) => SortedSetValue.read(reader) },
+  },
+  rdb: {
+    formatOf: () => 5,
+    versionOf: () => oldestRdbVersion,
+    write: writeSortedSet,
+    readers: () => sortedSetFormats,
+  },
+  digest: { typeNumber: 3, add: addSortedSet },
+};
+
+/** Highest score first, as Redis writes it: then it loads fastest. */
+function* writeSortedSet(output: RdbOutput, set: SortedSetValue): Chunks {
+  yield* output.length(set.size);
+  const place = set.placeAt(set.size - 1);
+  for (let left = set.size; left > 0; left--) {
+    yield* output.string(place.member);
+    yield* output.double(place.score);
+    place.back();
+  }
+}
+
+function addSortedSet(digest: RedisDigest, set: SortedSetValue): void {
+  for (let at = set.first(); at >= 0; at = set.next(at)) {
+    addPair(digest, set.memberAt(at), formatByGrisu(set.scoreAt(at)));
+  }
+}

@@ -1,0 +1,44 @@
+// The stream type's row in the table of value types.
+
+import { collectionsLevel } from "../../base/version.ts";
+import type { ValueFormats } from "../../rdb/values/value-format.ts";
+import type { RedisDigest } from "../redis-digest.ts";
+import type { RdbSource, TypeRecord } from "../value-type.ts";
+import { redisStreamFormats, streamFileFormats, streamFormats } from "./rdb-reader.ts";
+import { streamFormOf, versionOfStreamForm, writeStream } from "./rdb-writer.ts";
+import { readStream } from "./stream-builder.ts";
+import type { StreamValue } from "./stream-value.ts";
+
+const snapshotForm = 24;
+const extendedSnapshotForm = 28;
+
+export const streamType: TypeRecord<StreamValue> = {
+  level: collectionsLevel,
+  commandGroup: "stream",
+  aclCategory: "stream",
+  eventClass: "t",
+  snapshot: {
+    formOf: (stream) => (stream.isExtended ? extendedSnapshotForm : snapshotForm),
+    readers: { [snapshotForm]: readStream, [extendedSnapshotForm]: (reader) => readStream(reader, true) },
+  },
+  rdb: {
+    // A stream needs Redis 7.0; with idempotency records 8.6, and with released entries 8.8.
+    formatOf: streamFormOf,
+    versionOf: (stream) => versionOfStreamForm[streamFormOf(stream)],
+    write: writeStream,
+    readers: readersFor,
+  },
+  digest: { typeNumber: 6, add: addStream },
+};
+
+function readersFor({ kind, writer }: RdbSource): ValueFormats {
+  const shared = kind === "file" ? streamFileFormats : streamFormats;
+  return writer === "redis" && kind !== "old-payload" ? { ...shared, ...redisStreamFormats } : shared;
+}
+
+function addStream(digest: RedisDigest, stream: StreamValue): void {
+  for (const { ms, seq, fields } of stream.entries()) {
+    digest.chain(`${ms}.${seq}`);
+    for (const text of fields) digest.chain(text);
+  }
+}

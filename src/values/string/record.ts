@@ -1,0 +1,28 @@
+// The string type's row in the table of value types. Strings have no class: the keyspace stores them as text, numbers or buffers.
+
+import { type StringValue, stringOf } from "../../keyspace/string-value.ts";
+import { readStoredString } from "../../rdb/strings.ts";
+import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+
+/** The snapshot code reads and writes these itself, to avoid a generator for each string. */
+export const stringForms = { text: 0, integer: 4 } as const;
+
+export const stringType: TypeRecord<StringValue> = {
+  level: 1,
+  commandGroup: "string",
+  aclCategory: "string",
+  eventClass: "$",
+  snapshot: {
+    formOf: (value) => (typeof value === "number" ? stringForms.integer : stringForms.text),
+    readers: {},
+  },
+  rdb: {
+    formatOf: () => 0,
+    versionOf: () => oldestRdbVersion,
+    *write(output, value) {
+      yield* output.string(typeof value === "object" ? stringOf(value) : value);
+    },
+    readers: () => ({ 0: readStoredString }),
+  },
+  digest: { typeNumber: 0, add: (digest, value) => digest.chain(stringOf(value)) },
+};

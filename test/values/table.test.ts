@@ -1,0 +1,28 @@
+import { expect, test } from "bun:test";
+import { allCommands } from "../../src/commands/table.ts";
+import { typeRecords, valueTypeNames } from "../../src/values/table.ts";
+
+const hasDuplicates = (items) => new Set(items).size !== items.length;
+
+test("the types keep the positions that snapshots store", () => {
+  expect(valueTypeNames.slice(0, 6)).toEqual(["string", "list", "set", "hash", "zset", "stream"]);
+});
+
+test("no two types share a snapshot form, an RDB format or a digest number", () => {
+  const forms = typeRecords.flatMap(({ snapshot }) => Object.keys(snapshot.readers).map(Number));
+  expect(hasDuplicates(forms)).toBe(false);
+  expect(forms.filter((form) => form % 4 !== 0 || form < 8)).toEqual([]);
+  for (const writer of ["redis", "valkey"]) {
+    const formats = typeRecords.flatMap(({ rdb }) => Object.keys(rdb.readers({ kind: "file", writer })));
+    expect(hasDuplicates(formats)).toBe(false);
+  }
+  expect(hasDuplicates(typeRecords.map(({ digest }) => digest.typeNumber))).toBe(false);
+});
+
+test.each(typeRecords)("no $commandGroup command writes below the type's feature level", (record) => {
+  const writes = allCommands.filter(
+    ({ group, flags }) => group === record.commandGroup && flags.includes("write"),
+  );
+  expect(writes.length).toBeGreaterThan(0);
+  expect(writes.filter(({ level = 1 }) => level < record.level).map(({ name }) => name)).toEqual([]);
+});

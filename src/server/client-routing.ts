@@ -2,6 +2,7 @@
 // refuses because one standalone Redis would not answer so.
 
 import type { RunnableCommand } from "../commands/command.ts";
+import { sharedOption } from "../commands/server/settings.ts";
 import type { FoundCommand, LookupError } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import type { OptionValue } from "../config/options.ts";
@@ -23,6 +24,7 @@ const aboutOneShard: ReadonlySet<string> = new Set([
   "pubsub|shardnumsub",
   "randomkey",
   "scan",
+  "script|flush",
   "sync",
 ]);
 
@@ -64,13 +66,21 @@ export class ClientRouting {
   }
 
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */
-  refusalOfPart(client: Client, { fullName }: FoundCommand): string | null {
-    if (this.#node.neighbours === null || client.followsRedirects || !aboutOneShard.has(fullName))
-      return null;
+  refusalOfPart(client: Client, { fullName }: FoundCommand, args: readonly string[]): string | null {
+    if (this.#node.neighbours === null || client.followsRedirects) return null;
+    if (!aboutOneShard.has(fullName) && !hasOptionOfOneShard(fullName, args)) return null;
     // All shards have the same functions.
     if (client.wantsFunctionsOnly && fullName.endsWith("sync")) return null;
     return standaloneErrors.oneShard(fullName);
   }
+}
+
+/** CONFIG SET of a cluster-wide option, which each shard has for itself, and tracking of keys that the client has not read. */
+function hasOptionOfOneShard(fullName: string, args: readonly string[]): boolean {
+  if (fullName === "config|set")
+    return args.some((name, at) => at >= 2 && at % 2 === 0 && sharedOption(name) !== undefined);
+  if (fullName !== "client|tracking") return false;
+  return args.some((word, at) => /^bcast$/i.test(word) && !/^prefix$/i.test(args[at - 1] ?? ""));
 }
 
 /** Also with an unknown subcommand, or none. A node in `standalone` mode does not know it. */

@@ -95,7 +95,7 @@ export class Router {
     if (refusal !== null) return pending === 0 && this.#deny(client, found, sent);
     const restriction = client.inbox.isRestricted ? restrictionOf(client, found) : null;
     if (restriction !== null) return pending === 0 && this.#reject(client, sent, restriction);
-    const partial = isStandalone ? this.#routing.refusalOfPart(client, found) : null;
+    const partial = isStandalone ? this.#routing.refusalOfPart(client, found, sent) : null;
     if (partial !== null) return pending === 0 && this.#reject(client, sent, partial);
     if (
       this.pause.isOn &&

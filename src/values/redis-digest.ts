@@ -9,6 +9,7 @@ const digestBytes = 20;
 /** Stands for any TTL of a hash field, as in Redis since 7.4. Valkey leaves those out. */
 const fieldDeadlineMark = "!!hexpire!!";
 
+/** A digest that is being computed. */
 export class RedisDigest {
   readonly #bytes = new Uint8Array(digestBytes);
   readonly #hash = new Uint8Array(digestBytes);

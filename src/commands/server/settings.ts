@@ -120,7 +120,8 @@ export function matchesShared({ config }: LocalContext, patterns: readonly strin
   return config.getMatching(patterns).some(([name]) => sharedOption(name) !== undefined);
 }
 
-function sharedOption(name: string): NamedRow | undefined {
+/** The cluster-wide option of that name, if there is one. */
+export function sharedOption(name: string): NamedRow | undefined {
   const row = findOption(name);
   return row?.scope === "cluster" ? row : undefined;
 }

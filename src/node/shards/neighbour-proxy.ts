@@ -165,8 +165,7 @@ export class NeighbourProxy {
    */
   insteadOf({ args, slot = null }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
     const definitions = this.#options.definitions();
-    const isUnknownScript = encoded.length === noScriptAnswer.length && noScriptAnswer.equals(encoded);
-    const withBody = isUnknownScript ? callWithBody(definitions, args) : null;
+    const withBody = isNoScript(encoded) ? callWithBody(definitions, args) : null;
     const found = withBody === null ? null : this.#options.commands.lookup(withBody);
     return withBody === null || found?.kind !== "command" || found.command.scope !== "data"
       ? null
@@ -236,4 +235,9 @@ export class NeighbourProxy {
 
 function revisionOf({ revision, table }: Shard): number {
   return revision + table.revision;
+}
+
+/** Whether an encoded reply is the error NOSCRIPT. */
+export function isNoScript(encoded: Uint8Array): boolean {
+  return encoded.length === noScriptAnswer.length && noScriptAnswer.equals(encoded);
 }

@@ -12,6 +12,7 @@
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
+import { isNoScript } from "../../node/shards/neighbour-proxy.ts";
 import { CallReport } from "../../commands/call-report.ts";
 import type { SlottedCall } from "../../commands/shards/ownership.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -49,6 +50,8 @@ interface Place {
   isFromHere: boolean;
   /** How often its answer was to ask elsewhere, or otherwise. */
   detours: number;
+  /** This node has caught up with its leader, to look for a script that the other shard lacks. */
+  hasCaughtUp: boolean;
   /** When it came back first; 0 for never. */
   returnedMs: number;
 }
@@ -161,6 +164,7 @@ export class Lanes {
     const isLast = encoded[0] !== errorMark || place.detours >= detoursMax || neighbours === null;
     const moved = isLast ? null : movedTo(encoded);
     const instead = isLast ? null : neighbours.insteadOf(place.call, encoded);
+    if (!isLast && instead === null && this.#waitsForScript(place, sent, encoded)) return;
     if (moved === null && instead === null && (isLast || !isOnTheWay(encoded))) {
       this.#placeOf.delete(sent);
       // One whose turn it is leaves before the bytes are used for something else.
@@ -192,6 +196,14 @@ export class Lanes {
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** A follower may not have applied the SCRIPT LOAD yet: true if it first catches up, and then handles the reply again. */
+  #waitsForScript(place: Place, sent: Request, encoded: Uint8Array): boolean {
+    if (place.hasCaughtUp || this.#lanes.get("") === sent.requester || !isNoScript(encoded)) return false;
+    place.hasCaughtUp = true;
+    const copy = new Uint8Array(encoded);
+    return this.#options.node.catchUp(() => this.answered(sent, copy));
+  }
 
   /** A later command on the same slot has been executed. */
   #isOvertaken({ call }: Place): boolean {
@@ -283,7 +295,7 @@ function placeOf(asker: Asker, request: Request): Place {
   const { command, args, slot } = request;
   const call = { command, args, slot };
   const answers = { answer: null, refusal: null, isFromHere: false };
-  return { asker, request, call, sent: null, ...answers, detours: 0, returnedMs: 0 };
+  return { asker, request, call, sent: null, ...answers, detours: 0, hasCaughtUp: false, returnedMs: 0 };
 }
 
 /** Stands for the client in one shard. */

@@ -78,6 +78,11 @@ scenario(
     await checkTransactions(client, two, { near, far });
     await checkCopies(client, { near, far });
     await checkScripts(client, far);
+    const onFollower = await first.others(one)[0]!.connect();
+    for (let count = 0; count < 10; count++) {
+      const sha = String(await onFollower.ask("SCRIPT", "LOAD", `return ${count}`));
+      expect(await onFollower.ask("EVALSHA", sha, "1", far)).toBe(count);
+    }
     await checkWaiting(one, two, far);
     await checkDefinitions(client, two, far);
     await checkMoves(union);
@@ -328,6 +333,9 @@ scenario("standalone mode refuses what would cover only one shard", 60, async (p
   await client.ask("CLUSTER", "INFO");
   for (const args of [["FLUSHALL"], ["DBSIZE"], ["SCAN", "0"], ["KEYS", "*"], ["PUBSUB", "NUMSUB", "c"]])
     expect(await client.ask(...args)).toContain("would cover only one of the cluster's shards");
+  for (const line of ["SCRIPT FLUSH", "CONFIG SET timeout 0 MaxMemory 1gb", "CLIENT TRACKING ON BCAST"])
+    expect(await client.ask(...line.split(" "))).toContain("would cover only one of the cluster's shards");
+  expect(await client.ask("CONFIG", "SET", "loglevel", "notice")).toBe("OK");
   const transaction = await client.askAll([["MULTI"], ["FLUSHDB"], ["EXEC"]]);
   expect(transaction[2]).toStartWith("-EXECABORT");
   expect(await client.ask("SSUBSCRIBE", keyOf("second"))).toStartWith("-ERR the shard channel");

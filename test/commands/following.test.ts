@@ -98,6 +98,34 @@ describe("RAFT.FOLLOW", () => {
       expect(new CommandHarness().run(line)).toContain("(error) ERR");
   });
 
+  test("runs on a shard from feature level 10 on, while no slot migrates", () => {
+    const h = new CommandHarness();
+    h.run("raft.shard found s1");
+    h.run("raft.shard hear s2 1 1/0/127.0.0.1:1 9000-9999:0");
+    h.keyspace.level = 9;
+    expect(h.run("RAFT.FOLLOW BEGIN a")).toContain("one of several shards");
+    h.keyspace.level = 10;
+    expect(h.run("raft.move begin m1 s2 0-9")).toBe("(integer) 1");
+    expect(h.run("RAFT.FOLLOW BEGIN a")).toContain("while slots migrate");
+    h.run("raft.move cancel m1");
+    h.run("raft.move end m1");
+    expect(h.run("RAFT.FOLLOW BEGIN a")).toBe('""');
+    expect(h.run("raft.move begin m2 s2 0-9")).toContain("during a live import");
+    expect(h.run("raft.shard hear s2 2 1/0/127.0.0.1:2 9000-9999:0")).toBe("OK");
+    expect(bring(h, "a", ">p1", "SET k v", "SWAPDB 0 1")).toBe('"p1"');
+    expect(h.keyspace.db(1).size).toBe(1);
+  });
+
+  test("lets no slot migrate to a shard until it ends", () => {
+    const h = new CommandHarness();
+    h.run("raft.shard join s2 s1");
+    h.run("RAFT.FOLLOW BEGIN a");
+    expect(h.run("raft.move prepare m s1 0-9 2 s1")).toContain("unready");
+    h.run("RAFT.FOLLOW END a");
+    expect(h.run("raft.move prepare m s1 0-9 2 s1")).toContain("staging");
+    expect(h.run("RAFT.FOLLOW BEGIN a")).toContain("while slots migrate");
+  });
+
   test("is part of snapshots and digests", () => {
     const h = new CommandHarness();
     h.run("RAFT.FOLLOW BEGIN a");

@@ -69,6 +69,8 @@ export function commandsOfMaster(args: Args, isOwn: (key: string) => boolean): r
   const name = args[0]!.toLowerCase();
   if (/^(flushall|flushdb|sflush)$/.test(name))
     throw new StartOverError(`a master ran ${name.toUpperCase()}`);
+  // Valkey waits for its replicas to acknowledge this. What follows from it shows in the keys, or in CLUSTER SLOTS.
+  if (name === "cluster" && /^setslot$/i.test(args[1] ?? "")) return [];
   if (ofMigration.test(name) || !keysIn(args).every(isOwn))
     throw new StartOverError("slots of the source are migrating");
   return name === "function" ? repeatable(args) : [args];

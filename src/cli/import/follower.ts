@@ -73,15 +73,22 @@ export class Follower {
     else if (isMasterDown) await pause(layoutPollMs);
     else throw error;
     await this.#target.settle();
+    await this.#renewLayout();
+  }
+
+  /** Waits until the source's slots are as they were a moment before: a resharding would cause one full synchronization for each slot. */
+  async #renewLayout(): Promise<void> {
     for (let told = ""; ; await pause(layoutPollMs)) {
       const layout = await this.#layout.renewed();
-      if (!(layout instanceof RedisSourceError)) {
-        this.#layout = layout;
-        this.#layoutPoll = { atMs: systemClock.monotonicMs(), hasChanged: false };
-        return;
+      if (layout instanceof RedisSourceError) {
+        if (layout.code !== told) this.#settings.say(`Waiting for the source cluster: ${layout.message}`);
+        told = layout.code;
+        continue;
       }
-      if (layout.code !== told) say(`Waiting for the source cluster: ${layout.message}`);
-      told = layout.code;
+      const isStable = layout.name === this.#layout.name;
+      this.#layout = layout;
+      this.#layoutPoll = { atMs: systemClock.monotonicMs(), hasChanged: false };
+      if (isStable) return;
     }
   }
 

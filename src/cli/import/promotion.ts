@@ -67,9 +67,10 @@ class Promotion {
   #seen: string | null = null;
   #hasMoved = false;
   #movedMs = 0;
-  #layoutCheckedMs = systemClock.monotonicMs();
+  #checkedMs = systemClock.monotonicMs();
   /** Of each master, what the cluster is known to have. */
   #reached: readonly StreamPlace[] = [];
+  readonly #warned = new Set<string>();
   #writesBefore: string | null = null;
 
   constructor(options: PromotionOptions, target: FedShards) {
@@ -82,9 +83,9 @@ class Promotion {
     const { layout, pausesSource, say } = this.#options;
     await this.#checkSource();
     while (!(await this.#isNear())) await pause(pollMs);
+    // The load may have taken hours.
+    await this.#checkSource();
     if (pausesSource) {
-      // The load may have taken hours.
-      for (const master of this.#masters) await refuseSentinel(master, this.#options.isForced);
       this.#pause = new SourcePause(this.#masters);
       await this.#pause.hold();
     }
@@ -96,7 +97,7 @@ class Promotion {
     await this.#catchUp();
     await this.#compare();
     await this.#catchUp();
-    await this.#checkLayout();
+    await this.#checkServers();
     await this.#pause?.confirm();
     const positions = await this.#target.begin();
     if (!this.#isScanned && !this.#hasReached(positions, this.#reached, 0))
@@ -123,6 +124,7 @@ class Promotion {
   async #checkSource(): Promise<void> {
     const { layout, pausesSource, isForced } = this.#options;
     const masters = await Promise.all(layout.servers.map(masterOf));
+    for (const master of this.#masters) master.close();
     this.#masters = masters.map(({ client }) => client);
     const findings: string[] = [];
     for (const { client, problem, isCutOff } of masters) {
@@ -150,7 +152,7 @@ class Promotion {
       const places = await Promise.all(this.#masters.map(placeOf));
       if (this.#hasReached(positions, places, this.#hasMoved ? nearBytes : 0)) return true;
     }
-    if (systemClock.monotonicMs() - this.#layoutCheckedMs > layoutPollMs) await this.#checkLayout();
+    if (systemClock.monotonicMs() - this.#checkedMs > layoutPollMs) await this.#checkServers();
     await this.#feedIfNobodyDoes(positions);
     return false;
   }
@@ -234,18 +236,25 @@ class Promotion {
       throw new FollowError(
         `the comparison of source and cluster failed:\n  ${findings.join("\n  ")}\n${hint}--force promotes in spite of this`,
       );
-    for (const finding of findings) this.#options.say(`WARNING: ${finding}`);
+    for (const finding of findings) {
+      if (!this.#warned.has(finding)) this.#options.say(`WARNING: ${finding}`);
+      this.#warned.add(finding);
+    }
   }
 
-  async #checkLayout(): Promise<void> {
+  /** Throws after a failover or a slot migration: writes may then happen where they are neither paused nor awaited. */
+  async #checkServers(): Promise<void> {
     const { layout } = this.#options;
     const now = await layout.renewed();
-    this.#layoutCheckedMs = systemClock.monotonicMs();
     if (now instanceof RedisSourceError) throw now;
-    if (!now.equals(layout))
-      throw new FollowError(
-        `the masters or slots of the cluster of ${shownAddress(layout.servers[0]!)} have changed: try again`,
-      );
+    const masters = await Promise.all(layout.servers.map(masterOf));
+    for (const { client } of masters) client.close();
+    this.#checkedMs = systemClock.monotonicMs();
+    const isSame = masters.every(
+      ({ client }, at) => shownAddress(client.source) === shownAddress(this.#masters[at]!.source),
+    );
+    if (!isSame || !now.equals(layout))
+      throw new FollowError("the masters or slots of the source have changed: try again");
   }
 
   /**

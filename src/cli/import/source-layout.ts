@@ -3,6 +3,8 @@
 import { keySlot } from "../../base/key-slot.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { reportOf } from "../ask-node.ts";
+import { sourceNetwork } from "../encryption.ts";
 import { type ClusterView, clusterView, isOneOfMany, viewFrom } from "./cluster-view.ts";
 import type { RedisAddress } from "./redis-address.ts";
 import { RedisSourceError } from "./redis-source-error.ts";
@@ -35,6 +37,12 @@ export class SourceLayout {
 
   /** Throws RedisSourceError when the masters of a cluster do not answer, disagree or migrate slots. */
   static async of(named: RedisAddress): Promise<SourceLayout> {
+    // It answers SYNC with an RDB file that no writes follow.
+    if ((await reportOf(named.address, named.login, sourceNetwork)).problem === null)
+      throw new RedisSourceError(
+        "NO_REDIS",
+        `${formatAddress(named.address)} is a vlot node, which cannot be followed: use vlot backup and vlot restore`,
+      );
     const isCluster = await isOneOfMany(named.address, named.login);
     if (isCluster === false) return new SourceLayout(named, null);
     if (isCluster === null)

@@ -36,8 +36,10 @@ export async function masterOf(source: RedisAddress): Promise<SourceMaster> {
     try {
       const next = await master.info("replication");
       // From this machine, the address may be that of another server.
-      if (next.get("master_replid") !== info.get("master_replid"))
+      if (next.get("master_replid") !== info.get("master_replid")) {
+        master.close();
         return failure(`${shownAddress(master.source)} is not its master when reached from here`);
+      }
       client.close();
       [client, info] = [master, next];
     } catch (error) {

@@ -169,6 +169,13 @@ else {
       expect(await redis.ask("SET", "unpaused", "1")).toBe("OK");
       await until("the import continues", async () => (await node.ask("GET", "unpaused")) === "1");
       expect(await node.ask("SET", "own", "1")).toContain("READONLY");
+      const ofVlot = await runVlot(place, [
+        "import",
+        "--follow",
+        `redis://${node.address}`,
+        ...args.slice(1),
+      ]);
+      expect([ofVlot.status, ofVlot.errors]).toEqual([1, expect.stringContaining("is a vlot node")]);
       const forced = await promote("--force");
       expect([forced.status, forced.output]).toEqual([0, expect.stringContaining("WARNING: database 2")]);
       expect(await node.ask("SET", "own", "1")).toBe("OK");

@@ -165,6 +165,8 @@ else {
         ["EXEC"],
       ]);
       expect(await promote(place, args)).toContain("Source and cluster agree: ");
+      const mover = await place.connect(tlsPort, { user: "mover", password: "old", tls: authority.client() });
+      expect(await mover.ask("CLIENT", "UNPAUSE")).toBe("OK");
       const found: string[] = [];
       for (const shard of shards) {
         const client = await place.connect(shard.port, login);

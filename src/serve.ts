@@ -262,7 +262,9 @@ class ServingProcess {
       supervisor: this.#options.supervisor ?? "no",
       advertised: (before) => {
         const { port, bound } = this.#serving.server;
-        return advertisedAddress(this.#config, port, before, { bound });
+        const address = advertisedAddress(this.#config, port, before, { bound });
+        if (before !== null) this.#security.ownHost = address.host;
+        return address;
       },
       events: {
         changed: () => {

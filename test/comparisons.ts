@@ -5,6 +5,7 @@ import { redisServerPath } from "./differential/targets/redis-server.ts";
 import { chromiumPath } from "./support/browser.ts";
 import { goWithRedis } from "./support/go-redis.ts";
 import { haproxyPath } from "./support/haproxy.ts";
+import { opensslPath } from "./support/openssl.ts";
 import { promtoolPath } from "./support/promtool.ts";
 import { redisCliPath } from "./support/redis-cli.ts";
 import { pythonWithRedis } from "./support/redis-py.ts";
@@ -45,6 +46,7 @@ export const otherPrograms: readonly OtherProgram[] = [
     comparisons: "Go's cluster client",
   },
   { name: "haproxy", path: haproxyPath, package: "haproxy", comparisons: "the example for a load balancer" },
+  { name: "openssl", path: opensslPath, package: "openssl", comparisons: "certificates from another tool" },
   {
     name: "promtool",
     path: promtoolPath,

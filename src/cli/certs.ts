@@ -1,18 +1,24 @@
 // `vlot certs`: certificates for those who have none. The first call makes an authority in the directory, which signs one certificate for
-// each host that is named, and one for clients; later calls go on with it, so a node that comes later gets one too, and old ones new ones.
+// each host that is named, and one for clients. Later calls use the same authority, and replace only the certificates that they name.
 
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../base/message-of.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { systemClock } from "../node/system-clock.ts";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../tls/authority.ts";
+import { chainFault } from "../tls/certificate-checks.ts";
+import { CertificateError } from "../tls/certificate-files.ts";
+import { passwordVariable, readSigningAuthority, type SigningAuthority } from "./certs-authority.ts";
 import { numberFlag, subcommandFlags } from "./flags.ts";
 
 const usage = `Usage: vlot certs --dir DIRECTORY host... [--days 730]
 
 Makes an authority, a certificate for each host, and one for clients. A host is what the other nodes reach it by, a name or an IP address;
-of several, separated by commas, the first names the files. Called again it goes on with the same authority: for new nodes, or to renew.
+of several, separated by commas, the first names the files.
+
+If the directory has ca.crt and ca.key, from an earlier call or from another tool, that authority signs. The password of an encrypted ca.key
+is read from ${passwordVariable}. The certificates of the named hosts are replaced; that for clients only if 'client' is named.
 
   --days   how long the certificates are good`;
 
@@ -43,44 +49,88 @@ export function certs(args: readonly string[]): Promise<number> {
     );
   const days = numberFlag("days", flags.get("days") ?? daysDefault, 1, authorityDays);
   const hosts = words.map((word) => word.split(","));
-  const wrong = hosts.flat().find((host) => !/^[\w.:-]+$/.test(host));
-  if (wrong !== undefined) throw new ConfigError("BAD_ARGUMENTS", `'${wrong}' is no host`, usageExitStatus);
+  checkHosts(hosts);
+  let notes: readonly string[];
   try {
-    makeAll(directory, hosts, days);
+    notes = makeAll(directory, hosts, days);
   } catch (error) {
     throw new ConfigError("BAD_FILE", `cannot make certificates: ${messageOf(error)}`, startExitStatus);
   }
-  const [first = [""]] = hosts;
-  console.log(advice(directory, first[0] ?? ""));
+  const node = hosts.map(([name = ""]) => name).find((name) => name !== forClients);
+  console.log([advice(directory, node ?? "HOST"), ...notes].join("\n\n"));
   return Promise.resolve(0);
 }
 
-/** Writes `<host>.crt` and `<host>.key` for each, and the same for clients, signed by `ca.crt`, which is made if need be. */
-export function makeAll(directory: string, hosts: readonly (readonly string[])[], days: number): void {
-  mkdirSync(directory, { recursive: true });
-  const fromMs = systemClock.wallMs() - clockSkewMs;
-  const authority = authorityIn(directory, fromMs);
-  const untilMs = systemClock.wallMs() + days * dayMs;
-  for (const names of hosts) {
-    const [name = ""] = names;
-    write(
-      directory,
-      name,
-      makeCertificate(authority, { name, hosts: [...names, ...ownMachine], fromMs, untilMs }),
-    );
+function checkHosts(hosts: readonly (readonly string[])[]): void {
+  for (const host of hosts.flat()) {
+    if (!/^[\w.:-]+$/.test(host)) refuse(`'${host}' is no host`);
+    if (/^[\w.-]+:\d+$/.test(host)) refuse(`'${host}' is no host: leave out the port`);
   }
-  write(directory, forClients, makeCertificate(authority, { name: forClients, hosts: [], fromMs, untilMs }));
+  // Some file systems ignore case.
+  const files = ["ca", ...hosts.map(([name = ""]) => name.toLowerCase())];
+  const repeated = files.find((name, at) => files.indexOf(name) < at);
+  if (repeated !== undefined)
+    refuse(
+      `two certificates would be written to ${repeated}.crt: put another name first, as in other,${repeated}`,
+    );
 }
 
-function authorityIn(directory: string, fromMs: number): IssuedCertificate {
-  const [certificatePath, keyPath] = [join(directory, "ca.crt"), join(directory, "ca.key")];
-  if (existsSync(keyPath))
-    return { certificate: readFileSync(certificatePath, "utf8"), key: readFileSync(keyPath, "utf8") };
-  if (existsSync(certificatePath))
-    throw new Error(`${certificatePath} is there, but not ca.key: bring it back for as long as it takes`);
-  const made = makeAuthority({ name: "vlot authority", fromMs, untilMs: fromMs + authorityDays * dayMs });
-  write(directory, "ca", made);
-  return made;
+function refuse(text: string): never {
+  throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+}
+
+/**
+ * Writes `<host>.crt` and `<host>.key` for each, and the same for clients if they are missing, signed by `ca.crt`, which is made if need be.
+ * Writes nothing unless all of them verify. Gives notes for the operator.
+ */
+export function makeAll(directory: string, hosts: readonly (readonly string[])[], days: number): string[] {
+  const nowMs = systemClock.wallMs();
+  const fromMs = nowMs - clockSkewMs;
+  const existing = readSigningAuthority(directory);
+  const authority = existing ?? newAuthority(fromMs);
+  const untilMs = Math.min(nowMs + days * dayMs, authority.expiresAtMs);
+  const isClientNamed = hosts.some(([name]) => name === forClients);
+  const hasClient = ["crt", "key"].some((ending) => existsSync(join(directory, `${forClients}.${ending}`)));
+  const made = [...hosts, ...(isClientNamed || hasClient ? [] : [[forClients]])].map((names) => {
+    const [name = ""] = names;
+    const wish = {
+      name,
+      hosts: name === forClients ? names.slice(1) : [...names, ...ownMachine],
+      fromMs,
+      untilMs,
+    };
+    const issued = makeCertificate(authority, wish);
+    verify(issued, authority, nowMs);
+    return { name, issued: { ...issued, certificate: issued.certificate + authority.intermediate } };
+  });
+  mkdirSync(directory, { recursive: true });
+  if (existing === null) write(directory, "ca", authority);
+  for (const { name, issued } of made) write(directory, name, issued);
+  const notes: string[] = [];
+  if (hasClient && !isClientNamed)
+    notes.push(`client.crt and client.key were kept. To replace them: vlot certs --dir ${directory} client`);
+  if (untilMs === authority.expiresAtMs)
+    notes.push(
+      `The new certificates expire with the CA, on ${new Date(untilMs).toISOString().slice(0, 10)}.`,
+    );
+  return notes;
+}
+
+function newAuthority(fromMs: number): SigningAuthority {
+  const untilMs = fromMs + authorityDays * dayMs;
+  const made = makeAuthority({ name: "vlot authority", fromMs, untilMs });
+  return { ...made, bundle: [made.certificate], intermediate: "", expiresAtMs: untilMs };
+}
+
+function verify({ certificate }: IssuedCertificate, { bundle }: SigningAuthority, nowMs: number): void {
+  const parsed = new (process.getBuiltinModule("node:crypto").X509Certificate)(certificate);
+  for (const role of ["server", "client"] as const) {
+    const fault = chainFault([parsed], bundle, role, nowMs);
+    if (fault !== null)
+      throw new CertificateError(
+        `a certificate that is signed with ca.key would not verify against ca.crt: it ${fault}`,
+      );
+  }
 }
 
 /** The key first: whoever looks at a new certificate finds its key. */

@@ -102,7 +102,7 @@ function placeOf(flags: ReadonlyMap<string, string>): Omit<DemoPlan, "certificat
 /** Makes them, and has this process use them from now on. */
 function makeCertificates(directory: string): Certificates {
   const folder = `${directory}/certs`;
-  makeAll(folder, [["node"]], certificateDays);
+  makeAll(folder, [["node"], ["client"]], certificateDays);
   const made = {
     authority: `${folder}/ca.crt`,
     certificate: `${folder}/client.crt`,

@@ -70,10 +70,13 @@ function upgradeFor(flags: ReadonlyMap<string, string>, env: Environment): Upgra
         certFile === ""
           ? null
           : readKeyPair({ certFile, keyFile, password: env["VLOT_TLS_KEY_FILE_PASS"] ?? "" }),
-      authorities: readAuthorities({
-        file: fileOf("cacert", "VLOT_TLS_CA_CERT_FILE"),
-        directory: fileOf("cacertdir", "VLOT_TLS_CA_CERT_DIR"),
-      }),
+      authorities: readAuthorities(
+        {
+          file: fileOf("cacert", "VLOT_TLS_CA_CERT_FILE"),
+          directory: fileOf("cacertdir", "VLOT_TLS_CA_CERT_DIR"),
+        },
+        ["server"],
+      ),
       protocols: "",
       ciphers: "",
       prefersOwnCiphers: false,

@@ -569,6 +569,7 @@ export class Server implements ServerPort, ClientHost {
       ...blockingFiguresOf(this.#clients.values()),
       port: this.port,
       tlsPort: this.tlsPort,
+      certificateReloadError: this.#options.security?.reloadError ?? "",
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,
       isClusterEnabled: config.get("cluster-enabled"),
       isStandalone: config.get("follower-mode") === "standalone",

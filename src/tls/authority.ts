@@ -2,6 +2,8 @@
 // curve P-256, which every client knows.
 
 import type { KeyObject } from "node:crypto";
+import { extensionIds as extensions, extensionOf, purposeIds, subjectOf } from "./certificate-fields.ts";
+import { CertificateError } from "./certificate-files.ts";
 import * as der from "./der.ts";
 
 /** Loaded when it is needed: a node that serves without it starts sooner. */
@@ -23,17 +25,15 @@ export interface CertificateWish {
   readonly untilMs: number;
 }
 
-const ecdsaWithSha256 = der.sequence(der.objectId("1.2.840.10045.4.3.2"));
+/** How a CA signs, by the type of its key. */
+const signatures: Readonly<Record<string, { readonly id: Buffer; readonly digest: string | null }>> = {
+  ec: { id: der.sequence(der.objectId("1.2.840.10045.4.3.2")), digest: "sha256" },
+  // Its parameters are an explicit NULL.
+  rsa: { id: der.sequence(der.objectId("1.2.840.113549.1.1.11"), Buffer.of(5, 0)), digest: "sha256" },
+  ed25519: { id: der.sequence(der.objectId("1.3.101.112")), digest: null },
+};
 const commonName = "2.5.4.3";
-const extensions = {
-  subjectKey: "2.5.29.14",
-  usage: "2.5.29.15",
-  otherNames: "2.5.29.17",
-  constraints: "2.5.29.19",
-  authorityKey: "2.5.29.35",
-  purposes: "2.5.29.37",
-} as const;
-const serverAndClient = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
+const serverAndClient = [purposeIds.server, purposeIds.client];
 
 /** Usages are bits, the first one the highest. */
 const signsCertificates = der.bits(Buffer.of(0b0000_0110), 1);
@@ -50,7 +50,7 @@ export function makeAuthority(wish: Omit<CertificateWish, "hosts">): IssuedCerti
   return { certificate: issue({ ...wish, publicKey, extra }, self), key: pemOf(privateKey) };
 }
 
-/** Has `authority` sign a new certificate, by which its owner can serve as well as ask. */
+/** Has `authority` sign a new certificate, by which its owner can serve as well as ask. Throws CertificateError if its key cannot sign. */
 export function makeCertificate(authority: IssuedCertificate, wish: CertificateWish): IssuedCertificate {
   const { publicKey, privateKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = new (crypto().X509Certificate)(authority.certificate);
@@ -64,9 +64,10 @@ export function makeCertificate(authority: IssuedCertificate, wish: CertificateW
   const certificate = issue(
     { ...wish, publicKey, extra },
     {
-      name: nameOf(/^CN=(.*)$/m.exec(issuer.subject)?.[1] ?? ""),
+      // Verifiers find the issuer by these two, so they are copied, not derived.
+      name: der.sequence(subjectOf(issuer.raw) ?? Buffer.alloc(0)),
       key: crypto().createPrivateKey(authority.key),
-      keyId: keyIdOf(crypto().createPublicKey(issuer.publicKey.export({ type: "spki", format: "pem" }))),
+      keyId: extensionOf(issuer.raw, "subjectKey"),
     },
   );
   return { certificate, key: pemOf(privateKey) };
@@ -76,7 +77,7 @@ interface Issuer {
   /** In DER. */
   readonly name: Uint8Array;
   readonly key: KeyObject;
-  readonly keyId: Uint8Array;
+  readonly keyId: Uint8Array | undefined;
 }
 
 interface Subject extends Omit<CertificateWish, "hosts"> {
@@ -86,6 +87,12 @@ interface Subject extends Omit<CertificateWish, "hosts"> {
 
 /** The certificate as PEM. Its serial number follows from its key, of which there is no second. */
 function issue({ name, fromMs, untilMs, publicKey, extra }: Subject, issuer: Issuer): string {
+  const keyType = issuer.key.asymmetricKeyType ?? "unknown";
+  const algorithm = signatures[keyType];
+  if (algorithm === undefined)
+    throw new CertificateError(
+      `the key of the CA has the type ${keyType}; supported are RSA, EC and Ed25519`,
+    );
   const keyId = keyIdOf(publicKey);
   const version3 = der.tagged(0, der.integer(Buffer.of(2)));
   const serial = Buffer.from(keyId.subarray(0, 16));
@@ -93,7 +100,7 @@ function issue({ name, fromMs, untilMs, publicKey, extra }: Subject, issuer: Iss
   const content = der.sequence(
     version3,
     der.integer(serial),
-    ecdsaWithSha256,
+    algorithm.id,
     issuer.name,
     der.sequence(der.time(fromMs), der.time(untilMs)),
     nameOf(name),
@@ -103,12 +110,14 @@ function issue({ name, fromMs, untilMs, publicKey, extra }: Subject, issuer: Iss
       der.sequence(
         ...extra,
         extension(extensions.subjectKey, der.bytes(keyId)),
-        extension(extensions.authorityKey, der.sequence(der.taggedBytes(0, issuer.keyId))),
+        ...(issuer.keyId === undefined
+          ? []
+          : [extension(extensions.authorityKey, der.sequence(der.taggedBytes(0, issuer.keyId)))]),
       ),
     ),
   );
-  const signature = crypto().sign("sha256", content, issuer.key);
-  const base64 = der.sequence(content, ecdsaWithSha256, der.bits(signature)).toString("base64");
+  const signature = crypto().sign(algorithm.digest, content, issuer.key);
+  const base64 = der.sequence(content, algorithm.id, der.bits(signature)).toString("base64");
   const lines = base64.match(/.{1,64}/g) ?? [];
   return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }

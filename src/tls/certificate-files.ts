@@ -1,10 +1,12 @@
 // A certificate, its key, and the authorities whose certificates count, as they lie in files. Everything that can be wrong with them is
 // found here, with a sentence that says which file it is: what is read through can be used.
 
-import type { X509Certificate } from "node:crypto";
+import type { KeyObject, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../base/message-of.ts";
+import { isObjectId, purposeIds, type Role, valuesIn } from "./certificate-fields.ts";
+import { sequence } from "./der.ts";
 
 /** What the files say cannot be used. */
 export class CertificateError extends Error {
@@ -21,7 +23,9 @@ export interface KeyPairPlace {
 export interface KeyPair extends KeyPairPlace {
   /** PEM: the certificate, and those between it and its authority. */
   readonly chain: string;
-  /** PEM. */
+  /** The same, parsed. */
+  readonly certificates: readonly [X509Certificate, ...X509Certificate[]];
+  /** PEM, not encrypted. */
   readonly key: string;
   /** Milliseconds since 1970. */
   readonly expiresAtMs: number;
@@ -36,54 +40,90 @@ export interface AuthorityPlace {
   readonly directory: string;
 }
 
+/** A certificate in a file. */
+interface Entry {
+  readonly certificate: X509Certificate;
+  /** As a plain CERTIFICATE: the runtime ignores other labels among CAs. */
+  readonly pem: string;
+  /** The content of OpenSSL's trust settings, which follow the certificate in a TRUSTED CERTIFICATE. */
+  readonly trust: Buffer | undefined;
+}
+
 const certificateForm =
-  /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]+-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
+  /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----([^-]+)-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
+/** That of UTF-8, read as Latin-1. Files that were concatenated have one at the start of a later line. */
+const byteOrderMarks = /^\u00EF\u00BB\u00BF/gm;
+const anyPurpose = "2.5.29.37.0";
+/** The lists of purposes in trust settings. */
+const trustedTag = 0x30;
+const rejectedTag = 0xa0;
 
 /** Reads a certificate and its key, or throws CertificateError. */
 export function readKeyPair(place: KeyPairPlace): KeyPair {
   const { certFile, keyFile, password } = place;
-  const { createPrivateKey } = process.getBuiltinModule("node:crypto");
-  const chain = readText(certFile);
-  const [certificate] = certificatesIn(chain, certFile);
-  if (certificate === undefined) throw new CertificateError(`there is no certificate in ${certFile}`);
-  const key = readText(keyFile);
-  let isItsKey: boolean;
-  try {
-    isItsKey = certificate.checkPrivateKey(createPrivateKey({ key, passphrase: password }));
-  } catch (error) {
-    const about = password === "" && key.includes("ENCRYPTED") ? "it needs a password" : messageOf(error);
-    throw new CertificateError(`the key in ${keyFile} cannot be read: ${about}`, { cause: error });
-  }
-  if (!isItsKey)
+  const entries = entriesIn(certFile);
+  const [certificate, ...intermediates] = entries.map((entry) => entry.certificate);
+  if (certificate === undefined) throw noCertificateIn(certFile);
+  const key = readPrivateKey(keyFile, password);
+  if (!certificate.checkPrivateKey(key))
     throw new CertificateError(`the certificate in ${certFile} is not for the key in ${keyFile}`);
   return {
     ...place,
-    chain,
-    key,
+    chain: entries.map(({ pem }) => `${pem}\n`).join(""),
+    certificates: [certificate, ...intermediates],
+    key: String(key.export({ type: "pkcs8", format: "pem" })),
     expiresAtMs: Date.parse(certificate.validTo),
     fingerprint: certificate.fingerprint256,
   };
 }
 
-/** The certificates of all authorities as PEM, or throws CertificateError; it holds none when no place is given. */
-export function readAuthorities({ file, directory }: AuthorityPlace): readonly string[] {
-  const found: string[] = [];
-  if (file !== "") {
-    const text = readText(file);
-    if (certificatesIn(text, file).length === 0)
-      throw new CertificateError(`there is no certificate in ${file}`);
-    found.push(...(text.match(certificateForm) ?? []));
+/** Throws CertificateError. `passwordPlace` ends the message about a missing password. */
+export function readPrivateKey(path: string, password: string, passwordPlace = ""): KeyObject {
+  const key = readText(path);
+  try {
+    return process.getBuiltinModule("node:crypto").createPrivateKey({ key, passphrase: password });
+  } catch (error) {
+    const aboutPassword = password === "" ? `it needs a password${passwordPlace}` : "the password is wrong";
+    const about = key.includes("ENCRYPTED")
+      ? aboutPassword
+      : `it is no private key in PEM format (${messageOf(error)})`;
+    throw new CertificateError(`the key in ${path} cannot be read: ${about}`, { cause: error });
   }
-  if (directory === "") return found;
-  const inDirectory = filesIn(directory).flatMap((path) => {
-    const text = readText(path);
-    certificatesIn(text, path);
-    return text.match(certificateForm) ?? [];
-  });
-  if (inDirectory.length === 0)
+}
+
+/**
+ * The certificates, as PEM, of the authorities that are trusted for peers in all of `roles`; or throws CertificateError. It holds none only
+ * when no place is given: the runtime takes an empty list for the public authorities.
+ */
+export function readAuthorities(
+  { file, directory }: AuthorityPlace,
+  roles: readonly Role[],
+): readonly string[] {
+  const inFile = file === "" ? [] : entriesIn(file);
+  if (file !== "" && inFile.length === 0) throw noCertificateIn(file);
+  const inDirectory = directory === "" ? [] : filesIn(directory).flatMap(entriesIn);
+  if (directory !== "" && inDirectory.length === 0)
     throw new CertificateError(`there is no certificate in the files of ${directory}`);
+  const all = [...inFile, ...inDirectory];
+  const trusted = all.filter((entry) => roles.every((role) => isTrustedFor(entry, role)));
+  if (all.length > 0 && trusted.length === 0) {
+    const purposes = roles.map((role) => `${role}Auth`).join(" and ");
+    throw new CertificateError(`the trust settings in ${file || directory} allow no CA for ${purposes}`);
+  }
   // Directories for OpenSSL name each file twice, once by the hash of its subject.
-  return [...new Set([...found, ...inDirectory])];
+  return [...new Set(trusted.map(({ pem }) => pem))];
+}
+
+/** As in OpenSSL: a rejected purpose is excluded, and a list of trusted purposes excludes all others. */
+function isTrustedFor({ trust }: Entry, role: Role): boolean {
+  const isListed = (listTag: number): boolean | undefined => {
+    const list = valuesIn(trust).find(({ tag }) => tag === listTag);
+    if (list === undefined) return undefined;
+    return valuesIn(list.content).some(
+      (id) => isObjectId(id, purposeIds[role]) || isObjectId(id, anyPurpose),
+    );
+  };
+  return isListed(rejectedTag) !== true && isListed(trustedTag) !== false;
 }
 
 /** Something that changes whenever one of the files does. */
@@ -96,10 +136,19 @@ export function stateOfFiles(paths: readonly string[]): string {
     .join();
 }
 
-function certificatesIn(text: string, path: string): X509Certificate[] {
+function noCertificateIn(path: string): CertificateError {
+  return new CertificateError(`there is no certificate in ${path}: expected PEM format`);
+}
+
+function entriesIn(path: string): Entry[] {
   const { X509Certificate: Certificate } = process.getBuiltinModule("node:crypto");
+  const blocks = [...readText(path).matchAll(certificateForm)];
   try {
-    return (text.match(certificateForm) ?? []).map((pem) => new Certificate(pem));
+    return blocks.map(([, base64 = ""]) => {
+      const [signed, trust] = valuesIn(Buffer.from(base64, "base64"));
+      const certificate = new Certificate(sequence(signed?.content ?? Buffer.alloc(0)));
+      return { certificate, pem: certificate.toString().trim(), trust: trust?.content };
+    });
   } catch (error) {
     throw new CertificateError(`a certificate in ${path} is damaged`, { cause: error });
   }
@@ -116,7 +165,7 @@ function filesIn(directory: string): string[] {
 
 function readText(path: string): string {
   try {
-    return readFileSync(path, "latin1");
+    return readFileSync(path, "latin1").replace(byteOrderMarks, "");
   } catch (error) {
     throw new CertificateError(`cannot read ${path}: ${messageOf(error)}`, { cause: error });
   }

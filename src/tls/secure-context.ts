@@ -49,7 +49,7 @@ export function makeUpgrade(wish: ContextWish): Upgrade {
     rejectUnauthorized: demand === "valid certificate",
   };
   const options: SecureContextOptions & typeof asks = {
-    ...(keyPair === null ? {} : { cert: keyPair.chain, key: keyPair.key, passphrase: keyPair.password }),
+    ...(keyPair === null ? {} : { cert: keyPair.chain, key: keyPair.key }),
     ...(authorities.length === 0 ? {} : { ca: [...authorities] }),
     ...(ciphers === "" ? {} : { ciphers }),
     minVersion: allowed[0] ?? "TLSv1.2",

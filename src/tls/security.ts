@@ -1,5 +1,6 @@
 // The certificate of this process and what follows from it for connections. The files are looked at when a connection comes, at most once
 // a second, so whoever replaces them has nothing to do here. What cannot be used is told to the log, and the last that could stays in use.
+// That includes a replacement which peers would refuse for a reason that does not apply to the certificate in use.
 
 import type { X509Certificate } from "node:crypto";
 import { assert } from "../base/assert.ts";
@@ -8,6 +9,7 @@ import type { Logger } from "../base/logger.ts";
 import type { Config, OptionReader } from "../config/config.ts";
 import { linkEncryptionIn, linkEncryptionOf } from "../config/link-encryption.ts";
 import type { OptionValue } from "../config/options.ts";
+import { type Fault, faultsOf, type Use, usageFault } from "./certificate-checks.ts";
 import {
   CertificateError,
   type KeyPair,
@@ -33,6 +35,7 @@ interface Materials {
   readonly filesState: string;
   /** One for everybody, or a second one for nodes that are connected to. */
   readonly keyPairs: readonly KeyPair[];
+  readonly uses: readonly Use[];
   /** For connections that others open. */
   readonly entrance: Upgrade;
   /** For connections that are opened from here, and what it was made of. */
@@ -84,6 +87,8 @@ export class Security {
   readonly #unencrypted = new Map<string, string>();
   /** Told when connections are encrypted in another way from now on. */
   onChange: (() => void) | null = null;
+  /** Where other nodes reach this one; null until it is a member of a cluster. */
+  ownHost: string | null = null;
 
   /** Reads the files, or throws CertificateError. */
   constructor(options: SecurityOptions) {
@@ -108,6 +113,12 @@ export class Security {
     if (this.#materials === null) return null;
     const firstMs = Math.min(...this.#materials.keyPairs.map(({ expiresAtMs }) => expiresAtMs));
     return Math.floor((firstMs - this.#options.clock.wallMs()) / 1000);
+  }
+
+  /** Why the files on disk are not in use; "" when they are. */
+  get reloadError(): string {
+    this.#look();
+    return this.#problem;
   }
 
   /** What this node shows to clients; null when it has none. */
@@ -165,7 +176,7 @@ export class Security {
   /** What is wrong with options as `read` gives them; null when nothing is, and what follows from them is kept for when they are set. */
   #faultOf(read: OptionReader): string | null {
     try {
-      this.#approved = materialsOf(read);
+      this.#approved = this.#replacement(read);
       return null;
     } catch (error) {
       if (error instanceof CertificateError) return error.message;
@@ -178,8 +189,7 @@ export class Security {
     const { config, clock, logger } = this.#options;
     this.#lookedMs = clock.monotonicMs();
     try {
-      this.#use(materialsOf((name) => config.get(name)));
-      this.#problem = "";
+      this.#use(this.#replacement((name) => config.get(name)));
     } catch (error) {
       if (!(error instanceof CertificateError)) throw error;
       if (error.message !== this.#problem) {
@@ -187,6 +197,23 @@ export class Security {
       }
       this.#problem = error.message;
     }
+  }
+
+  /** As `materialsOf`; also throws CertificateError if the new materials have a fault that those in use do not have. */
+  #replacement(read: OptionReader): Materials | null {
+    const next = materialsOf(read);
+    // When encryption is being switched on or off, there is nothing to compare with.
+    if (next?.uses.length !== this.#materials?.uses.length) return next;
+    const known = this.#faultsOf(this.#materials);
+    const added = this.#faultsOf(next).find(
+      ({ kind, role }) => !known.some((fault) => fault.kind === kind && fault.role === role),
+    );
+    if (added !== undefined) throw new CertificateError(added.text);
+    return next;
+  }
+
+  #faultsOf(materials: Materials | null): Fault[] {
+    return faultsOf(materials?.uses ?? [], this.#options.clock.wallMs(), this.ownHost);
   }
 
   #look(): void {
@@ -201,6 +228,7 @@ export class Security {
   #use(materials: Materials | null): void {
     const isNew = printsOf(materials) !== printsOf(this.#materials);
     this.#materials = materials;
+    this.#problem = "";
     if (isNew) {
       this.#describe();
       this.#options.renewed?.();
@@ -213,6 +241,9 @@ export class Security {
     const { logger } = this.#options;
     for (const { certFile, expiresAtMs } of this.#materials.keyPairs)
       logger.notice(`The certificate in ${certFile} is in use, which is valid until ${dayOf(expiresAtMs)}`);
+    const faults = this.#faultsOf(this.#materials).filter(({ kind }) => kind !== "expired");
+    for (const text of new Set(faults.map((fault) => fault.text)))
+      logger.warning(`TLS connections may fail: ${text}`);
     this.#warnOfExpiry();
   }
 
@@ -257,9 +288,10 @@ function materialsOf(read: OptionReader): Materials | null {
       `${areLinksEncrypted ? "tls-cluster" : "tls-port"} needs a certificate: set tls-cert-file and tls-key-file`,
     );
   const filesState = filesStateOf(read);
-  const keyPair = readKeyPair({ certFile, keyFile, password: read("tls-key-file-pass") });
-  const authorities = readAuthorities({ file: read("tls-ca-cert-file"), directory: read("tls-ca-cert-dir") });
+  const keyPair = readKeyPair({ certFile, keyFile, password: utf8Of(read("tls-key-file-pass")) });
   const demand = demands[read("tls-auth-clients")];
+  const place = { file: read("tls-ca-cert-file"), directory: read("tls-ca-cert-dir") };
+  const authorities = readAuthorities(place, areLinksEncrypted || demand !== "nothing" ? ["client"] : []);
   if ((areLinksEncrypted || demand !== "nothing") && authorities.length === 0) {
     throw new CertificateError(
       areLinksEncrypted
@@ -278,14 +310,46 @@ function materialsOf(read: OptionReader): Materials | null {
   // Nodes come where clients do, and have one to show.
   const asked = areLinksEncrypted && demand === "nothing" ? "certificate" : demand;
   const shownToNodes = clientKeyPair(read) ?? keyPair;
-  const exitWish: ContextWish = { ...common, keyPair: shownToNodes, demand: "valid certificate" };
+  const ofServers = areLinksEncrypted ? readAuthorities(place, ["server"]) : authorities;
+  const exitWish: ContextWish = {
+    ...common,
+    keyPair: shownToNodes,
+    authorities: ofServers,
+    demand: "valid certificate",
+  };
+  const uses: readonly Use[] = areLinksEncrypted
+    ? [
+        { keyPair, role: "server", authorities: ofServers },
+        { keyPair: shownToNodes, role: "client", authorities },
+      ]
+    : [{ keyPair, role: "server", authorities: null }];
+  if (areLinksEncrypted) demandUsages(uses);
   return {
     filesState,
     keyPairs: [...new Set([keyPair, shownToNodes])],
+    uses,
     entrance: makeUpgrade({ ...common, demand: asked }),
     exit: makeUpgrade(exitWish),
     exitWish,
   };
+}
+
+/** Without them no link comes up. Refusing to start stops a rolling restart at its first node, while the majority still runs. */
+function demandUsages(uses: readonly Use[]): void {
+  for (const { keyPair, role } of uses) {
+    const fault = usageFault(keyPair.certificates[0], role);
+    if (fault === null) continue;
+    const other =
+      role === "client" ? ", or set tls-client-cert-file and tls-client-key-file to one that has it" : "";
+    throw new CertificateError(
+      `the certificate in ${keyPair.certFile} ${fault}, which links between nodes need: have it issued with that usage${other}`,
+    );
+  }
+}
+
+/** Options hold one character for each byte. */
+function utf8Of(option: string): string {
+  return Buffer.from(option, "latin1").toString("utf8");
 }
 
 function filesStateOf(read: OptionReader): string {
@@ -299,5 +363,5 @@ function clientKeyPair(read: OptionReader): KeyPair | null {
   if (certFile === "" && keyFile === "") return null;
   if (certFile === "" || keyFile === "")
     throw new CertificateError("tls-client-cert-file and tls-client-key-file belong together");
-  return readKeyPair({ certFile, keyFile, password: read("tls-client-key-file-pass") });
+  return readKeyPair({ certFile, keyFile, password: utf8Of(read("tls-client-key-file-pass")) });
 }

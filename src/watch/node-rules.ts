@@ -41,6 +41,7 @@ const rules: readonly NodeRule[] = [
   unlimitedInContainer,
   snapshotsFail,
   certificateExpires,
+  certificateRefused,
   wanderingLeader,
   plainClientsRedirected,
   openToAll,
@@ -183,6 +184,17 @@ function certificateExpires({ node, number }: Subject): Finding | null {
     severity: seconds <= 0 ? "down" : "risk",
     text: `The certificate of ${node.address} ${when}. Then neither clients nor nodes take it.`,
     advice: "Put a new one in its place: the node notices.",
+    command: "",
+  };
+}
+
+function certificateRefused({ node, text }: Subject): Finding | null {
+  const reason = text("tls_reload_error");
+  if (reason === undefined) return null;
+  return {
+    severity: "risk",
+    text: `${node.address} still uses its previous certificate, because ${reason}.`,
+    advice: "Correct the files before this node restarts: it has the previous certificate in memory only.",
     command: "",
   };
 }

@@ -73,8 +73,7 @@ export class WebPort {
   #open(port: number): readonly Server<undefined>[] {
     const { bind, logger, certificate } = this.#options;
     const shown = certificate();
-    const tls =
-      shown === null ? {} : { tls: { cert: shown.chain, key: shown.key, passphrase: shown.password } };
+    const tls = shown === null ? {} : { tls: { cert: shown.chain, key: shown.key } };
     const servers = listenOnAll({
       ...{ bind, port, logger },
       open: (hostname, openPort) =>

@@ -3,6 +3,7 @@
 
 import { expect } from "bun:test";
 import { FollowingClient } from "./following-client.ts";
+import type { RespClientOptions } from "./resp-client.ts";
 
 export interface CounterLoadOptions {
   /** Of the nodes to write to. */
@@ -12,6 +13,7 @@ export interface CounterLoadOptions {
   readonly replyTimeoutMs?: number;
   /** See `FollowingClientOptions`. */
   readonly route?: (port: number) => number;
+  readonly login?: () => RespClientOptions;
 }
 
 /** Before a client's next write: a load without pauses takes the processor from the nodes that are to be watched. */

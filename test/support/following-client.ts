@@ -16,6 +16,8 @@ export interface FollowingClientOptions {
   /** How long to wait for one reply. */
   readonly replyTimeoutMs?: number;
   readonly password?: string;
+  /** User, password and TLS of the next connection. */
+  readonly login?: () => RespClientOptions;
   /** The port to use for the one in a redirection, when the nodes know each other under others than clients use. */
   readonly route?: (port: number) => number;
 }
@@ -69,7 +71,11 @@ export class FollowingClient {
 
   #connect(port: number): Promise<RespClient | null> {
     const { password, replyTimeoutMs: timeoutMs = 10_000 } = this.#options;
-    return connectOrNull(port, { timeoutMs, ...(password === undefined ? {} : { password }) });
+    return connectOrNull(port, {
+      timeoutMs,
+      ...(password === undefined ? {} : { password }),
+      ...this.#options.login?.(),
+    });
   }
 
   async #redirect(refusal: string): Promise<void> {

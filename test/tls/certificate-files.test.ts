@@ -65,9 +65,11 @@ test("authorities come from a file, a directory, or both", () => {
   symlinkSync(path, join(directory, "1a2b3c4d.0"));
   const ca = file("ca.crt", authority.certificate);
   const [own, others] = [authority.certificate.trim(), other.certificate.trim()];
-  expect(readAuthorities({ file: ca, directory: "" })).toEqual([own]);
-  expect(readAuthorities({ file: "", directory })).toEqual([others]);
-  expect(readAuthorities({ file: ca, directory })).toEqual([own, others]);
-  expect(readAuthorities({ file: "", directory: "" })).toEqual([]);
-  expect(() => readAuthorities({ file: empty, directory: "" })).toThrow("there is no certificate in");
+  expect(readAuthorities({ file: ca, directory: "" }, ["server"])).toEqual([own]);
+  expect(readAuthorities({ file: "", directory }, ["server"])).toEqual([others]);
+  expect(readAuthorities({ file: ca, directory }, ["server"])).toEqual([own, others]);
+  expect(readAuthorities({ file: "", directory: "" }, ["server"])).toEqual([]);
+  expect(() => readAuthorities({ file: empty, directory: "" }, ["server"])).toThrow(
+    "there is no certificate in",
+  );
 });

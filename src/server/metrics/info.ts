@@ -29,6 +29,8 @@ export interface ServerFigures {
   readonly tlsPort: number;
   /** Null without one. */
   readonly certificateExpiresInSeconds: number | null;
+  /** Why the certificate files on disk are not in use; "" when they are. */
+  readonly certificateReloadError: string;
   readonly isClusterEnabled: boolean;
   /** `follower-mode standalone`. */
   readonly isStandalone: boolean;
@@ -129,6 +131,7 @@ function once<Value>(make: () => Value): () => Value {
 
 function server(figures: ServerFigures): readonly Field[] {
   const { bind, port, tlsPort, unixSocket, uptimeSeconds, certificateExpiresInSeconds: expiry } = figures;
+  const reloadError = Buffer.from(figures.certificateReloadError.replace(/[\r\n]/g, " ")).toString("latin1");
   const addresses = bind.map((address) => `,bind=${address}`).join("");
   const listeners = [
     ...(port === tlsPort ? [] : [`name=tcp${addresses},port=${port}`]),
@@ -158,6 +161,7 @@ function server(figures: ServerFigures): readonly Field[] {
     ["io_threads_active", 0],
     ...listeners.map((listener, at) => [`listener${at}`, listener] as const),
     ...(expiry === null ? [] : [["tls_server_cert_expires_in_seconds", expiry] as const]),
+    ...(reloadError === "" ? [] : [["tls_reload_error", reloadError] as const]),
   ];
 }
 

@@ -1,6 +1,6 @@
 // Certificates that change while a node runs, as cert-manager and certbot change them, on the built executable.
 
-import { expect } from "bun:test";
+import { describe, expect } from "bun:test";
 import { createPrivateKey } from "node:crypto";
 import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,6 +8,8 @@ import { connect } from "node:tls";
 import { type CertificateOptions, type CertificatePaths, TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { Openssl, opensslPath } from "../../support/openssl.ts";
+import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
@@ -90,7 +92,7 @@ scenario(
   async (place) => {
     const authority = new TestAuthority(place);
     const { cert, key } = authority.issue("node");
-    const passphrase = "secret";
+    const passphrase = "sécret";
     const form = { type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase } as const;
     writeFileSync(key, createPrivateKey(readFileSync(key)).export(form));
     const authorities = join(dirname(authority.ca), "authorities");
@@ -105,9 +107,43 @@ scenario(
     await first?.ask("RAFT.CLUSTER", "INIT");
     const show = (paths: CertificatePaths): Promise<unknown> | undefined =>
       second?.ask("CONFIG", "SET", "tls-client-cert-file", paths.cert, "tls-client-key-file", paths.key);
-    expect(await show(new TestAuthority(place, "rogue").issue("link"))).toBe("OK");
+    const rogue = new TestAuthority(place, "rogue").issue("link");
+    expect(await show(rogue)).toContain("does not lead to a trusted root CA");
+    await second?.kill();
+    await second?.start(["--tls-client-cert-file", rogue.cert, "--tls-client-key-file", rogue.key]);
+    expect(second?.log).toMatch(/TLS connections may fail: .*link\.crt does not lead to a trusted root CA/);
     expect(await second?.ask("RAFT.CLUSTER", "JOIN", first?.address ?? "")).not.toBe("OK");
     expect(await show(authority.issue("link"))).toBe("OK");
     expect(await second?.ask("RAFT.CLUSTER", "JOIN", first?.address ?? "")).toBe("OK");
   },
 );
+
+describe.skipIf(opensslPath === null)("with certificates from openssl", () => {
+  scenario("one that other nodes would refuse does not replace a good one", 20, async (place) => {
+    const openssl = new Openssl(place.folder);
+    const forHost = "subjectAltName=IP:127.0.0.1";
+    for (const name of ["ca", "other"]) openssl.issue(name);
+    openssl.issue("good", { issuer: "ca", extensions: [forHost] });
+    openssl.issue("server", { issuer: "ca", extensions: [forHost, "extendedKeyUsage=serverAuth"] });
+    openssl.issue("expired", { issuer: "ca", extensions: [forHost], days: -1 });
+    openssl.issue("elsewhere", { issuer: "ca" });
+    const flags = ["--tls-cluster", "yes", "--tls-ca-cert-file", "ca.crt"];
+    const good = ["--tls-cert-file", "good.crt", "--tls-key-file", "good.key"];
+    const node = (await Cluster.form(place, 1, { flags: [...flags, ...good] })).nodes[0]!;
+    const use = (name: string, ...more: string[]): Promise<unknown> =>
+      node.ask("CONFIG", "SET", "tls-cert-file", `${name}.crt`, "tls-key-file", `${name}.key`, ...more);
+    expect(await use("server")).toContain("server.crt lacks the extended key usage clientAuth");
+    expect(await use("expired")).toContain("expired.crt expired on");
+    expect(await use("elsewhere")).toContain("elsewhere.crt is not for 127.0.0.1");
+    expect(await use("good", "tls-ca-cert-file", "other.crt")).toContain(
+      "does not lead to a trusted root CA",
+    );
+    expect(
+      await use("server", "tls-client-cert-file", "elsewhere.crt", "tls-client-key-file", "elsewhere.key"),
+    ).toBe("OK");
+
+    const server = ["--tls-cert-file", "server.crt", "--tls-key-file", "server.key"];
+    const start = await runVlot(place, ["--port", String(freePorts(1)[0]), ...flags, ...server]);
+    expect([start.status, start.errors]).toEqual([1, expect.stringContaining("or set tls-client-cert-file")]);
+  });
+});

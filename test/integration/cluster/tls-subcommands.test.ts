@@ -87,7 +87,7 @@ scenario(
     const unreadable = await runVlot(place, ["status", address, "--tls", "--cacert", "empty"]);
     expect([unreadable.status, unreadable.errors.trim()]).toEqual([
       1,
-      "vlot: there is no certificate in empty",
+      "vlot: there is no certificate in empty: expected PEM format",
     ]);
   },
 );

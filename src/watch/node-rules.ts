@@ -190,7 +190,7 @@ function certificateExpires({ node, number }: Subject): Finding | null {
 
 function certificateRefused({ node, text }: Subject): Finding | null {
   const reason = text("tls_reload_error");
-  if (reason === undefined) return null;
+  if (reason === "") return null;
   return {
     severity: "risk",
     text: `${node.address} still uses its previous certificate, because ${reason}.`,

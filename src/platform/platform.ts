@@ -67,6 +67,8 @@ export interface OwnAddress {
 }
 
 export interface NetworkCalls {
+  /** How the runtime waits for sockets, for INFO. */
+  readonly multiplexingApi: "epoll" | "kqueue";
   /** Does nothing if the system lacks the option. */
   readonly setTcpOption: (fd: number, option: TcpOption, value: number) => void;
   /** Whether the other end has closed the connection, before the event loop reports it. False if unknown. */

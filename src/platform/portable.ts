@@ -36,6 +36,7 @@ export const portable: Platform = {
   residentFileShare: () => 0,
   mayExecuteMemory: posix.mayExecuteMemory,
 
+  multiplexingApi: process.platform === "linux" ? "epoll" : "kqueue",
   setTcpOption: nothing,
   hasHungUp: no,
   idleBeforeEnd: unknown,

@@ -10,6 +10,7 @@ import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
 import type { KeyspaceStatus, PeerStatus, RaftStatus, StatusSource } from "../../node/status.ts";
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
+import { platform } from "../../platform/platform.ts";
 import { raftSections } from "./info-raft.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
 import type { MachineFigures } from "./machine.ts";
@@ -147,7 +148,7 @@ function server(figures: ServerFigures): readonly Field[] {
     ["bun_version", Bun.version],
     ["os", `${systemName()} ${release()} ${arch() === "x64" ? "x86_64" : arch()}`],
     ["arch_bits", 64],
-    ["multiplexing_api", "epoll"],
+    ["multiplexing_api", platform.multiplexingApi],
     ["process_id", process.pid],
     ["process_supervised", figures.supervisor],
     ["run_id", figures.runId],

@@ -74,9 +74,10 @@ scenario(
   async (place) => {
     const authority = new TestAuthority(place);
     const { cert, key } = authority.issue("node");
+    const password = "secret";
     const wiretap = new Wiretap(place);
-    const cluster = await Cluster.form(place, 3, { network: wiretap });
-    const load = new CounterLoad({ ports: cluster.ports, clients: 2 });
+    const cluster = await Cluster.form(place, 3, { network: wiretap, password });
+    const load = new CounterLoad({ ports: cluster.ports, clients: 2, login: () => ({ password }) });
     place.atEnd(() => load.abandon());
     const set = async (...settings: string[]): Promise<void> => {
       for (const node of cluster.nodes) {

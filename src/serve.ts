@@ -4,6 +4,7 @@
 import type { LineLogger } from "./base/line-logger.ts";
 import { featureLevel, redisVersion, vlotCommit, vlotVersion } from "./base/version.ts";
 import { messageOf } from "./base/message-of.ts";
+import { allCommands } from "./commands/all-commands.ts";
 import { CommandTable } from "./commands/table.ts";
 import type { Config } from "./config/config.ts";
 import {
@@ -251,7 +252,7 @@ class ServingProcess {
       disk,
       directory,
       applyMarker: new ApplyMarkerFile(disk, directory, platform.bootId(systemClock.wallMs())),
-      commands: new CommandTable(),
+      commands: new CommandTable(allCommands),
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,
       siblings: this.#options.host?.siblings,

@@ -5,6 +5,7 @@
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { featureLevel } from "../base/version.ts";
 import { leaveOthers } from "../commands/shards/shard-entries.ts";
+import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../commands/table.ts";
 import { commandExitStatus, ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -164,7 +165,7 @@ function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
 }
 
 function stateIn(files: NodeFiles, toIndex: number): ReplayedState | CommandFailure {
-  const steps = replayedState(new SystemDisk(), new CommandTable(), storedStateIn(files, toIndex));
+  const steps = replayedState(new SystemDisk(), new CommandTable(allCommands), storedStateIn(files, toIndex));
   try {
     for (;;) {
       const step = steps.next();

@@ -6,6 +6,7 @@
 // that was left alone would write for nobody, into a directory that may have another server by then.
 
 import { messageOf } from "../base/message-of.ts";
+import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../commands/table.ts";
 import { ConfigError, damagedExitStatus, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { makeSnapshot, type SnapshotTask } from "../node/snapshots/snapshot-maker.ts";
@@ -84,7 +85,7 @@ export async function runSnapshotProcess(args: readonly string[]): Promise<numbe
   if (!task.isUrgent) lowerPriority();
   try {
     // Without mapping the log: the node shortens segments that it has removed.
-    const steps = makeSnapshot(new SystemDisk(), new CommandTable(), task, new ReadOnlyDisk());
+    const steps = makeSnapshot(new SystemDisk(), new CommandTable(allCommands), task, new ReadOnlyDisk());
     let startedMs = systemClock.monotonicMs();
     for (;;) {
       const step = steps.next();

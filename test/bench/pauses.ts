@@ -4,6 +4,7 @@
 // rounds the best counts.
 
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { MomentLostError } from "../../src/keyspace/frozen-keys.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -22,7 +23,7 @@ const types: Readonly<Record<string, readonly [add: string, change: string, remo
   stream: ["XADD key #-1 field value:#", "XADD key * field value:#", "XDEL key #-1"],
 };
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 function longestMs(calls: number, call: (at: number) => void): number {
   let longest = 0;

@@ -6,6 +6,7 @@
 import { parseArgs } from "node:util";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
@@ -86,7 +87,7 @@ const { values: flags } = parseArgs({
 });
 const calls = Number(flags.calls);
 const parts = 20;
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const random = new SeededRandom(1);
 const reply = new ReplyBuffer();
 const executions = new WeakMap<Keyspace, Execution>();

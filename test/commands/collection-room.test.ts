@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { limitTexts } from "../../src/keyspace/collections/text-limits.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -13,7 +14,7 @@ import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { startMs } from "./harness.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const full = `-${errors.collectionTooLarge}\r\n`;
 
 beforeEach(() => limitTexts({ bytes: 200_000, excessBytes: 20_000, texts: 3000, narrowBlocks: 2 }));

@@ -10,12 +10,13 @@
 import { assert } from "../../src/base/assert.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";
 import { type RecordedReply, ReplyRecorder, replyText } from "./reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 /** Where the harness' clock starts: 2023-11-14T22:13:20Z. */
 export const startMs = 1_700_000_000_000;

@@ -3,6 +3,7 @@ import { assert } from "../../src/base/assert.ts";
 import type { CommandFacts, KeySpec } from "../../src/commands/command.ts";
 import { oneKey, keyRange, keyRangeWithStep } from "../../src/commands/key-specs.ts";
 import { hasHiddenKeys, keysOf } from "../../src/commands/keys-of.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 
 function positions(line: string, ...keySpecs: KeySpec[]): readonly number[] {
@@ -35,7 +36,7 @@ const afterKeyword = (startFrom: number, lastKey: number, limit: number): KeySpe
 test("a consumer of the name `streams` does not hide the keys of XREADGROUP", () => {
   // Whoever may use keys that begin with `stream` could read any stream otherwise.
   const args = "XREADGROUP COUNT 1 GROUP g streams streams a b > >".split(" ");
-  const found = new CommandTable().lookup(args);
+  const found = new CommandTable(allCommands).lookup(args);
   assert(found.kind === "command", "a command");
   expect(keysOf(found.command, args)).toEqual([7, 8]);
 });
@@ -43,7 +44,7 @@ test("a consumer of the name `streams` does not hide the keys of XREADGROUP", ()
 test("GEORADIUS stores into no key that is not looked at", () => {
   const keys = (options: string): readonly (string | undefined)[] => {
     const args = `GEORADIUS key 1 1 1 m ${options}`.split(" ");
-    const found = new CommandTable().lookup(args);
+    const found = new CommandTable(allCommands).lookup(args);
     assert(found.kind === "command", "a command");
     return keysOf(found.command, args).map((at) => args[at]);
   };
@@ -101,7 +102,7 @@ describe("keysOf()", () => {
   });
 
   test("asks the command where only its syntax tells", () => {
-    const sort = new CommandTable().find("sort");
+    const sort = new CommandTable(allCommands).find("sort");
     assert(sort !== undefined, "SORT");
     const keys = (line: string): readonly number[] => keysOf(sort, line.split(" "));
     expect(keys("SORT a")).toEqual([1]);
@@ -112,6 +113,6 @@ describe("keysOf()", () => {
 });
 
 test("hasHiddenKeys() tells commands that may read any key from those whose arguments name all", () => {
-  const { commands } = new CommandTable();
+  const { commands } = new CommandTable(allCommands);
   expect(commands.filter(hasHiddenKeys).map(({ name }) => name)).toEqual(["sort", "sort_ro"]);
 });

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { transactionArgs } from "../../src/commands/transactions/execute.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -10,7 +11,7 @@ import { usedMemory } from "../../src/keyspace/memory-limit.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const megabyte = 2 ** 20;
 const oom = "(error) OOM command not allowed when used memory > 'maxmemory'.";
 const caller = { ...nobody, mayRunLong: true };

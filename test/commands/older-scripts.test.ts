@@ -3,12 +3,13 @@
 import { expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { startMs } from "./harness.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 /** Answers each call as the entry of a cluster of level 5 does it, or of an older one. */
 function clusterOf(isOlder: boolean): (...args: readonly string[]) => string {

@@ -4,7 +4,8 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
-import { allCommands, CommandTable } from "../../src/commands/table.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
+import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
 import { CommandGenerator } from "../differential/generator/generator.ts";
@@ -14,7 +15,7 @@ import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 30_000);
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 class Replica {
   keyspace = new Keyspace(databaseCount);

@@ -5,6 +5,7 @@
 import { expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
 import { type Call, Execution, nobody, noEvents } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
@@ -13,7 +14,7 @@ import { CommandGenerator } from "../differential/generator/generator.ts";
 import { startMs } from "./harness.ts";
 
 const seed = Number(process.env.SEED ?? 1);
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const commandCount = 4000;
 const betweenEntriesMs = 1500;
 const snapshotEvery = 200;

@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { Execution, nobody } from "../../src/commands/execution.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";
@@ -163,7 +164,7 @@ test("below level 9, a script is stopped for what its commands look through, whe
   expect(callsOf("'SCARD', 'large'")).toBe(4000);
 }, 60_000);
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 /** The reply to a script of this caller, on a keyspace whose user `bob` may read and may use keys that begin with `a`. */
 function runAs(caller: Partial<Caller>, script: string): string {

@@ -6,6 +6,7 @@ import { ArrivedKeys, pieceOf } from "../../src/commands/shards/key-copies.ts";
 import { redis8Level } from "../../src/base/version.ts";
 import { needsOneShard } from "../../src/commands/shards/ownership.ts";
 import type { DataCommand } from "../../src/commands/command.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { shardErrors } from "../../src/resp/shard-errors.ts";
 import { eventsOf } from "../../src/server/messaging/key-events.ts";
@@ -124,14 +125,17 @@ test("SORT refuses patterns that may form keys of other slots, as Redis 8 does",
   harness.run("RPUSH {a}l 1 2");
   harness.run("MSET {a}w1 9 {a}w2 8");
   harness.keyspace.level = redis8Level;
-  const sort = new CommandTable().find("sort") as DataCommand;
+  const sort = new CommandTable(allCommands).find("sort") as DataCommand;
   const check = (options: string, error: string | null): void => {
     for (const line of [`SORT {a}l ${options}`, `SORT_RO {a}l ${options}`]) {
       if (error === null) expect(harness.run(line)).not.toStartWith("(error)");
       else expect(harness.run(line)).toBe(`(error) ${error}`);
     }
     expect(
-      needsOneShard(new CommandTable(), { command: sort, args: `SORT {a}l ${options}`.split(" ") }),
+      needsOneShard(new CommandTable(allCommands), {
+        command: sort,
+        args: `SORT {a}l ${options}`.split(" "),
+      }),
     ).toBe(error !== null);
   };
   for (const pattern of ["w*", "{a*}", "{b}*", "*{a}", "{}{a}*"])

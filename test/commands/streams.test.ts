@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { redis8Level } from "../../src/base/version.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { CommandHarness, startMs } from "./harness.ts";
@@ -78,7 +79,7 @@ describe("below feature level 10", () => {
       "Unknown Redis command",
     );
     expect(h.run("ACL SETUSER u +client|capa")).toContain("feature level");
-    const found = new CommandTable().lookupAt(redis8Level - 1, ["SCRIPT", "SHOW", "x"]);
+    const found = new CommandTable(allCommands).lookupAt(redis8Level - 1, ["SCRIPT", "SHOW", "x"]);
     expect(found).toMatchObject({ kind: "error", text: "ERR unknown subcommand 'SHOW'. Try SCRIPT HELP." });
   });
 

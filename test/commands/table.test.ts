@@ -1,8 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import type { Command } from "../../src/commands/command.ts";
-import { allCommands, CommandTable } from "../../src/commands/table.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
+import { CommandTable } from "../../src/commands/table.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 function outcome(...args: string[]): string {
   const found = table.lookup(args);

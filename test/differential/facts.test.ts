@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/commands/command.ts";
 import { categoriesOf } from "../../src/commands/introspection/categories.ts";
 import { keysOf } from "../../src/commands/keys-of.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { CommandGenerator } from "./generator/generator.ts";
 import { bulkOf, elementsOf, integerOf } from "./comparison/reply-text.ts";
@@ -93,7 +94,7 @@ function testFacts(redis: () => RedisServer, commands: readonly Command[]): void
 function testKeys(redis: () => RedisServer, commands: readonly Command[]): void {
   test(`lead to the keys that COMMAND GETKEYS finds (SEED=${seed})`, async () => {
     const generator = new CommandGenerator(commands, seed);
-    const table = new CommandTable();
+    const table = new CommandTable(allCommands);
     const calls = Array.from({ length: callCount }, () => generator.next().args);
     const server = await SocketTarget.connect("redis-server", { path: redis().socketPath });
     const replies = await server.exchange(calls.map((args) => ["COMMAND", "GETKEYS", ...args]));

@@ -3,7 +3,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type Command, fitsArity } from "../../src/commands/command.ts";
-import { allCommands } from "../../src/commands/table.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { Serving } from "../server/serving.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { bulkOf, elementsOf } from "./comparison/reply-text.ts";

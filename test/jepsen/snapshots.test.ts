@@ -3,6 +3,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { nobody } from "../../src/commands/execution.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
@@ -71,7 +72,7 @@ test("redisraft #44: a snapshot made from a snapshot knows who belongs to the cl
   }
 });
 
-const commands = new CommandTable();
+const commands = new CommandTable(allCommands);
 
 function appendCommand(index: number, term: number): Entry {
   const batch = new BatchBuilder(recordHeaderBytes);

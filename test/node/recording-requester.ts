@@ -1,10 +1,11 @@
 // A client's stand-in that notes what becomes of its requests.
 
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { Request, type Requester } from "../../src/node/requests/request.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 
-export const commands = new CommandTable();
+export const commands = new CommandTable(allCommands);
 
 export class RecordingRequester implements Requester {
   readonly user = "default";

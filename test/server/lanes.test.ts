@@ -2,13 +2,14 @@
 
 import { describe, expect, test } from "bun:test";
 import type { DataCommand } from "../../src/commands/command.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { Request } from "../../src/node/requests/request.ts";
 import type { Client } from "../../src/server/client/client.ts";
 import { Lanes } from "../../src/server/client/lanes.ts";
 
-const get = new CommandTable().find("get") as DataCommand;
+const get = new CommandTable(allCommands).find("get") as DataCommand;
 
 /** A node beside other shards: keys that begin with `b` and `c` are those of two others. */
 class World {

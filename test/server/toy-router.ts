@@ -2,6 +2,7 @@
 // commits at once, or when a test says so.
 
 import type { Clock } from "../../src/base/clock.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import type { Definitions } from "../../src/keyspace/definitions.ts";
 import { Request } from "../../src/node/requests/request.ts";
@@ -10,7 +11,7 @@ import type { Client } from "../../src/server/client/client.ts";
 import type { Dispatcher } from "../../src/server/client/client-host.ts";
 
 export class ToyRouter implements Dispatcher {
-  readonly commands = new CommandTable();
+  readonly commands = new CommandTable(allCommands);
   /** While true nothing is answered. */
   holds = false;
   /** While true data commands are not taken. */

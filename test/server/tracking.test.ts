@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { DataCommand } from "../../src/commands/command.ts";
 import type { TrackingWish } from "../../src/commands/context.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { Request, type Requester } from "../../src/node/requests/request.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
@@ -63,7 +64,7 @@ class World {
   }
 }
 
-const get = new CommandTable().find("get") as DataCommand;
+const get = new CommandTable(allCommands).find("get") as DataCommand;
 
 function read(key: string): Request {
   const nobody = { reply: noReply } as Requester;

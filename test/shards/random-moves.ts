@@ -7,6 +7,7 @@ import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
 import { newsArgs } from "../../src/commands/shards/shard-entries.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
@@ -14,7 +15,7 @@ import { DepartureDriver } from "../../src/node/shards/departure-driver.ts";
 import { formatSlots, rangesOf } from "../../src/shards/slots.ts";
 import { type RecordedReply, ReplyRecorder } from "../commands/reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const tags = ["a", "b", "c"];
 const slots = tags.map((tag) => keySlot(`{${tag}}`));
 const startMs = 1_700_000_000_000;

@@ -6,6 +6,7 @@ import { type Party, unite } from "../../src/commands/cluster/uniting.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
 import { introductionEntry } from "../../src/commands/shards/introduction.ts";
 import { mayJoin, newsArgs } from "../../src/commands/shards/shard-entries.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
@@ -16,7 +17,7 @@ import { formatSlots, rangesOf, type SlotRange, slotsOf } from "../../src/shards
 import { isAlone, isFounder, isPledged } from "../../src/shards/union.ts";
 import { ReplyRecorder } from "../commands/reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 /** Slots that clusters begin with, may claim later, and must never both own in one union. */
 const slotsInPlay = 8;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { allCommands } from "../../src/commands/table.ts";
+import { allCommands } from "../../src/commands/all-commands.ts";
 import { typeRecords, valueTypeNames } from "../../src/values/table.ts";
 
 const hasDuplicates = (items) => new Set(items).size !== items.length;

@@ -1,6 +1,7 @@
 // Which shard of the target gets a command of the source, and what has to change in the commands of one of several masters.
 
 import { keysOf } from "../../commands/keys-of.ts";
+import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
 import { shownKey } from "../../rdb/rdb-error.ts";
@@ -95,6 +96,6 @@ function repeatable(args: Args): readonly Args[] {
 }
 
 function keysIn(args: Args): readonly string[] {
-  const found = (table ??= new CommandTable()).lookup(args);
+  const found = (table ??= new CommandTable(allCommands)).lookup(args);
   return found.kind === "error" ? [] : keysOf(found.command, args).map((at) => args[at]!);
 }

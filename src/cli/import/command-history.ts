@@ -5,6 +5,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { Execution } from "../../commands/execution.ts";
+import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
@@ -22,7 +23,7 @@ export class CommandHistory {
   /** What could not be done, and how often: a command that vlot does not have, or one with its error. */
   readonly missing = new Map<string, number>();
   readonly #keyspace: Keyspace;
-  readonly #commands = new CommandTable();
+  readonly #commands = new CommandTable(allCommands);
   readonly #execution: Execution;
   readonly #nowMs: number;
   /** The one selected, which vlot may not have. */

@@ -4,6 +4,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { featureLevel } from "../../base/version.ts";
 import { dependsOnData, knownCommands } from "../../commands/later-commands.ts";
 import { compiledLibrary } from "../../commands/scripting/programs.ts";
+import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
@@ -113,7 +114,7 @@ export class FollowedCommands {
   /** Commands that were left out, and how often. */
   readonly missing = new Map<string, number>();
   readonly #reader = new RdbReader();
-  readonly #table = new CommandTable();
+  readonly #table = new CommandTable(allCommands);
   readonly #skipsUnsupported: boolean;
   readonly #startOffset: number;
   readonly #rewrite: Rewrite;

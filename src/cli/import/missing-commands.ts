@@ -1,5 +1,6 @@
 // The commands that clients of the source have called, by its INFO commandstats, and that vlot does not have.
 
+import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import { counted } from "../check.ts";
 import type { SourceClient } from "./source-client.ts";
@@ -9,7 +10,7 @@ const ofServers = /^(cluster\|syncslots|client\|import-source|trimslots|host:|po
 
 /** A line that names them; null when there are none. Throws RedisSourceError. */
 export async function missingCommands(servers: readonly SourceClient[]): Promise<string | null> {
-  const table = new CommandTable();
+  const table = new CommandTable(allCommands);
   const missing = new Map<string, number>();
   for (const server of servers)
     for (const [field, value] of await server.info("commandstats")) {

@@ -12,6 +12,7 @@ import type {
   RenamedCommand,
   UserProblems,
 } from "../../config/user-lines.ts";
+import { allCommands } from "../all-commands.ts";
 import { CommandTable } from "../table.ts";
 import { CommandSet } from "./command-set.ts";
 import { isOfOtherServers } from "./other-servers.ts";
@@ -20,7 +21,7 @@ import { defaultUserName, User, userNameProblem } from "./user.ts";
 
 /** Builds the users, or says all that is wrong with them. */
 export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
-  const table = new CommandTable();
+  const table = new CommandTable(allCommands);
   const users = new Map<string, User>();
   const notes: string[] = [];
   const problems: string[] = [];

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { firstUsers } from "../../../src/commands/acl/first-users.ts";
 import { passwordHash } from "../../../src/commands/acl/password.ts";
 import { User } from "../../../src/commands/acl/user.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import type { DeclaredAccess, FirstUsers } from "../../../src/config/user-lines.ts";
 
@@ -29,7 +30,7 @@ function usersOf(lines: readonly string[], more?: Partial<DeclaredAccess>): Firs
 
 /** As ACL LIST shows them. */
 function listed({ definitions }: FirstUsers): string[] {
-  const table = new CommandTable();
+  const table = new CommandTable(allCommands);
   return definitions.map(([name, text]) => `${name} ${User.fromKeptText(name, text, table).listedText}`);
 }
 

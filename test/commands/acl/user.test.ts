@@ -4,10 +4,11 @@ import { expect, test } from "bun:test";
 import { denialFor } from "../../../src/commands/acl/permission.ts";
 import { User } from "../../../src/commands/acl/user.ts";
 import { restrictedUser, Users } from "../../../src/commands/acl/users.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Definitions } from "../../../src/keyspace/definitions.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 function userOf(name: string, ...rules: string[]): User {
   const user = User.initial(name, table);

@@ -1,7 +1,8 @@
 // What charges are for: endless scripts end at the same place on every replica, and scripts that would end soon are not stopped.
 
 import { describe, expect, test } from "bun:test";
-import { allCommands, CommandTable } from "../../../src/commands/table.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
+import { CommandTable } from "../../../src/commands/table.ts";
 import { defaultLimits } from "../../../src/keyspace/limits.ts";
 import { workErrors } from "../../../src/resp/work-errors.ts";
 import { transactionArgs } from "../../../src/commands/transactions/execute.ts";

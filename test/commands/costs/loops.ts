@@ -3,6 +3,7 @@
 import { Execution } from "../../../src/commands/execution.ts";
 import { CommandHost } from "../../../src/commands/scripting/command-host.ts";
 import { compiledScript, engines } from "../../../src/commands/scripting/programs.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
@@ -15,7 +16,7 @@ import { startMs } from "../harness.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 import { fixtures, generated, settings } from "./fixtures.ts";
 
-export const table = new CommandTable();
+export const table = new CommandTable(allCommands);
 
 /** ARGV has, for each command: how to call it, the count of its arguments, and those. */
 const endlessScript = `

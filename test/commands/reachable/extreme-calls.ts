@@ -3,7 +3,7 @@
 
 import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { allCommands } from "../../../src/commands/table.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { idText } from "../../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../../src/values/stream/stream-value.ts";
 import { dumpOf } from "../../../src/rdb/dump.ts";

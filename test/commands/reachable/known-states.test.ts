@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
 import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { Waiter } from "../../../src/keyspace/waiters.ts";
@@ -132,7 +133,7 @@ const wait = (key) => ({
 
 describe("waiters", () => {
   test("with the ids of level 8 beyond log index 2^33 are loaded", () => {
-    const table = new CommandTable();
+    const table = new CommandTable(allCommands);
     const keyspace = new Keyspace(databaseCount);
     keyspace.level = 8;
     const execution = new Execution(keyspace, table);

@@ -8,6 +8,7 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
 import { Execution, nobody } from "../../../src/commands/execution.ts";
 import { ArrivedKeys, pieceWith } from "../../../src/commands/shards/key-copies.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.ts";
 import { compareIds, idText } from "../../../src/values/stream/stream-id.ts";
@@ -30,7 +31,7 @@ const seeds = Array.from({ length: Number(process.env["SEEDS"] ?? 1) }, (_, at) 
 /** Streams have by far the most states, and their commands are cheap. */
 const countFor = (group) => Number(process.env["COUNT"] ?? (group === "stream" ? 3000 : 200));
 const commandsPerCheck = 50;
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const caller = { ...nobody, mayRunLong: true };
 
 class Replica {

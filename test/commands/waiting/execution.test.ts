@@ -8,6 +8,7 @@ import {
   nobody,
   noEvents,
 } from "../../../src/commands/execution.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../../src/keyspace/waiters.ts";
@@ -15,7 +16,7 @@ import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.t
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const startMs = 1_700_000_000_000;
 /** As a leader logs commands that wait. */
 const somebody: Caller = { user: "", noMemory: false, mayRunLong: false };

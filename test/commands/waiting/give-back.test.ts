@@ -2,12 +2,13 @@
 
 import { expect, test } from "bun:test";
 import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 
 class Node {
   #index = 0;

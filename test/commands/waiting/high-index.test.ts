@@ -2,12 +2,13 @@
 
 import { expect, test } from "bun:test";
 import { Execution, isFutureWaiter, nobody, noEvents } from "../../../src/commands/execution.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 
-const table = new CommandTable();
+const table = new CommandTable(allCommands);
 const highIndexes = [2 ** 32 - 1, 2 ** 33, 2 ** 40, 2 ** 53 - 10];
 
 /** A replica that records the replies to its waiters by id, and the ids that it drops. */

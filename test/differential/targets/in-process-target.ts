@@ -3,6 +3,7 @@
 
 import { byteStringOf } from "../../../src/base/byte-strings.ts";
 import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { errors } from "../../../src/resp/errors.ts";
@@ -14,7 +15,7 @@ const caller = { ...nobody, mayRunLong: true };
 
 export class InProcessTarget implements Target {
   readonly name = "vlot";
-  readonly #table = new CommandTable();
+  readonly #table = new CommandTable(allCommands);
   readonly #keyspace = new Keyspace(databaseCount);
   readonly #reply = new ReplyBuffer();
   readonly #execution = new Execution(this.#keyspace, this.#table);

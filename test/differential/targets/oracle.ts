@@ -1,7 +1,7 @@
 // Which real server each command and option is compared with. It follows from the `since` in their facts.
 
 import type { ArgumentSpec, Command, CommandFacts } from "../../../src/commands/command.ts";
-import { allCommands } from "../../../src/commands/table.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { Release } from "./real-servers.ts";
 
 /** Data commands that Valkey has and Redis lacks, or whose later options are Valkey's. */

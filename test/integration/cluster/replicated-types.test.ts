@@ -3,7 +3,7 @@
 
 import { expect } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { allCommands } from "../../../src/commands/table.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import type { Args } from "../../differential/targets/target.ts";

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { forEachCommand } from "../../../src/node/requests/batch.ts";
@@ -7,7 +8,7 @@ import { Request, type Requester } from "../../../src/node/requests/request.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { recordHeaderBytes } from "../../../src/storage/log/record.ts";
 
-const commands = new CommandTable();
+const commands = new CommandTable(allCommands);
 
 class TestRequester implements Requester {
   readonly user = "default";

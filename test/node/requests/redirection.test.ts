@@ -1,10 +1,11 @@
 import { expect, test } from "bun:test";
 import type { DataCommand } from "../../../src/commands/command.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Config } from "../../../src/config/config.ts";
 import { redirection } from "../../../src/node/requests/redirection.ts";
 
-const commands = new CommandTable();
+const commands = new CommandTable(allCommands);
 const leader = { host: "10.0.0.1", port: 6380 };
 
 function moved(line: string, config = new Config()): string {

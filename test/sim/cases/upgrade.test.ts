@@ -3,7 +3,8 @@
 
 import { describe, expect, test } from "bun:test";
 import type { DataCommand } from "../../../src/commands/command.ts";
-import { allCommands, CommandTable } from "../../../src/commands/table.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
+import { CommandTable } from "../../../src/commands/table.ts";
 import { plain } from "../../../src/commands/costs/work.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";

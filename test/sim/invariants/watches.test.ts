@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
@@ -14,7 +15,7 @@ import { broken, formed, memberOn } from "./tampering.ts";
 import { WatchedNode } from "./watched-node.ts";
 import { WorldHealth } from "./world-health.ts";
 
-const commands = new CommandTable();
+const commands = new CommandTable(allCommands);
 
 /** The node on `name` of a cluster at rest, led by n1, as a record sees it that has just begun to watch. */
 function watchedOn(world: VirtualWorld, name: string): WatchedNode {

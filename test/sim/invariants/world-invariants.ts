@@ -13,6 +13,7 @@
 //
 // It costs as much as has changed since the last look, and nothing that happens depends on it.
 
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
 import type { ClusterMember } from "../../../src/node/cluster-member.ts";
@@ -48,7 +49,7 @@ export interface SnapshotCounts {
   readonly installed: number;
 }
 
-const commands = new CommandTable();
+const commands = new CommandTable(allCommands);
 const frameBytesMax = 1 << 30;
 const errorByte = 0x2d;
 

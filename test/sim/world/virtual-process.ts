@@ -7,6 +7,7 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { Logger } from "../../../src/base/logger.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Config } from "../../../src/config/config.ts";
 import { findOption } from "../../../src/config/options.ts";
@@ -32,7 +33,7 @@ export type Settings = Readonly<Record<string, string>>;
 export const virtualPort = 6379;
 /** Where each machine has its data. */
 export const dataPath = "/data";
-const allCommands = new CommandTable();
+const allCommands = new CommandTable(allCommands);
 
 export interface ProcessOptions {
   /** Of its machine, which is reached under it unless it has moved. */

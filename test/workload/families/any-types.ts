@@ -2,7 +2,7 @@
 // here they fill the replicas with everything that these must agree on, whatever happens to them.
 
 import type { CommandGroup } from "../../../src/commands/command.ts";
-import { allCommands } from "../../../src/commands/table.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { unjudged } from "../conversation.ts";
 import type { LoadFamily } from "../family.ts";

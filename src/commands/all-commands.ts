@@ -1,0 +1,225 @@
+// The list of all commands. Each family's file exports its own.
+
+import type { Command } from "./command.ts";
+import { aclCommands } from "./acl/container.ts";
+import { bitCombinationCommands } from "./bitmaps/combining.ts";
+import { bitFieldCommands } from "./bitmaps/fields.ts";
+import { bitSearchCommands } from "./bitmaps/searching.ts";
+import { singleBitCommands } from "./bitmaps/single-bits.ts";
+import { clientCommands } from "./client/container.ts";
+import { clusterCommands } from "./cluster/container.ts";
+import { clusterScanCommands } from "./cluster/scan.ts";
+import { debugCommands } from "./debug/debug.ts";
+import { commandLogCommands } from "./diagnosis/commandlog.ts";
+import { latencyCommands } from "./diagnosis/latency.ts";
+import { slowLogCommands } from "./diagnosis/slowlog.ts";
+import { geoMemberCommands } from "./geo/members.ts";
+import { geoRadiusCommands } from "./geo/radius.ts";
+import { geoSearchCommands } from "./geo/searches.ts";
+import { hashCounterCommands } from "./hashes/counters.ts";
+import { fieldAccessCommands } from "./hashes/field-access.ts";
+import { fieldExpiryCommands } from "./hashes/field-expiry.ts";
+import { hashFieldCommands } from "./hashes/fields.ts";
+import { hashListingCommands } from "./hashes/listing.ts";
+import { listElementCommands } from "./lists/elements.ts";
+import { listMoveCommands } from "./lists/move.ts";
+import { listPopCommands } from "./lists/pop.ts";
+import { listPushCommands } from "./lists/push.ts";
+import { listSearchCommands } from "./lists/search.ts";
+import { listWaitingPopCommands } from "./lists/waiting-pops.ts";
+import { hyperLogLogDebugCommands } from "./hyperloglog/debugging.ts";
+import { hyperLogLogCommands } from "./hyperloglog/elements.ts";
+import { configCommands } from "./server/configuration.ts";
+import { connectionCommands } from "./connection.ts";
+import { introspectionCommands } from "./introspection/container.ts";
+import { lolwutCommands } from "./server/lolwut.ts";
+import { raftCommands } from "./raft/commands.ts";
+import { memoryCommands } from "./server/memory.ts";
+import { monitorCommands } from "./server/monitor.ts";
+import { persistenceCommands } from "./server/persistence.ts";
+import { subscriptionInspectionCommands } from "./pubsub/inspection.ts";
+import { subscriberReportCommands } from "./pubsub/reporting.ts";
+import { publishingCommands } from "./pubsub/publishing.ts";
+import { subscribingCommands } from "./pubsub/subscribing.ts";
+import { replicationCommands } from "./server/replication.ts";
+import { roleCommands } from "./server/roles.ts";
+import { serverAdminCommands } from "./server/server-admin.ts";
+import { settingsCommands } from "./server/settings.ts";
+import { limitsCommands } from "./server/limits.ts";
+import { evictionCommands } from "./server/eviction.ts";
+import { unavailableCommands } from "./server/unavailable.ts";
+import { followingCommands } from "./raft/following.ts";
+import { databaseCommands } from "./keys/databases.ts";
+import { expiryCommands } from "./keys/expiry.ts";
+import { iterationCommands } from "./keys/iteration.ts";
+import { objectCommands } from "./keys/object.ts";
+import { presenceCommands } from "./keys/presence.ts";
+import { relocationCommands } from "./keys/relocation.ts";
+import { handoverCommands } from "./keys/handover.ts";
+import { migrationCommands } from "./keys/migration.ts";
+import { serializationCommands } from "./keys/serialization.ts";
+import { sortCommands } from "./keys/sort.ts";
+import { timeToLiveCommands } from "./keys/time-to-live.ts";
+import { transactionExecutionCommands } from "./transactions/execute.ts";
+import { transactionCommands } from "./transactions/session.ts";
+import { giveBackCommands } from "./waiting/give-back.ts";
+import { unblockCommands } from "./waiting/unblock.ts";
+import { waitCommands } from "./waiting/wait.ts";
+import { moveEntryCommands } from "./shards/move-entries.ts";
+import { spreadingCommands } from "./shards/spreading.ts";
+import { introductionCommands } from "./shards/introduction.ts";
+import { shardGroupCommands } from "./raft/shard-group.ts";
+import { relayCommands } from "./shards/relay.ts";
+import { definitionEntryCommands } from "./shards/definition-entries.ts";
+import { shardEntryCommands } from "./shards/shard-entries.ts";
+import { unionEntryCommands } from "./shards/union-entries.ts";
+import { functionCallCommands } from "./scripting/calling.ts";
+import { evaluationCommands } from "./scripting/evaluation.ts";
+import { functionCommands } from "./scripting/functions.ts";
+import { scriptCommands } from "./scripting/scripts.ts";
+import { sortedSetCombinationCommands } from "./sorted-sets/combinations.ts";
+import { sortedSetCountCommands } from "./sorted-sets/counts.ts";
+import { sortedSetListingCommands } from "./sorted-sets/listing.ts";
+import { sortedSetMemberCommands } from "./sorted-sets/members.ts";
+import { sortedSetOlderRangeCommands } from "./sorted-sets/older-ranges.ts";
+import { sortedSetPopCommands } from "./sorted-sets/pops.ts";
+import { sortedSetRangeCommands } from "./sorted-sets/ranges.ts";
+import { sortedSetRemovalCommands } from "./sorted-sets/removal.ts";
+import { sortedSetWaitingPopCommands } from "./sorted-sets/waiting-pops.ts";
+import { sentinelCommands } from "./sentinel/container.ts";
+import { streamClaimingCommands } from "./streams/claiming.ts";
+import { streamDeletionCommands } from "./streams/deletion.ts";
+import { streamEntryCommands } from "./streams/entries.ts";
+import { streamGroupCommands } from "./streams/group-admin.ts";
+import { streamIdempotencyCommands } from "./streams/idempotency.ts";
+import { streamInspectionCommands } from "./streams/inspection.ts";
+import { streamPendingCommands } from "./streams/pending.ts";
+import { streamRangeCommands } from "./streams/ranges.ts";
+import { streamReadingCommands } from "./streams/reading.ts";
+import { streamReleaseCommands } from "./streams/release.ts";
+import { streamSettingsCommands } from "./streams/settings.ts";
+import { counterCommands } from "./strings/counters.ts";
+import { setCombinationCommands } from "./sets/combinations.ts";
+import { setListingCommands } from "./sets/listing.ts";
+import { setMemberCommands } from "./sets/members.ts";
+import { randomMemberCommands } from "./sets/random.ts";
+import { boundedCounterCommands } from "./strings/bounded-counter.ts";
+import { comparedStringCommands } from "./strings/compared.ts";
+import { getCommands } from "./strings/get.ts";
+import { lcsCommands } from "./strings/lcs.ts";
+import { multiKeyCommands } from "./strings/multi-key.ts";
+import { rangeCommands } from "./strings/ranges.ts";
+import { setCommands } from "./strings/set.ts";
+
+/** Every family. */
+export const allCommands: readonly Command[] = [
+  ...setCommands,
+  ...getCommands,
+  ...counterCommands,
+  ...boundedCounterCommands,
+  ...comparedStringCommands,
+  ...rangeCommands,
+  ...multiKeyCommands,
+  ...lcsCommands,
+  ...singleBitCommands,
+  ...bitSearchCommands,
+  ...bitCombinationCommands,
+  ...bitFieldCommands,
+  ...hyperLogLogCommands,
+  ...hyperLogLogDebugCommands,
+  ...hashFieldCommands,
+  ...hashCounterCommands,
+  ...hashListingCommands,
+  ...setMemberCommands,
+  ...setListingCommands,
+  ...randomMemberCommands,
+  ...setCombinationCommands,
+  ...sortedSetMemberCommands,
+  ...sortedSetCountCommands,
+  ...sortedSetRangeCommands,
+  ...sortedSetOlderRangeCommands,
+  ...sortedSetRemovalCommands,
+  ...sortedSetPopCommands,
+  ...sortedSetWaitingPopCommands,
+  ...sortedSetCombinationCommands,
+  ...sortedSetListingCommands,
+  ...fieldExpiryCommands,
+  ...fieldAccessCommands,
+  ...listPushCommands,
+  ...listPopCommands,
+  ...listWaitingPopCommands,
+  ...listElementCommands,
+  ...listSearchCommands,
+  ...listMoveCommands,
+  ...geoMemberCommands,
+  ...geoSearchCommands,
+  ...geoRadiusCommands,
+  ...streamEntryCommands,
+  ...streamRangeCommands,
+  ...streamReadingCommands,
+  ...streamGroupCommands,
+  ...streamPendingCommands,
+  ...streamClaimingCommands,
+  ...streamInspectionCommands,
+  ...streamDeletionCommands,
+  ...streamReleaseCommands,
+  ...streamIdempotencyCommands,
+  ...streamSettingsCommands,
+  ...presenceCommands,
+  ...expiryCommands,
+  ...timeToLiveCommands,
+  ...relocationCommands,
+  ...iterationCommands,
+  ...sortCommands,
+  ...databaseCommands,
+  ...objectCommands,
+  ...serializationCommands,
+  ...subscribingCommands,
+  ...publishingCommands,
+  ...subscriberReportCommands,
+  ...subscriptionInspectionCommands,
+  ...transactionCommands,
+  ...transactionExecutionCommands,
+  ...giveBackCommands,
+  ...unblockCommands,
+  ...waitCommands,
+  ...evaluationCommands,
+  ...scriptCommands,
+  ...functionCallCommands,
+  ...functionCommands,
+  ...connectionCommands,
+  ...clientCommands,
+  ...aclCommands,
+  ...introspectionCommands,
+  ...configCommands,
+  ...settingsCommands,
+  ...evictionCommands,
+  ...limitsCommands,
+  ...followingCommands,
+  ...moveEntryCommands,
+  ...definitionEntryCommands,
+  ...shardEntryCommands,
+  ...unionEntryCommands,
+  ...relayCommands,
+  ...shardGroupCommands,
+  ...spreadingCommands,
+  ...introductionCommands,
+  ...memoryCommands,
+  ...monitorCommands,
+  ...persistenceCommands,
+  ...replicationCommands,
+  ...roleCommands,
+  ...unavailableCommands,
+  ...lolwutCommands,
+  ...debugCommands,
+  ...slowLogCommands,
+  ...commandLogCommands,
+  ...latencyCommands,
+  ...serverAdminCommands,
+  ...migrationCommands,
+  ...handoverCommands,
+  ...clusterCommands,
+  ...clusterScanCommands,
+  ...sentinelCommands,
+  ...raftCommands,
+];

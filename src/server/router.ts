@@ -12,6 +12,7 @@ import type { CommandTable, FoundCommand } from "../commands/table.ts";
 import { exec, multi, versionsCommand } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
+import { obstacleTo, slotHandover, submit } from "../node/requests/leader-admission.ts";
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
 import { errorFor, errors } from "../resp/errors.ts";
@@ -188,15 +189,14 @@ export class Router {
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
       if (client.pendingProxied > 0) return false;
-      const foreign = node.shardRefusal(request, client.link);
-      if (foreign === null && node.holds(request))
+      const obstacle = node.shardRefusal(request, client.link) ?? obstacleTo(node, request);
+      if (obstacle === slotHandover)
         return this.#hold(client, sentArgs(requester, request), shardErrors.slotWaits);
-      const refusal = foreign ?? (isWrite ? node.writeRefusal(request) : null);
-      if (refusal !== null) return here === 0 && this.#refuse(client, sentArgs(requester, request), refusal);
+      if (obstacle !== null)
+        return here === 0 && this.#refuse(client, sentArgs(requester, request), obstacle);
       if (!isWrite && pendingCount(client) === 0 && client.hasSentAll && node.answerAtOnce(request))
         return this.#answered(client, requester, request);
-      if (!isWrite) node.submitRead(request);
-      else if (!node.submitWrite(request)) return false;
+      if (!submit(node, request)) return false;
       this.#released(client);
       requester.began(request);
       return true;

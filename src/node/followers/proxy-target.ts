@@ -15,6 +15,7 @@ import type { NodeId, Term } from "../../raft/types.ts";
 import { databaseCount } from "../../keyspace/keyspace.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import { type AdmittingLeader, obstacleTo, slotHandover, submit } from "../requests/leader-admission.ts";
 import { Request, type Requester } from "../requests/request.ts";
 import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts";
 import { callerOf } from "../requests/write-admission.ts";
@@ -22,16 +23,12 @@ import { pendingHere } from "../requests/pending-work.ts";
 import { encodeReport } from "./report-codec.ts";
 
 /** What the stand-ins need of the node. */
-export interface ProxyTargetOptions {
+export interface ProxyTargetOptions extends AdmittingLeader {
   readonly commands: CommandTable;
   /** What becomes of commands now: `wait` while this node leads but cannot serve, `refuse` while it does not lead. */
   readonly standing: () => "serve" | "wait" | "refuse";
   /** The error reply to a command that was held too long. */
   readonly waitRefusal: () => string;
-  /** The error reply to a write that not all nodes would understand yet; null for any other. */
-  readonly writeRefusal: (request: Request) => string | null;
-  /** The command has to wait until it is clear which shard is to answer it. */
-  readonly holds: (request: Request) => boolean;
   /**
    * The error that sends a node of another shard to where the command belongs, which is yet another shard or the leader of this one; null
    * when that is here, or unknown. Also for followers, if they can do something with what is sent back.
@@ -52,8 +49,6 @@ export interface ProxyTargetOptions {
   readonly forget: (requester: Requester) => void;
   /** Ends the waiting of its command; `done` is told whether it has waited. */
   readonly unblock: (requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void) => void;
-  readonly submitRead: (request: Request) => void;
-  readonly submitWrite: (request: Request) => boolean;
   /** Queues an answer for the end of the turn; one that cannot be sent breaks the link, which tells the other side. */
   readonly send: (session: ProxySession, response: ProxyResponse) => boolean;
 }
@@ -273,7 +268,7 @@ class ProxiedClient implements Requester {
     if (found.kind === "error") return this.#answerError(item, found.text);
     if (found.command.scope !== "data") return this.#answerError(item, errorFor.unknownCommand(item.args));
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
-    const { users, writeRefusal } = this.#options;
+    const { users } = this.#options;
     // The follower has asked as well, but may not have heard of the newest rules.
     const isOfClient = !found.isForNodes || found.command.runsOthers === true;
     if (isOfClient && users().get(item.user)?.isEnabled === false)
@@ -284,20 +279,19 @@ class ProxiedClient implements Requester {
     this.#takesReports = item.report !== undefined;
     if (item.report === "reads") request.report = new CallReport(true);
     if (found.command.runsOthers === true) request.caller = callerOf(item.user, request);
-    this.#isHeld = denied === null && this.#options.holds(request);
-    if (this.#isHeld) return false;
+    const obstacle = denied?.text ?? obstacleTo(this.#options, request);
+    this.#isHeld = obstacle === slotHandover;
+    if (obstacle === slotHandover) return false;
     if (denied === null && this.#redirectionOf(request) !== null) return this.#sendBack(item);
     this.user = item.user;
     if (denied !== null)
       reportDenial(request, { context: "toplevel", denial: denied, found, args: item.args });
-    const refusal = denied?.text ?? (found.isWrite ? writeRefusal(request) : null);
-    if (refusal !== null) return this.#answerError(item, refusal, request);
+    if (obstacle !== null) return this.#answerError(item, obstacle, request);
     this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
     if (item.term !== 0 && found.isWrite)
       request.origin = { node: this.#session.from, requestId: item.requestId };
-    if (!found.isWrite) this.#options.submitRead(request);
-    else if (!this.#options.submitWrite(request)) return false;
+    if (!submit(this.#options, request)) return false;
     this.#requestIds.set(request, item.requestId);
     return true;
   }

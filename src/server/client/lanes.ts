@@ -10,6 +10,7 @@
 // of slots than before: two commands on one key could be on two lanes then.
 
 import type { ClusterNode } from "../../node/cluster-node.ts";
+import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../node/shards/neighbour-proxy.ts";
@@ -252,14 +253,10 @@ export class Lanes {
     const { node } = this.#options;
     const { disposition } = node;
     if (disposition !== "serve") return disposition === "proxy" && node.submitProxied(sent);
-    if (node.holds(sent)) return false;
-    const refusal = sent.isWrite ? node.writeRefusal(sent) : null;
-    if (refusal !== null) {
-      this.answered(sent, Buffer.from(`-${refusal}\r\n`, "latin1"));
-      return true;
-    }
-    if (sent.isWrite) return node.submitWrite(sent);
-    node.submitRead(sent);
+    const obstacle = obstacleTo(node, sent);
+    if (obstacle === null) return submit(node, sent);
+    if (obstacle === slotHandover) return false;
+    this.answered(sent, Buffer.from(`-${obstacle}\r\n`, "latin1"));
     return true;
   }
 

@@ -194,7 +194,12 @@ export class Router {
         return this.#hold(client, sentArgs(requester, request), shardErrors.slotWaits);
       if (obstacle !== null)
         return here === 0 && this.#refuse(client, sentArgs(requester, request), obstacle);
-      if (!isWrite && pendingCount(client) === 0 && client.hasSentAll && node.answerAtOnce(request))
+      if (
+        !isWrite &&
+        pendingCount(client) === 0 &&
+        client.connection.hasSentAll &&
+        node.answerAtOnce(request)
+      )
         return this.#answered(client, requester, request);
       if (!submit(node, request)) return false;
       this.#released(client);
@@ -338,7 +343,7 @@ export class Router {
   resumeHeld(): void {
     this.#leftBehind.look(this.#node.leading);
     this.#retryStalled();
-    for (const client of [...this.#held.keys()]) client.resume();
+    for (const client of [...this.#held.keys()]) client.connection.resume();
   }
 
   /** Ends the waiting of the client's command; `done` is told whether it has waited. */
@@ -381,9 +386,9 @@ export class Router {
     const limitMs = this.#config.get("leader-wait-timeout");
     this.#retryStalled();
     for (const [client, sinceMs] of [...this.#held]) {
-      if (nowMs - sinceMs >= limitMs) client.resume();
+      if (nowMs - sinceMs >= limitMs) client.connection.resume();
       // Nothing more of it is waiting: its next command gets the full time again.
-      if (!client.isStalled) this.#held.delete(client);
+      if (!client.connection.isStalled) this.#held.delete(client);
     }
     if (this.#held.size + this.#stalledLanes.size > 0)
       this.#heldTimer ??= this.#clock.after(heldCheckIntervalMs, this.#checkHeld);

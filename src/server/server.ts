@@ -1,8 +1,8 @@
 // The server of one process: accepts clients, keeps them, and is what commands see as "this server". Composition only:
-// what a client does is in `client.ts`, what becomes of its commands in `router.ts`, what the cluster does in the node.
+// connections are accepted in `acceptor.ts`, periodic work is in `housekeeping.ts`, what a client does in `client.ts`,
+// what becomes of its commands in `router.ts`, what the cluster does in the node.
 
-import type { Socket, SocketHandler } from "bun";
-import type { Clock, Timer } from "../base/clock.ts";
+import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type {
   ClientPort,
@@ -20,30 +20,25 @@ import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
 import type { Request } from "../node/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
-import { keepAlive } from "../peer/sockets/keep-alive.ts";
-import { errors } from "../resp/errors.ts";
 import type { ClientLink } from "../shards/client-address.ts";
-import type { Security } from "../tls/security.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
+import { Acceptor } from "./acceptor.ts";
+import { Housekeeping } from "./housekeeping.ts";
 import { AccessControl } from "./client/access-control.ts";
-import { guestMsMax, guestsFor, refusalOf } from "./client/admission.ts";
 import { blockingFiguresOf } from "./client/blocking-figures.ts";
+import type { ClientConnection } from "./client/client-connection.ts";
 import { Client } from "./client/client.ts";
 import { figuresOf } from "./client/client-figures.ts";
 import { ClientMemory } from "./client/client-memory.ts";
 import type { ClientHost, Dispatcher } from "./client/client-host.ts";
 import { ReusedContext } from "./client/local-context.ts";
-import { TlsClientSocket } from "./client/tls-client-socket.ts";
-import { clientSocketOf } from "./client/unix-client-socket.ts";
 import { InnerCallLog } from "./metrics/inner-call-log.ts";
 import { infoText, type ServerFigures } from "./metrics/info.ts";
 import { raftInfoText } from "./metrics/info-raft.ts";
 import { ownMachine } from "./metrics/machine.ts";
-import { Listeners } from "./listeners.ts";
 import { GarbageLimit } from "./garbage-limit.ts";
 import { type Memory, type MemoryUsage, processMemory } from "./metrics/memory-usage.ts";
 import type { ClientSocket, PeerConnection } from "./client/peer-connection.ts";
-import { TlsEntrance } from "./tls-entrance.ts";
 import { SlowCommands } from "./metrics/slow-commands.ts";
 import { Messaging } from "./messaging/messaging.ts";
 import { PlainRedirects } from "./metrics/plain-redirects.ts";
@@ -52,15 +47,6 @@ import { Statistics } from "./metrics/statistics.ts";
 import { Traffic } from "./metrics/traffic.ts";
 import type { ServerOptions } from "./server-options.ts";
 import { Turn } from "./client/turn.ts";
-
-/** Between two rounds of housekeeping: idle clients, soft limits, samples for rates. */
-const housekeepingMs = 250;
-/** The same while nobody wants anything: each round wakes the process and opens files, which takes 0.5 ms then. */
-const restMs = 5000;
-/** More of its files than this a node that nobody uses does not keep in memory. It works with 20 MB. */
-const idleFileBytesMax = 32 * 1024 * 1024;
-/** From here on that counts for little, and to tell what it has of them the system looks at all of its pages: 60 ms for 4 GB. */
-const largeProcessBytes = 512 * 1024 * 1024;
 
 /** Bytes of the longest command: it must fit into one entry of the log (storage/log/record.ts). */
 const commandBytesMax = 1024 * 1024 * 1024;
@@ -80,23 +66,18 @@ export class Server implements ServerPort, ClientHost {
   readonly messaging: Messaging;
   readonly innerCalls: InnerCallLog;
   readonly #options: ServerOptions;
-  readonly #turn: Turn<Client>;
+  readonly #turn: Turn<ClientConnection>;
   readonly #clientMemory: ClientMemory;
   readonly #clients = new Map<number, Client>();
-  /** How many of them are guests. */
-  #guests = 0;
   readonly #context: ReusedContext;
   readonly #startedAtMs: number;
   readonly #memory: Memory;
   readonly #startMemoryBytes: number;
   readonly #garbageLimit: GarbageLimit;
-  #listeners: Listeners<Client | null> | null = null;
-  #entrance: TlsEntrance | null = null;
+  readonly #acceptor: Acceptor;
+  readonly #housekeeping: Housekeeping;
   #nextClientId = 1;
   #peerConnections = 0;
-  #housekeeping: Timer | null = null;
-  #isResting = false;
-  #readsBeforeRest = 0;
 
   constructor(options: ServerOptions) {
     const { config } = options;
@@ -138,7 +119,7 @@ export class Server implements ServerPort, ClientHost {
       statistics: this.statistics,
       clients: this.#clients,
     });
-    this.#turn = new Turn(options.clock, (client) => this.#clientMemory.beforeFlush(client));
+    this.#turn = new Turn(options.clock, ({ client }) => this.#clientMemory.beforeFlush(client));
     this.messaging = new Messaging({ ...options, clients: this.#clients });
     this.innerCalls = new InnerCallLog(options.clock, this.statistics, this.messaging.monitors);
     this.#startedAtMs = options.clock.monotonicMs();
@@ -151,6 +132,12 @@ export class Server implements ServerPort, ClientHost {
       changed: () => this.#accessChanged(),
     });
     this.#context = new ReusedContext(this, options);
+    this.#housekeeping = new Housekeeping(this, { ...options, memory: this.#memory, history: this.#history });
+    this.#acceptor = new Acceptor(this, {
+      ...options,
+      housekeeping: this.#housekeeping,
+      clientMemory: this.#clientMemory,
+    });
     config.onChange("proto-max-bulk-len", (bytes) => {
       this.requestLimits.maxBulkBytes = bytes;
     });
@@ -161,39 +148,33 @@ export class Server implements ServerPort, ClientHost {
 
   /** As `Listeners` has it; 0 before `listen`. */
   get port(): number {
-    return this.#listeners?.port ?? 0;
+    return this.#acceptor.listeners?.port ?? 0;
   }
 
   /** The port for encrypted connections; 0 when there is none. */
   get tlsPort(): number {
-    return this.#listeners?.tlsPort ?? 0;
+    return this.#acceptor.listeners?.tlsPort ?? 0;
   }
 
   /** The words of `bind` that are listened on. */
   get bound(): readonly string[] {
-    return this.#listeners?.bound ?? [];
+    return this.#acceptor.listeners?.bound ?? [];
   }
 
   /** Starts to accept clients, or throws ListenError. */
   listen(): void {
-    const handlers = this.#handlers();
-    const { security } = this.#options;
-    if (security !== undefined) this.#entrance = this.#makeEntrance(security, handlers);
-    const encrypted = this.#entrance?.listenerHandlers ?? null;
-    this.#listeners = new Listeners({ ...this.#options, handlers, encrypted });
+    this.#acceptor.listen();
     this.messaging.watchKeys();
-    this.#keepHouse();
+    this.#housekeeping.start();
   }
 
   /** Accepts no more clients and closes those it has, after what they can take of their replies. */
   close(): void {
-    this.#housekeeping?.cancel();
-    this.#housekeeping = null;
-    this.#isResting = false;
-    this.#listeners?.stop();
+    this.#housekeeping.stop();
+    this.#acceptor.listeners?.stop();
     this.messaging.reports.stop();
     this.#turn.flush(Infinity);
-    for (const client of [...this.#clients.values()]) client.close();
+    for (const client of [...this.#clients.values()]) client.connection.close();
   }
 
   /** Sends the replies written so far. */
@@ -225,7 +206,7 @@ export class Server implements ServerPort, ClientHost {
   }
 
   killClient(client: ClientPort): void {
-    this.#clients.get(client.id)?.close();
+    this.#clients.get(client.id)?.connection.close();
   }
 
   unblockClient(client: ClientPort, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
@@ -347,12 +328,12 @@ export class Server implements ServerPort, ClientHost {
     return this.#context.for(client);
   }
 
-  flushLater(client: Client): void {
-    this.#turn.flushLater(client);
+  flushLater(connection: ClientConnection): void {
+    this.#turn.flushLater(connection);
   }
 
-  processLater(client: Client): void {
-    this.#turn.processLater(client);
+  processLater(connection: ClientConnection): void {
+    this.#turn.processLater(connection);
   }
 
   #accessChanged(): void {
@@ -360,20 +341,20 @@ export class Server implements ServerPort, ClientHost {
       if (client.access.follow() && client.inbox.mayListen(this.#options.commands)) continue;
       // It may be the one that did it, and is owed an answer.
       if (client.outputBytes > 0) client.closeAfterReplies();
-      else client.close();
+      else client.connection.close();
     }
   }
 
   released(client: Client): void {
     this.#clients.delete(client.id);
     this.#clientMemory.forget(client);
-    if (client.isGuest) this.#guests--;
+    if (client.connection.isGuest) this.#acceptor.guestCount--;
     client.inbox.close();
     this.#options.forget(client);
   }
 
   shakeHands(connection: PeerConnection): ConnectionHandlers | null {
-    return this.#entrance?.takeOver(connection.socket) ?? null;
+    return this.#acceptor.entrance?.takeOver(connection.socket) ?? null;
   }
 
   acceptPeer(connection: PeerConnection, hello: PeerHello): ConnectionHandlers | null {
@@ -396,7 +377,7 @@ export class Server implements ServerPort, ClientHost {
 
   /** `request` came from a client of another node: if it was slow, that node stands for the client. */
   executedFor(nodeId: number, request: Request): void {
-    if (this.#isResting) this.#endRest();
+    this.#housekeeping.wake();
     const { command, tookMs, longWait } = request;
     const { slowCommands } = this.statistics;
     const isSlow = tookMs >= slowCommands.thresholdMs;
@@ -412,153 +393,16 @@ export class Server implements ServerPort, ClientHost {
     return node === undefined ? "" : formatAddress(node);
   }
 
-  // ── Sockets ─────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  #handlers(): SocketHandler<Client | null> {
-    return {
-      open: (socket) => this.#accept(socket, clientSocketOf(socket)),
-      data: (socket, chunk) => {
-        socket.data?.received(chunk);
-        if (socket.data != null) this.#clientMemory.check(socket.data);
-        // Other nodes come to the same port, and send signs of life all the time.
-        if (this.#isResting && this.statistics.readsProcessed !== this.#readsBeforeRest) this.#endRest();
-      },
-      drain: (socket) => socket.data?.drained(),
-      end: (socket) => {
-        if (socket.data === null) socket.end();
-        else socket.data?.inputEnded();
-      },
-      close: (socket) => socket.data?.socketClosed(),
-      error: (socket, error) => this.#socketFailed(socket, error),
-    };
-  }
-
-  #makeEntrance(security: Security, handlers: SocketHandler<Client | null>): TlsEntrance {
-    return new TlsEntrance({
-      ...this.#options,
-      security,
-      handlers,
-      hasRoom: () => this.#placesTaken < this.#clientCountMax + guestsFor(this.#options.clientsPossible),
-      opened: (socket, encryption) => this.#accept(socket, new TlsClientSocket(socket, encryption)),
-    });
-  }
-
-  #accept(socket: Socket<Client | null>, accepted: ClientSocket | null): void {
-    const { config } = this.#options;
-    if (this.#isResting) this.#endRest();
-    socket.data = null;
-    this.statistics.connectionsReceived++;
-    if (accepted === null) {
-      socket.terminate();
-      return;
-    }
-    const isLocal = accepted.unixPath !== undefined;
-    const refusal = refusalOf(accepted.remoteAddress, {
-      clientCount: this.#placesTaken - this.#guests,
-      clientCountMax: this.#clientCountMax,
-      loopbackOnly: config.get("protected-mode") && !this.access.passwordRequired && !isLocal,
-    });
-    const isGuest = refusal === errors.maxClients && this.#guests < guestsFor(this.#options.clientsPossible);
-    if (refusal !== null && !isGuest) {
-      this.statistics.connectionsRejected++;
-      socket.write(`-${refusal}\r\n`);
-      socket.end();
-      return;
-    }
-    const keepAliveSeconds = config.get("tcp-keepalive");
-    if (!isLocal) socket.setNoDelay(true);
-    if (!isLocal && keepAliveSeconds > 0) keepAlive(socket, keepAliveSeconds);
-    socket.data = this.adopt(accepted, refusal);
-  }
-
-  /** Clients, and connections that are about to become some. */
-  get #placesTaken(): number {
-    return this.#clients.size + (this.#entrance?.newcomerCount ?? 0);
-  }
-
-  get #clientCountMax(): number {
-    return Math.min(this.#options.config.get("maxclients"), this.#options.clientsPossible);
-  }
-
   /**
    * Serves a connection that is open already; whoever has the socket tells the client what happens on it. With a
    * `refusal` it is a guest.
    */
   adopt(socket: ClientSocket, refusal: string | null = null): Client {
     const client = new Client(this.#nextClientId++, socket, this, refusal);
-    if (client.isGuest) this.#guests++;
+    if (client.connection.isGuest) this.#acceptor.guestCount++;
     this.#clients.set(client.id, client);
     this.logger.verbose(`Accepted ${client.address}`);
     return client;
-  }
-
-  /** A handler threw, or the system reports a failed connection: the client goes, a mistake of ours is not hidden. */
-  #socketFailed(socket: Socket<Client | null>, error: Error): void {
-    if ("syscall" in error) {
-      this.logger.verbose(`Connection to ${socket.data?.address ?? "a client"} failed: ${error.message}`);
-      socket.data?.close();
-      return;
-    }
-    // Out of the socket's callback, so that it ends the process like any other uncaught error.
-    queueMicrotask(() => {
-      throw error;
-    });
-  }
-
-  // ── Housekeeping ────────────────────────────────────────────────────────────────────────────────────────────────
-
-  #keepHouse(): void {
-    const pauseMs = this.#isResting ? restMs : housekeepingMs;
-    const dueMs = this.clock.monotonicMs() + pauseMs;
-    this.#housekeeping = this.clock.after(pauseMs, () => {
-      const nowMs = this.clock.monotonicMs();
-      this.#memory.collectYoung();
-      const { used, files, rss } = this.#memoryUsage();
-      this.#memory.collectOld(used - (this.#options.cluster.keyspace?.storedBytes ?? 0));
-      this.statistics.sample(nowMs);
-      this.#history.look(this.clock.wallMs());
-      this.statistics.noteMemory(this.#usedMemory, used);
-      this.messaging.tellOfNodes();
-      this.statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);
-      this.statistics.slowCommands.latency.note("aof-fsync-always", this.#options.status.takeLongestSyncMs());
-      this.#closeLateClients(nowMs);
-      this.#isResting = this.#mayRest;
-      this.#readsBeforeRest = this.statistics.readsProcessed;
-      if (rss - files >= largeProcessBytes) this.#options.mappedFiles.keepProgram();
-      else if (this.#isResting && files > idleFileBytesMax) this.#options.mappedFiles.release();
-      this.#keepHouse();
-    });
-  }
-
-  /** No client has done anything for a while, nor is any to be closed for that. */
-  get #mayRest(): boolean {
-    if (!this.statistics.isQuiet || this.#guests > 0 || this.#options.config.get("timeout") > 0) return false;
-    for (const client of this.#clients.values()) if (client.outputBytes > 0) return false;
-    return true;
-  }
-
-  /** From now on the data may grow again. */
-  #endRest(): void {
-    this.#isResting = false;
-    this.#housekeeping?.cancel();
-    this.#keepHouse();
-  }
-
-  #closeLateClients(nowMs: number): void {
-    const idleMsMax = this.#options.config.get("timeout") * 1000;
-    for (const client of this.#clients.values()) {
-      if (client.outputBytes > 0) client.checkOutputLimit();
-      if (client.isGuest && nowMs - client.createdAtMs > guestMsMax) client.turnAway();
-      if (
-        idleMsMax === 0 ||
-        client.isWaiting ||
-        client.inbox.subscriber.isActive ||
-        nowMs - client.lastActiveAtMs <= idleMsMax
-      )
-        continue;
-      this.logger.verbose("Closing idle client");
-      client.close();
-    }
   }
 
   #figures(): ServerFigures {
@@ -582,7 +426,7 @@ export class Server implements ServerPort, ClientHost {
       connectedClients: this.#clients.size,
       messaging: this.messaging,
       peerConnections: this.#peerConnections,
-      maxClients: this.#clientCountMax,
+      maxClients: this.#acceptor.clientCountMax,
       usedMemoryBytes: this.#usedMemory,
       maxMemoryBytes: config.get("maxmemory"),
       maxMemoryPolicy: config.get("maxmemory-policy"),

@@ -139,7 +139,7 @@ export class TlsEntrance {
     const address = this.#newcomers.get(socket)?.address ?? socket.data?.address ?? "a client";
     this.#drop(socket, null);
     this.#tell(address, handshakeFault(error));
-    socket.data?.close();
+    socket.data?.connection.close();
   }
 
   /** The connection is no newcomer any more; with a `reason` it is refused. */

@@ -78,9 +78,9 @@ describe("order of replies", () => {
     router.stalls = true;
     const client = await serving!.connect();
     client.write("SET a 1\r\nSET a 2\r\nGET a\r\n");
-    await until(() => [...server.clients].some((one) => one.isStalled));
+    await until(() => [...server.clients].some((one) => one.connection.isStalled));
     router.stalls = false;
-    for (const one of server.clients) one.resume();
+    for (const one of server.clients) one.connection.resume();
     expect([plain(await client.reply()), plain(await client.reply()), plain(await client.reply())]).toEqual([
       "OK",
       "OK",
@@ -332,12 +332,12 @@ describe("limits", () => {
     const client = await serving!.connect();
     const pipeline = encodeRequests(Array.from({ length: 200 }, () => ["SET", "k", "x".repeat(100_000)]));
     let sent = client.write(pipeline.toString("latin1"));
-    await until(() => [...server.clients].some((one) => !one.isReading));
+    await until(() => [...server.clients].some((one) => !one.connection.isReading));
     const [stalled] = server.clients;
     await Bun.sleep(20);
     expect(stalled!.inputBytes).toBeLessThan(2_000_000);
     router.stalls = false;
-    stalled!.resume();
+    stalled!.connection.resume();
     const expected = Math.floor(sent / (pipeline.length / 200));
     for (let count = 0; count < expected; count++) expect(plain(await client.reply())).toBe("OK");
     expect(expected).toBeGreaterThan(10);
@@ -376,12 +376,12 @@ describe("limits", () => {
     const { server } = serve({ config: ["timeout", "1"] });
     const socket = new SlowSocket();
     const client = server.adopt(socket);
-    client.received(Buffer.from(encodeRequest(["ECHO", "x".repeat(100_000)])));
+    client.connection.received(Buffer.from(encodeRequest(["ECHO", "x".repeat(100_000)])));
     await until(() => socket.takenBytes > 0);
     const since = performance.now();
     while (performance.now() - since < 1600) {
       await Bun.sleep(100);
-      client.drained();
+      client.connection.drained();
     }
     expect(socket.isEnded).toBe(false);
     await until(() => socket.isEnded);

@@ -39,11 +39,14 @@ export function beginsHttpLine(word: string): boolean {
 }
 
 /** A web page makes a browser send commands to a server that only this machine can reach: none of them may run. */
-export function repel(client: { readonly address: string; close(): void }, logger: Logger): void {
+export function repel(
+  client: { readonly address: string; readonly connection: { close(): void } },
+  logger: Logger,
+): void {
   logger.warning(
     `Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to this server. This is likely due to an attacker attempting to use Cross Protocol Scripting to compromise it. Connection from ${client.address} aborted.`,
   );
-  client.close();
+  client.connection.close();
 }
 
 /** An IPv4 address that came through an IPv6 socket as what it is; any other as it is. */

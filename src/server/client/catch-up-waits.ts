@@ -44,7 +44,7 @@ export class CatchUpWaits {
       this.#waiting.delete(client);
       this.#released = client;
       this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
-      client.resume();
+      client.connection.resume();
       this.#released = null;
     });
     if (isWaiting) this.#waiting.add(client);

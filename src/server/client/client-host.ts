@@ -7,6 +7,7 @@ import type { BufferLimits } from "../../config/option.ts";
 import type { ConnectionHandlers } from "../../peer/connection.ts";
 import type { RequestLimits } from "../../resp/request-parser.ts";
 import type { AccessControl } from "./access-control.ts";
+import type { ClientConnection } from "./client-connection.ts";
 import type { Client } from "./client.ts";
 import type { Messaging } from "../messaging/messaging.ts";
 import type { PeerConnection } from "./peer-connection.ts";
@@ -36,9 +37,9 @@ export interface ClientHost {
   /** The context of local commands, filled for this client. */
   contextFor(client: Client): LocalContext;
   /** Have `flush` called at the end of this turn. */
-  flushLater(client: Client): void;
+  flushLater(connection: ClientConnection): void;
   /** Have `process` called in the next turn. */
-  processLater(client: Client): void;
+  processLater(connection: ClientConnection): void;
   /** The connection has ended, or is no client's any more. Called once. */
   released(client: Client): void;
   /** The client has begun with a TLS handshake. */

@@ -38,7 +38,7 @@ export class ClientMemory {
   beforeFlush(client: Client): void {
     // The parts of a snapshot are no replies to an application.
     if (client.outputBytes > uncountedReplyBytes && client.lastCommand !== "raft.snapshot")
-      client.checkOutputLimit();
+      client.connection.checkOutputLimit();
     this.check(client);
   }
 
@@ -78,7 +78,7 @@ export class ClientMemory {
       if (this.#totalBytes <= this.#limitBytes) return;
       logger.notice(`Evicting client: ${client.describe()}`);
       statistics.evictedClients++;
-      client.close();
+      client.connection.close();
     }
   }
 }

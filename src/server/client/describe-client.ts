@@ -13,7 +13,7 @@ export function describeClient(client: Client, nowMs: number): string {
     ["id", client.id],
     ["addr", client.address],
     ["laddr", client.localAddress],
-    ["fd", client.fileDescriptor],
+    ["fd", client.connection.fileDescriptor],
     ["name", client.name],
     ["age", seconds(client.createdAtMs)],
     ["idle", seconds(client.lastActiveAtMs)],
@@ -34,7 +34,7 @@ export function describeClient(client: Client, nowMs: number): string {
     ["oll", 0],
     ["omem", outputBytes],
     ["tot-mem", totalBytesOf(client)],
-    ["events", `${client.isReading ? "r" : ""}${outputBytes > 0 ? "w" : ""}`],
+    ["events", `${client.connection.isReading ? "r" : ""}${outputBytes > 0 ? "w" : ""}`],
     ["cmd", client.lastCommand === "" ? "NULL" : client.lastCommand],
     ["user", client.user],
     ["redir", tracking?.redirectId ?? -1],
@@ -57,7 +57,7 @@ function flagsOf(client: Client): string {
     if (tracking.isRedirectBroken) flags += "R";
     if (tracking.isBroadcast) flags += "B";
   }
-  if (client.isClosing) flags += "c";
+  if (client.connection.isClosing) flags += "c";
   if (client.unixPath !== null) flags += "U";
   if (client.readOnly) flags += "r";
   if (client.noEvict) flags += "e";

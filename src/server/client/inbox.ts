@@ -85,7 +85,7 @@ export class Inbox implements InboxPort, TrackingClient {
       return;
     }
     this.#out.appendMessage(message.encodedFor(this.#out.protocol));
-    this.#client.messageWritten();
+    this.#client.connection.messageWritten();
   }
 
   /** Hands on what came while answers were written in order. */
@@ -123,8 +123,8 @@ export class Inbox implements InboxPort, TrackingClient {
     const isWaiting = begin(() => {
       this.awaitsReport = --this.#reportsAwaited > 0;
       if (this.awaitsReport) return;
-      this.#client.messageWritten();
-      this.#client.resume();
+      this.#client.connection.messageWritten();
+      this.#client.connection.resume();
     });
     if (isWaiting) this.awaitsReport = ++this.#reportsAwaited > 0;
   }

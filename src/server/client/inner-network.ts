@@ -42,7 +42,7 @@ export class InnerNetwork implements Network {
       if (!isOpen) return;
       isOpen = false;
       clock.endOfTurn(() => {
-        client.socketClosed();
+        client.connection.socketClosed();
         handlers.closed();
       });
     };
@@ -65,7 +65,7 @@ export class InnerNetwork implements Network {
     });
     return {
       remoteAddress: here.host,
-      write: (bytes) => deliver(bytes, (chunk) => client.received(chunk)),
+      write: (bytes) => deliver(bytes, (chunk) => client.connection.received(chunk)),
       close: end,
     };
   }

@@ -48,7 +48,7 @@ export class Pause {
     const clients = [...this.#clients];
     this.#clients.clear();
     for (const client of clients) client.wait.isForPause = false;
-    for (const client of clients) client.resume();
+    for (const client of clients) client.connection.resume();
   }
 
   /** Whether the client's next command has to wait; it is told when it may go on. */

@@ -2,10 +2,10 @@
 // once for all that a turn has brought.
 
 import type { Clock } from "../../base/clock.ts";
-import type { Client } from "./client.ts";
+import type { ClientConnection } from "./client-connection.ts";
 
 /** What is used of a client. */
-type TurnTaker = Pick<Client, "flushScheduled" | "processScheduled" | "flush" | "process">;
+type TurnTaker = Pick<ClientConnection, "flushScheduled" | "processScheduled" | "flush" | "process">;
 
 /**
  * How long sending may take before other sockets have their turn. Each client costs 5 µs and more: a message to ten thousand

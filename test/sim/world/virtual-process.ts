@@ -308,10 +308,10 @@ export class VirtualProcess implements Station {
       resume: () => end.resume(),
     });
     return {
-      data: (chunk) => client.received(chunk),
-      drain: () => client.drained(),
-      ended: () => client.inputEnded(),
-      closed: () => client.socketClosed(),
+      data: (chunk) => client.connection.received(chunk),
+      drain: () => client.connection.drained(),
+      ended: () => client.connection.inputEnded(),
+      closed: () => client.connection.socketClosed(),
     };
   }
 }

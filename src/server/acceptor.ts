@@ -1,0 +1,129 @@
+// Listens for connections, decides whether there is room for each, and passes socket events on to its client.
+
+import type { Socket, SocketHandler } from "bun";
+import { keepAlive } from "../peer/sockets/keep-alive.ts";
+import { errors } from "../resp/errors.ts";
+import type { Security } from "../tls/security.ts";
+import { guestsFor, refusalOf } from "./client/admission.ts";
+import type { Client } from "./client/client.ts";
+import type { ClientMemory } from "./client/client-memory.ts";
+import { TlsClientSocket } from "./client/tls-client-socket.ts";
+import { clientSocketOf } from "./client/unix-client-socket.ts";
+import { Listeners } from "./listeners.ts";
+import type { ClientSocket } from "./client/peer-connection.ts";
+import { TlsEntrance } from "./tls-entrance.ts";
+import type { ServerOptions } from "./server-options.ts";
+import type { Housekeeping } from "./housekeeping.ts";
+import type { Server } from "./server.ts";
+
+export interface AcceptorOptions extends ServerOptions {
+  readonly housekeeping: Housekeeping;
+  readonly clientMemory: ClientMemory;
+}
+
+/** One for each server. */
+export class Acceptor {
+  /** Null before `listen`. */
+  listeners: Listeners<Client | null> | null = null;
+  /** Null without TLS. */
+  entrance: TlsEntrance | null = null;
+  /** Connections beyond `maxclients`, which may only become links between nodes. */
+  guestCount = 0;
+  readonly #server: Server;
+  readonly #options: AcceptorOptions;
+
+  constructor(server: Server, options: AcceptorOptions) {
+    this.#server = server;
+    this.#options = options;
+  }
+
+  /** Throws ListenError. */
+  listen(): void {
+    const handlers = this.#handlers();
+    const { security } = this.#options;
+    if (security !== undefined) this.entrance = this.#makeEntrance(security, handlers);
+    const encrypted = this.entrance?.listenerHandlers ?? null;
+    this.listeners = new Listeners({ ...this.#options, handlers, encrypted });
+  }
+
+  #handlers(): SocketHandler<Client | null> {
+    return {
+      open: (socket) => this.#accept(socket, clientSocketOf(socket)),
+      data: (socket, chunk) => {
+        socket.data?.connection.received(chunk);
+        if (socket.data != null) this.#options.clientMemory.check(socket.data);
+        this.#options.housekeeping.dataReceived();
+      },
+      drain: (socket) => socket.data?.connection.drained(),
+      end: (socket) => {
+        if (socket.data === null) socket.end();
+        else socket.data?.connection.inputEnded();
+      },
+      close: (socket) => socket.data?.connection.socketClosed(),
+      error: (socket, error) => this.#socketFailed(socket, error),
+    };
+  }
+
+  #makeEntrance(security: Security, handlers: SocketHandler<Client | null>): TlsEntrance {
+    return new TlsEntrance({
+      ...this.#options,
+      security,
+      handlers,
+      hasRoom: () => this.#placesTaken < this.clientCountMax + guestsFor(this.#options.clientsPossible),
+      opened: (socket, encryption) => this.#accept(socket, new TlsClientSocket(socket, encryption)),
+    });
+  }
+
+  #accept(socket: Socket<Client | null>, accepted: ClientSocket | null): void {
+    const { config } = this.#options;
+    this.#options.housekeeping.wake();
+    socket.data = null;
+    this.#server.statistics.connectionsReceived++;
+    if (accepted === null) {
+      socket.terminate();
+      return;
+    }
+    const isLocal = accepted.unixPath !== undefined;
+    const refusal = refusalOf(accepted.remoteAddress, {
+      clientCount: this.#placesTaken - this.guestCount,
+      clientCountMax: this.clientCountMax,
+      loopbackOnly: config.get("protected-mode") && !this.#server.access.passwordRequired && !isLocal,
+    });
+    const isGuest =
+      refusal === errors.maxClients && this.guestCount < guestsFor(this.#options.clientsPossible);
+    if (refusal !== null && !isGuest) {
+      this.#server.statistics.connectionsRejected++;
+      socket.write(`-${refusal}\r\n`);
+      socket.end();
+      return;
+    }
+    const keepAliveSeconds = config.get("tcp-keepalive");
+    if (!isLocal) socket.setNoDelay(true);
+    if (!isLocal && keepAliveSeconds > 0) keepAlive(socket, keepAliveSeconds);
+    socket.data = this.#server.adopt(accepted, refusal);
+  }
+
+  /** Clients, and connections that are about to become some. */
+  get #placesTaken(): number {
+    return this.#server.clientCount + (this.entrance?.newcomerCount ?? 0);
+  }
+
+  get clientCountMax(): number {
+    return Math.min(this.#options.config.get("maxclients"), this.#options.clientsPossible);
+  }
+
+  /** A handler threw, or the system reports a failed connection: the client goes, a mistake of ours is not hidden. */
+  #socketFailed(socket: Socket<Client | null>, error: Error): void {
+    if ("syscall" in error) {
+      this.#server.logger.verbose(
+        `Connection to ${socket.data?.address ?? "a client"} failed: ${error.message}`,
+      );
+      socket.data?.connection.close();
+      return;
+    }
+    // Out of the socket's callback, so that it ends the process like any other uncaught error.
+    queueMicrotask(() => {
+      throw error;
+    });
+  }
+}

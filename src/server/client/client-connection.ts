@@ -1,0 +1,370 @@
+// One client's connection. Bytes come in and become commands, the dispatcher takes each or says "not yet", replies
+// gather and leave once a turn. It knows neither commands nor Raft, and of sockets only the few calls of `ClientSocket`.
+//
+//   chunk ─► parser ─► process() ─► dispatcher ─► (now, or by answered()) ─► reply buffer ─► flush() ─► socket
+//
+// The order of replies is the order of requests. What may interrupt the flow, each ending in another process():
+//   stalled   the dispatcher did not take a command: it is kept and offered again
+//   later     a local command answers when something has happened elsewhere
+//   fairness  so many commands a turn, and so many under way (pace.ts); the rest comes later
+//   output    the client does not read its replies: its further commands wait
+// While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. Who waits
+// for others is read all the same: a paused socket does not tell that its client has gone, and what comes next would go with it.
+
+import { platform } from "../../platform/platform.ts";
+import { RequestParser } from "../../resp/request-parser.ts";
+import { isForGuests } from "./admission.ts";
+import type { ClientHost } from "./client-host.ts";
+import type { ClientOutput } from "./client-output.ts";
+import { InputHold } from "./input-hold.ts";
+import { Pace } from "./pace.ts";
+import type { ClientSocket } from "./peer-connection.ts";
+import { type Successor, Takeover } from "./takeover.ts";
+import { pendingCount } from "../../node/requests/pending-work.ts";
+import type { Client } from "./client.ts";
+
+/** Commands of one client in one turn; then the others have theirs. */
+const commandsPerTurnMax = 1000;
+
+export interface ClientConnectionOptions {
+  readonly socket: ClientSocket;
+  readonly host: ClientHost;
+  readonly out: ClientOutput;
+  /** What a guest is told instead of being served; null for a client. */
+  readonly refusal: string | null;
+}
+
+/** The input and output of one client. */
+export class ClientConnection {
+  readonly client: Client;
+  readonly pace = new Pace();
+  /** Set by the server while the connection is on one of its lists. */
+  flushScheduled = false;
+  processScheduled = false;
+  readonly #host: ClientHost;
+  readonly #socket: ClientSocket;
+  readonly #parser: RequestParser;
+  readonly #out: ClientOutput;
+  readonly #hold: InputHold;
+  readonly #refusal: string | null;
+  /** Commands to dispatch before the parser's next: one that stalled, those that came back from the node. */
+  readonly #waiting: (readonly string[])[] = [];
+  /** How many of them have come back since `process` last ran. */
+  #takenBackNow = 0;
+  #processing = false;
+  /** Input is left that could not be used yet. */
+  #inputWaits = false;
+  /** Takes no more commands; ends when all replies have left. */
+  #closing = false;
+  #inputEnded = false;
+  #closed = false;
+  /** Another part of the node gets the connection, or has it. */
+  #takeover: Takeover | null = null;
+
+  constructor(client: Client, { socket, host, out, refusal }: ClientConnectionOptions) {
+    this.client = client;
+    this.#host = host;
+    this.#socket = socket;
+    this.#out = out;
+    this.#refusal = refusal;
+    this.#parser = new RequestParser(host.requestLimits, client.access.isLoggedIn);
+    this.#hold = new InputHold(socket);
+  }
+
+  /** Nothing of it is left to be looked at behind the command at hand. */
+  get hasSentAll(): boolean {
+    return this.#waiting.length === 0 && this.#parser.bufferedBytes === 0;
+  }
+
+  /** A command of this client waits for its turn. */
+  get isStalled(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  hasGone(): boolean {
+    if (!this.#closed && (this.#inputEnded || platform.hasHungUp(this.fileDescriptor))) this.close();
+    return this.#closed;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
+  /** It is dispatching the client's commands right now. */
+  get isProcessing(): boolean {
+    return this.#processing;
+  }
+
+  /** Commands have been requeued since the input was last processed. */
+  get hasRequeued(): boolean {
+    return this.#takenBackNow > 0;
+  }
+
+  /** Commands came back unexecuted. They return oldest first, and whatever waits here is newer than all of them. */
+  requeue(commands: readonly (readonly string[])[]): void {
+    for (const args of commands) this.#waiting.splice(this.#takenBackNow++, 0, args);
+  }
+
+  /** Has the command dispatched again, before anything else. */
+  dispatchFirst(args: readonly string[]): void {
+    if (!this.#closed) this.#waiting.unshift(args);
+  }
+
+  /** The client's command has begun to wait for a key. */
+  blocked(): void {
+    this.#updateHold();
+    if (this.#inputEnded) this.#host.flushLater(this);
+  }
+
+  /** A request's reply has been written: it must leave, and may have been what held up the input. */
+  replyWritten(): void {
+    if (this.#closed) return;
+    // Thousands of requests may be answered before the turn ends: the limit is not left to the flush then.
+    this.messageWritten();
+    if (this.#inputWaits) this.#host.processLater(this);
+  }
+
+  closeAfterReplies(): void {
+    this.#closing = true;
+    this.#host.flushLater(this);
+  }
+
+  /** Gives the socket to another part of the node, once all replies have left. */
+  handOver(successor: Successor): void {
+    this.#takeover = new Takeover(successor, this.#parser.takeRest());
+    this.#host.flushLater(this);
+  }
+
+  /** What held the client up may be over: go on with its input. */
+  resume(): void {
+    if (this.#processing) this.#host.processLater(this);
+    else this.process();
+  }
+
+  // ── Input ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Bytes came in; `chunk` is the client's from now on. */
+  received(chunk: Buffer): void {
+    if (this.#takeover?.isDone === true) return this.#takeover.data(chunk);
+    const { statistics, clock } = this.#host;
+    statistics.netInputBytes += chunk.length;
+    statistics.readsProcessed++;
+    this.client.lastActiveAtMs = clock.monotonicMs();
+    if (this.#closing || this.#closed) return;
+    if (this.#takeover !== null) return this.#takeover.data(chunk);
+    this.#parser.push(chunk);
+    this.process();
+    // What waits for its turn is limited by the hold; this limits a single command that does not end, and what is not held.
+    const isLimited = !this.#inputWaits || this.client.wait.isForOthers;
+    if (isLimited && this.#parser.bufferedBytes > this.#host.queryBufferBytesMax()) this.#overrun();
+  }
+
+  /**
+   * The client will send no more, but may still read: it gets the answers to what it has sent. Only what waits for a key ends, as
+   * nearly always the client has gone, and the next element would go with it.
+   */
+  inputEnded(): void {
+    this.#inputEnded = true;
+    if (this.isWaiting) {
+      const idleMs = this.#host.clock.monotonicMs() - this.client.lastActiveAtMs;
+      this.client.wait.inputEnded(platform.idleBeforeEnd(this.fileDescriptor) ?? idleMs);
+    }
+    if (this.#takeover?.isDone === true) this.#socket.end();
+    else if (this.client.wait.isForKeys) this.#host.flushLater(this);
+    // Nobody knows how long an answer from elsewhere takes, and a client that has gone altogether looks the same.
+    else if (this.client.wait.isForOthers) this.#socket.end();
+    else if (this.client.wait.isInVain) this.close();
+    else this.process();
+  }
+
+  /** Goes on with the input as far as possible; replies leave at the end of the turn. */
+  process(): void {
+    if (this.#closing || this.#closed || this.#takeover !== null) return;
+    this.#takenBackNow = 0;
+    this.#processing = true;
+    this.#inputWaits = !this.#consume();
+    this.#processing = false;
+    if (this.#closed) return;
+    this.#updateHold();
+    if (this.#inputEnded && !this.#inputWaits) {
+      if (this.#hasPending()) this.#inputWaits = true;
+      else this.#closing = true;
+    }
+    if (this.#out.sizeBytes > 0 || this.#closing) this.#host.flushLater(this);
+  }
+
+  /** Dispatches what there is; true when all input has been used, false when some has to wait. */
+  #consume(): boolean {
+    for (let count = 0; count < commandsPerTurnMax; count++) {
+      if (this.#closing || this.#closed || this.client.wait.isForLater || this.#takeover !== null)
+        return false;
+      if (this.#out.isFull || !this.pace.allows(pendingCount(this.client))) return false;
+      const args = this.#waiting.length > 0 ? (this.#waiting.shift() as readonly string[]) : this.#parse();
+      if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
+      if (this.#refusal !== null && !isForGuests(args[0] as string)) {
+        this.turnAway();
+        return false;
+      }
+      if (!this.#host.dispatcher.dispatch(this.client, args)) {
+        this.#waiting.unshift(args);
+        return false;
+      }
+    }
+    this.#host.processLater(this);
+    return false;
+  }
+
+  /** The next new command; null when there is none, or none that may be looked at yet. */
+  #parse(): readonly string[] | null {
+    if (this.#out.mode === "skip" && !this.#endSkip()) return null;
+    this.#parser.authenticated = this.client.access.isLoggedIn;
+    const args = this.#parser.next();
+    this.pace.read(this.#parser.usedBytes);
+    if (args === null && this.#parser.error !== null) this.#protocolError(this.#parser.error);
+    else if (args !== null) this.#out.beginCommand();
+    return args;
+  }
+
+  /** Ends the skipping of replies once the command they belong to is done; false while it is not. */
+  #endSkip(): boolean {
+    if (this.#hasPending()) return false;
+    this.#out.mode = "on";
+    return true;
+  }
+
+  #updateHold(): void {
+    this.#hold.update(this.#inputWaits && !this.client.wait.isForOthers, this.#parser.bufferedBytes);
+  }
+
+  #hasPending(): boolean {
+    return pendingCount(this.client) > 0 || this.client.wait.isForLater;
+  }
+
+  /** The client does not speak the protocol: told so after the answers it is owed, then closed. */
+  #protocolError(text: string): void {
+    if (this.#parser.beginsHandshake) return this.handOver((connection) => this.#host.shakeHands(connection));
+    if (this.#hasPending()) return;
+    this.#host.logger.verbose(`${text.slice("ERR ".length)} from client ${this.client.describe()}`);
+    this.#out.reply.error(text);
+    this.#out.countErrors();
+    this.closeAfterReplies();
+  }
+
+  #overrun(): void {
+    this.#host.statistics.queryBufferDisconnections++;
+    this.#host.logger.warning(
+      `Closing client that reached max query buffer length: ${this.client.describe()}`,
+    );
+    this.close();
+  }
+
+  // ── Output ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Sends what the socket takes of the replies. */
+  flush(): void {
+    if (this.#closed || this.#takeover?.isDone === true || this.client.inbox.awaitsReport) return;
+    const wasFull = this.#out.isFull;
+    const unsentBytes = this.#out.sizeBytes;
+    const sent = this.#out.flush();
+    if (this.#out.sizeBytes < unsentBytes) this.client.lastActiveAtMs = this.#host.clock.monotonicMs();
+    if (wasFull && !this.#out.isFull) this.#host.processLater(this);
+    if (!sent) this.checkOutputLimit();
+    else if (this.#takeover !== null) this.#completeTakeover(this.#takeover);
+    else if (this.#closing && !this.#hasPending()) this.close();
+    else if (this.#inputEnded && this.client.wait.isForKeys) this.close();
+  }
+
+  /** The socket takes bytes again. */
+  drained(): void {
+    if (this.#takeover?.isDone === true) this.#takeover.drain();
+    else this.flush();
+  }
+
+  /** Closes the client if it has left too many replies unread for too long. */
+  checkOutputLimit(): void {
+    const { limitClass } = this.client.inbox;
+    if (this.#closed || !this.#out.isOverLimit(limitClass, this.#host.clock.monotonicMs())) return;
+    this.#host.statistics.outputBufferDisconnections++;
+    this.#host.logger.warning(
+      `Client ${this.client.describe()} scheduled to be closed ASAP for overcoming of output buffer limits.`,
+    );
+    this.close();
+  }
+
+  /** A message has come in between the replies: it must leave too. */
+  messageWritten(): void {
+    this.#host.flushLater(this);
+    if (this.#out.isFull) this.checkOutputLimit();
+  }
+
+  /** Only room to become a link between nodes was left when it came. */
+  get isGuest(): boolean {
+    return this.#refusal !== null;
+  }
+
+  /** Tells a guest why it cannot be served, and ends the connection; at once when it has been told. */
+  turnAway(): void {
+    if (this.#refusal === null || this.#takeover !== null) return;
+    if (this.#closing) return this.close();
+    this.#host.statistics.connectionsRejected++;
+    this.#out.reply.error(this.#refusal);
+    this.closeAfterReplies();
+  }
+
+  /** Ends the connection now; what was not sent is lost. */
+  close(): void {
+    if (this.#closed) return;
+    this.#socket.end();
+    this.socketClosed();
+  }
+
+  /** The connection is gone. Answers still to come go nowhere. */
+  socketClosed(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#out.drop();
+    this.#waiting.length = 0;
+    if (this.#takeover?.isDone === true) this.#takeover.closed();
+    else this.#host.released(this.client);
+    this.client.wait.ended(null);
+  }
+
+  /** All replies have left: from here on the connection belongs to another part of the node. */
+  #completeTakeover(takeover: Takeover): void {
+    this.#host.released(this.client);
+    if (takeover.complete(this.#socket)) return;
+    this.#closed = true;
+    this.#socket.end();
+  }
+
+  // ── Figures for CLIENT LIST ─────────────────────────────────────────────────────────────────────────────────────
+
+  get unparsedBytes(): number {
+    return this.#parser.bufferedBytes;
+  }
+
+  /** Of the commands that are parsed and wait for their turn. */
+  get waitingBytes(): number {
+    let bytes = 0;
+    for (const args of this.#waiting) for (const arg of args) bytes += arg.length;
+    return bytes;
+  }
+
+  /** -1 when the connection has none. */
+  get fileDescriptor(): number {
+    return this.#socket.fd ?? -1;
+  }
+
+  get isClosing(): boolean {
+    return this.#closing;
+  }
+
+  /** Waits for something other than its own input: then it is no idle client. */
+  get isWaiting(): boolean {
+    return this.isStalled || this.#hasPending();
+  }
+
+  get isReading(): boolean {
+    return !this.#hold.isPaused;
+  }
+}

@@ -1,0 +1,106 @@
+// The server's periodic work: garbage collection, samples for rates, and closing idle or slow clients. It runs less often while no client is active.
+
+import type { Timer } from "../base/clock.ts";
+import { usedMemory } from "../keyspace/memory-limit.ts";
+import { guestMsMax } from "./client/admission.ts";
+import type { Memory } from "./metrics/memory-usage.ts";
+import type { WorkloadHistory } from "./metrics/workload-history.ts";
+import type { ServerOptions } from "./server-options.ts";
+import type { Server } from "./server.ts";
+
+/** Between two rounds of housekeeping: idle clients, soft limits, samples for rates. */
+const housekeepingMs = 250;
+/** The same while nobody wants anything: each round wakes the process and opens files, which takes 0.5 ms then. */
+const restMs = 5000;
+/** More of its files than this a node that nobody uses does not keep in memory. It works with 20 MB. */
+const idleFileBytesMax = 32 * 1024 * 1024;
+/** From here on that counts for little, and to tell what it has of them the system looks at all of its pages: 60 ms for 4 GB. */
+const largeProcessBytes = 512 * 1024 * 1024;
+
+export interface HousekeepingOptions extends ServerOptions {
+  readonly memory: Memory;
+  readonly history: WorkloadHistory;
+}
+
+/** One for each server. */
+export class Housekeeping {
+  readonly #server: Server;
+  readonly #options: HousekeepingOptions;
+  #timer: Timer | null = null;
+  #isIdle = false;
+  #readsBeforeIdle = 0;
+
+  constructor(server: Server, options: HousekeepingOptions) {
+    this.#server = server;
+    this.#options = options;
+  }
+
+  start(): void {
+    const { clock } = this.#options;
+    const pauseMs = this.#isIdle ? restMs : housekeepingMs;
+    const dueMs = clock.monotonicMs() + pauseMs;
+    this.#timer = clock.after(pauseMs, () => {
+      this.#run(dueMs);
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.#isIdle = false;
+  }
+
+  /** Returns to the short interval, because the data may grow again. */
+  wake(): void {
+    if (!this.#isIdle) return;
+    this.stop();
+    this.start();
+  }
+
+  /** Bytes have arrived on a socket. Heartbeats of other nodes arrive on the same port, and do not count. */
+  dataReceived(): void {
+    if (this.#isIdle && this.#server.statistics.readsProcessed !== this.#readsBeforeIdle) this.wake();
+  }
+
+  #run(dueMs: number): void {
+    const { clock, cluster, history, mappedFiles, memory, status } = this.#options;
+    const { messaging, statistics } = this.#server;
+    const nowMs = clock.monotonicMs();
+    memory.collectYoung();
+    const { used, files, rss } = memory.usage(status.raftStatus().log.mappedBytes);
+    memory.collectOld(used - (cluster.keyspace?.storedBytes ?? 0));
+    statistics.sample(nowMs);
+    history.look(clock.wallMs());
+    statistics.noteMemory(usedMemory(cluster.keyspace), used);
+    messaging.tellOfNodes();
+    statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);
+    statistics.slowCommands.latency.note("aof-fsync-always", status.takeLongestSyncMs());
+    this.#closeLateClients(nowMs);
+    this.#isIdle = this.#mayIdle;
+    this.#readsBeforeIdle = statistics.readsProcessed;
+    if (rss - files >= largeProcessBytes) mappedFiles.keepProgram();
+    else if (this.#isIdle && files > idleFileBytesMax) mappedFiles.release();
+  }
+
+  /** No client has done anything for a while, and none has to be closed later. */
+  get #mayIdle(): boolean {
+    if (!this.#server.statistics.isQuiet || this.#options.config.get("timeout") > 0) return false;
+    for (const client of this.#server.clients)
+      if (client.outputBytes > 0 || client.connection.isGuest) return false;
+    return true;
+  }
+
+  #closeLateClients(nowMs: number): void {
+    const idleMsMax = this.#options.config.get("timeout") * 1000;
+    for (const client of this.#server.clients) {
+      const { connection } = client;
+      if (client.outputBytes > 0) connection.checkOutputLimit();
+      if (connection.isGuest && nowMs - client.createdAtMs > guestMsMax) connection.turnAway();
+      const isExempt = idleMsMax === 0 || connection.isWaiting || client.inbox.subscriber.isActive;
+      if (isExempt || nowMs - client.lastActiveAtMs <= idleMsMax) continue;
+      this.#options.logger.verbose("Closing idle client");
+      connection.close();
+    }
+  }
+}

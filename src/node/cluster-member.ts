@@ -1,28 +1,12 @@
 // A node that belongs to a cluster, at work: its replica, its links to the others, and the conclusions that are drawn
 // when role, leader or membership change. It begins with the node's files and ends when the node leaves or stops.
+// member-parts.ts builds the larger parts, and member-reactions.ts passes events on to them.
 
-import {
-  explainedWaitsLevel,
-  redis8Level,
-  sessionsLevel,
-  sharedSettingsLevel,
-  snapshotLevel,
-} from "../base/version.ts";
-import { usersOf } from "../commands/acl/users.ts";
+import { explainedWaitsLevel, snapshotLevel } from "../base/version.ts";
 import type { ExecutionEvents } from "../commands/execution.ts";
-import { noStanding } from "../peer/heartbeats/busy-messages.ts";
-import type { TransportOptions } from "../peer/transport-options.ts";
-import { Transport } from "../peer/transport.ts";
+import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
-import {
-  levelOf,
-  type Member,
-  type Message,
-  type NodeId,
-  noNode,
-  type Role,
-  type Term,
-} from "../raft/types.ts";
+import { levelOf, type Member, type Message, type NodeId, noNode } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
 import type { SnapshotStore } from "../storage/snapshots/snapshot-store.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
@@ -37,46 +21,32 @@ import { formatAddress } from "../config/parse-value.ts";
 import { HaltRecovery } from "./halt-recovery.ts";
 import { ApplyGuard } from "./replica/apply-guard.ts";
 import { LeaderLimits } from "./leader-limits.ts";
-import { LostSubscribers } from "./lost-subscribers.ts";
-import { raiseLevel } from "./membership/feature-level.ts";
 import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
+import { newProxyOrigin, newProxyTarget, newTransport, newUnheardAnswers } from "./member-parts.ts";
+import { MemberReactions } from "./member-reactions.ts";
+import { RoleAnnouncer } from "./role-announcer.ts";
 import { OwnSettings } from "./own-settings.ts";
-import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
-import { ProxyOrigin } from "./followers/proxy-origin.ts";
-import { ProxyTarget } from "./followers/proxy-target.ts";
+import type { ProxyOrigin } from "./followers/proxy-origin.ts";
+import type { ProxyTarget } from "./followers/proxy-target.ts";
 import { ReadIndexService } from "./followers/read-index-service.ts";
 import { Relocation } from "./membership/relocation.ts";
 import { Replica } from "./replica/replica.ts";
 import type { Request } from "./requests/request.ts";
 import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
-import { type Loading, loadState } from "./replica/state-loader.ts";
 import { Sharding } from "./shards/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
-import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";
 import { StateMachine } from "./replica/state-machine.ts";
 import { StoppedScripts } from "./stopped-scripts.ts";
 import { Ticks } from "./ticks.ts";
-import { UnheardAnswers } from "./requests/unheard-answers.ts";
-import { UsersInForce } from "./replica/users-in-force.ts";
+import type { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
-
-/** Numbers of requests begin below this, which leaves enough for any life of a node. */
-const requestIdsMax = 2 ** 48;
-
-interface Noted {
-  readonly role: Role | null;
-  readonly leaderId: NodeId;
-  readonly currentTerm: Term;
-  readonly isFull: boolean;
-  readonly isTermDurable: boolean;
-}
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -101,6 +71,7 @@ export class ClusterMember {
   readonly stoppedScripts: StoppedScripts;
   readonly haltRecovery: HaltRecovery;
   readonly ownSettings: OwnSettings;
+  readonly blocked: BlockedRequests;
   readonly #limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
@@ -109,17 +80,12 @@ export class ClusterMember {
   /** Whom this node, as a leader, told last to take over. */
   #successorId: NodeId = noNode;
   readonly #options: ClusterMemberOptions;
-  readonly #blocked: BlockedRequests;
   readonly #followerMode: () => string;
-  readonly #users: UsersInForce;
   readonly #relocation: Relocation;
   #members: readonly Member[] = [];
-  #loading: Loading | null = null;
-  /** What the log last said of this node's part. */
-  #noted: Noted = { role: null, leaderId: noNode, currentTerm: 0, isFull: false, isTermDurable: true };
   readonly #dataLoading: DataLoading;
-  readonly #slowDiskHandover: SlowDiskHandover;
-  readonly #lostSubscribers = new LostSubscribers(this);
+  readonly #reactions: MemberReactions;
+  readonly #roleAnnouncer: RoleAnnouncer;
   #stopped = false;
 
   constructor(options: ClusterMemberOptions) {
@@ -138,30 +104,35 @@ export class ClusterMember {
     });
     this.copyWaits = new CopyWaits(this.raft, clock);
     this.checkpoint = new IdleCheckpoint({ ...options, raft: this.raft });
-    this.unheard = this.#newUnheardAnswers();
-    this.#blocked = new BlockedRequests(clock, this.unheard);
+    this.unheard = newUnheardAnswers(this);
+    this.blocked = new BlockedRequests(clock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.#relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
     this.exchange = new SnapshotExchange({ ...options, snapshots: files.snapshots, member: this });
-    this.transport = this.#newTransport(linkOptions);
+    this.transport = newTransport(this, options, linkOptions);
     this.stoppedScripts = new StoppedScripts(options);
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
-    this.ticks = new Ticks({ ...options, member: this, look: () => this.#look() });
+    this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.staleReads = new StaleReads({
       ...options,
       raft: this.raft,
       stateMachine: this.replica.stateMachine,
       ageMsMax: config.watch("follower-read-max-age"),
     });
-    this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: this.replica });
     this.#limits = new LeaderLimits({ ...options, member: this });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
     const doorOpened = (): void => this.#doorOpened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, doorOpened });
-    this.#users = new UsersInForce({ ...files, ...options.events, logger });
+    this.#roleAnnouncer = new RoleAnnouncer(this, logger);
+    this.#reactions = new MemberReactions(this, {
+      ...options,
+      limits: this.#limits,
+      dataLoading: this.#dataLoading,
+      changed: () => this.#changed(),
+    });
     this.compactor = new Compactor({
       ...options,
       replica: this.replica,
@@ -172,9 +143,9 @@ export class ClusterMember {
     });
     this.lending = new SnapshotLending({ ...options, worker: options.snapshotWorker, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
-    this.proxyOrigin = this.#newProxyOrigin();
+    this.proxyOrigin = newProxyOrigin(this, options);
     this.replica.stateMachine.passed = this.proxyOrigin;
-    this.proxyTarget = this.#newProxyTarget();
+    this.proxyTarget = newProxyTarget(this, options);
     this.#followerMode = config.watch("follower-mode");
     config.onChange("follower-mode", () => this.#changed());
     this.followerReads = new FollowerReads(this, clock);
@@ -184,76 +155,9 @@ export class ClusterMember {
     onLinksEncrypted(config, () => this.#stopped || this.transport.closePlainLinks());
   }
 
-  #newUnheardAnswers(): UnheardAnswers {
-    return new UnheardAnswers({
-      mayGiveBack: () => this.level >= sharedSettingsLevel,
-      submit: (request) => {
-        const { leaderId, role, canServe } = this.raft;
-        if (role === "leader") return canServe && this.replica.submitWrite(request);
-        return leaderId !== noNode && this.proxyOrigin.submit(request, leaderId);
-      },
-      sendOn: (givenBack, done) => this.sharding.sendOn(givenBack, done),
-      forget: (requester) => this.proxyOrigin.forget(requester),
-    });
-  }
-
-  #newProxyOrigin(): ProxyOrigin {
-    const { clock, random } = this.#options;
-    return new ProxyOrigin({
-      node: this.id,
-      firstId: random.below(requestIdsMax),
-      clock,
-      state: this.replica.stateMachine,
-      term: () => (this.level >= sessionsLevel ? this.raft.currentTerm : 0),
-      send: (to, request) => this.transport.sendProxyRequest(to, request),
-      sendsReports: () => this.level >= redis8Level,
-      closeClient: (to, clientId) => this.transport.sendProxyClientClosed(to, clientId),
-      waiting: this.#blocked,
-      unheard: this.unheard,
-    });
-  }
-
-  #newProxyTarget(): ProxyTarget {
-    const { clock, commands, executedFor } = this.#options;
-    return new ProxyTarget({
-      commands,
-      standing: () => this.#proxyStanding,
-      ...(executedFor === undefined ? {} : { executed: executedFor }),
-      waitRefusal: () => this.waitRefusal,
-      users: () => usersOf(this.replica.stateMachine.definitions, commands),
-      term: () => this.raft.currentTerm,
-      monotonicMs: () => clock.monotonicMs(),
-      isWaitingKnown: () => this.level >= sessionsLevel,
-      argsOfWaiter: (waiterId) => this.replica.stateMachine.argsOfWaiter(waiterId),
-      writeRefusal: (request) => this.writeRefusal(request),
-      holds: (request) => this.sharding.holds(request),
-      redirection: (call, isOfOtherShard) => this.sharding.redirectionOf(call, isOfOtherShard),
-      forget: (requester) => this.replica.forget(requester),
-      unblock: (requester, how, done) => this.replica.unblock(requester, how, done),
-      submitRead: (request) => this.replica.submitRead(request),
-      submitWrite: (request) => this.replica.submitWrite(request),
-      send: (session, response) => this.transport.sendProxyResponse(session, response),
-    });
-  }
-
-  #newTransport(linkOptions: TransportOptions): Transport {
-    const { identity, log } = this.#options.files;
-    const { clusterId, nodeId } = identity;
-    return new Transport(
-      { ...this.#options, clusterId, nodeId, options: linkOptions, clusterLevel: () => this.level },
-      peerListenerOf({ ...this.#options, member: this }),
-      {
-        recordsOf: (from, to) =>
-          from >= log.firstIndex && to <= log.lastIndex ? log.records(from, to) : null,
-        isKnown: (id) => membershipStateOf(this.raft, id),
-      },
-      this.exchange,
-    );
-  }
-
   #newReplica(room: LogRoom): Replica {
     const { commands, config, events, files, heartbeats, logger } = this.#options;
-    const blocked = this.#blocked;
+    const blocked = this.blocked;
     const settings = new SharedSettings(config, logger);
     const execution: ExecutionEvents = {
       waiting: blocked,
@@ -287,65 +191,19 @@ export class ClusterMember {
         changed: () => this.#changed(),
         repliesWritten: () => events.repliesWritten(),
         truncating: () => this.transport.dropQueuedEntries(),
-        applied: (index, tookMs) => {
-          this.compactor.applied(tookMs);
-          if (this.trace.isOn) this.trace.mark("applied", index);
-          this.administration.applied(index);
-          this.proxyOrigin.applied();
-          this.wake();
-          this.#dataLoading.applied();
-          this.ticks.forWaiters();
-          this.#followUsers();
-          this.followerReads.applied();
-          this.catchUp.applied();
-          if (this.disposition === "wait") this.#changed();
-          this.#limits.look();
-          this.sharding.look();
-        },
-        restored: () => {
-          // This node's own snapshot may still be on its way into memory, where it would undo the newer one.
-          this.#loading?.cancel();
-          this.compactor.abandon();
-          this.administration.restored();
-          this.#followUsers();
-          this.proxyOrigin.restored();
-          this.#blocked.restored(this.replica.stateMachine);
-        },
+        applied: (index, tookMs) => this.#reactions.applied(index, tookMs),
+        restored: () => this.#reactions.restored(),
         failed: (error) => events.failed(error),
       },
     });
   }
 
-  #followUsers(): void {
-    if (!this.#users.follow(this.replica.stateMachine)) return;
-    this.raft.announceCommit();
-    this.followerReads.usersChanged();
-  }
-
   /** Takes up work. A cluster of one serves as soon as this returns. */
   begin(): void {
-    this.#loadSnapshot();
+    this.#reactions.loadOwnSnapshot();
     this.replica.begin();
     this.#changed();
     this.ticks.tick();
-  }
-
-  /** Reads the state that the log goes on from; what follows is applied after that. */
-  #loadSnapshot(): void {
-    const { events, files, logger } = this.#options;
-    const { snapshots } = files;
-    const { stateMachine } = this.replica;
-    const snapshot = snapshots.newest;
-    if (snapshot === null) return;
-    stateMachine.awaitState(snapshot.point.index);
-    this.#loading = loadState(this.#options, snapshot.path, (outcome) => {
-      if (outcome instanceof Error) return events.failed(outcome);
-      snapshots.noteChecksum(outcome.size.checksum);
-      stateMachine.restore(outcome);
-      this.#followUsers();
-      logger.notice(`Loaded the snapshot at entry ${snapshot.point.index}`);
-      this.settle();
-    });
   }
 
   /** Ends all work; nothing is sent, written or answered any more. */
@@ -353,7 +211,7 @@ export class ClusterMember {
     this.#stopped = true;
     this.ticks.stop();
     this.catchUp.stop();
-    this.#loading?.cancel();
+    this.#reactions.loading?.cancel();
     this.exchange.stop();
     this.lending.stop();
     this.sharding.stop();
@@ -389,7 +247,7 @@ export class ClusterMember {
 
   /** Null once this node has its data. */
   get loadingStatus(): LoadingStatus | null {
-    return this.#dataLoading.statusAfter(this.#loading?.readBytes ?? 0);
+    return this.#dataLoading.statusAfter(this.#reactions.loading?.readBytes ?? 0);
   }
 
   /** The error reply to a command that has waited for a leader as long as it may. */
@@ -453,30 +311,6 @@ export class ClusterMember {
     else this.transport.send(message);
   }
 
-  // ── Time ────────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  /** Does what the time has come for, but for the replica's part. */
-  #look(): void {
-    const { config } = this.#options;
-    if (this.raft.canServe) for (const requester of this.#blocked.takeGone()) this.replica.forget(requester);
-    this.unheard.retry();
-    this.copyWaits.check();
-    this.#limits.look();
-    this.sharding.look();
-    this.#slowDiskHandover.tick();
-    this.#lostSubscribers.look();
-    raiseLevel(this, this.#options);
-    this.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
-    this.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
-    this.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
-    this.administration.tick();
-    this.haltRecovery.look();
-    this.ownSettings.look();
-    this.compactor.tick();
-    this.lending.tick();
-    this.checkpoint.look();
-  }
-
   /** Entries and proxied requests of this node whose answers are open. */
   get openRequests(): number {
     const passedOn = this.proxyOrigin.outstandingCount + this.sharding.proxy.counts.outstandingCount;
@@ -485,7 +319,7 @@ export class ClusterMember {
 
   /** Requests here that wait for keys. */
   get blockedRequests(): number {
-    return this.#blocked.count;
+    return this.blocked.count;
   }
 
   /** Something is wanted of this node: it looks at its clocks as often as it is configured to. Cheap. */
@@ -499,7 +333,7 @@ export class ClusterMember {
   #changed(): void {
     if (this.#stopped) return;
     const leaderBefore = this.lastLeaderId;
-    this.#noticeRole();
+    this.#roleAnnouncer.check();
     this.#noticeMembers();
     this.administration.leaderMayHaveChanged();
     this.followerReads.changed();
@@ -524,11 +358,6 @@ export class ClusterMember {
     );
   }
 
-  get #proxyStanding(): "serve" | "wait" | "refuse" {
-    if (this.disposition === "serve") return "serve";
-    return this.raft.role === "leader" ? "wait" : "refuse";
-  }
-
   /** Commands that were held may go on. */
   #doorOpened(): void {
     // Followers send on by what they have applied.
@@ -542,23 +371,6 @@ export class ClusterMember {
     // Whoever was removed hears of no other leader: its clients have nothing to wait for.
     if (this.leader === undefined) return this.raft.isRemoved ? "redirect" : "wait";
     return this.#followerMode() === "redirect" ? "redirect" : "proxy";
-  }
-
-  #noticeRole(): void {
-    const { role, leaderId, currentTerm } = this.raft;
-    const noted = this.#noted;
-    const isFull = this.replica.isDiskFull;
-    const isSame = role === noted.role && leaderId === noted.leaderId && currentTerm === noted.currentTerm;
-    const isTermDurable = this.replica.hardStateWriter.durableTerm === currentTerm;
-    if (isSame && isFull === noted.isFull && isTermDurable === noted.isTermDurable) return;
-    this.#noted = { role, leaderId, currentTerm, isFull, isTermDurable };
-    // The heartbeat thread must not speak in a term that a crash could undo.
-    this.transport.setStanding(isTermDurable ? { term: currentTerm, leaderId, isFull } : noStanding);
-    if (isSame) return;
-    this.wake();
-    if (leaderId !== noNode) this.lastLeaderId = leaderId;
-    const leader = leaderId === noNode ? "no leader" : `leader is node ${leaderId}`;
-    this.#options.logger.notice(`Raft: ${role} in term ${currentTerm}, ${leader}`);
   }
 
   #noticeMembers(): void {

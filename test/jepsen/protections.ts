@@ -38,10 +38,10 @@ export const protections: readonly Protection[] = [
     title: "redisraft #13",
     edits: [
       {
-        file: "node/replica/replica.ts",
-        find: "      this.#runner.runRequests(requests, untilMs);\n",
+        file: "node/replica/applier.ts",
+        find: "      runner.runRequests(requests, untilMs);\n",
         replace:
-          "      if (this.raft.canServe) for (const each of requests) if (each.isWrite) this.submitWrite(each);\n      this.#runner.runRequests(requests, untilMs);\n",
+          "      if (this.#replica.raft.canServe) for (const each of requests) if (each.isWrite) this.#replica.submitWrite(each);\n      runner.runRequests(requests, untilMs);\n",
       },
     ],
   },
@@ -52,8 +52,8 @@ export const protections: readonly Protection[] = [
     title: "redisraft #14",
     edits: [
       {
-        file: "node/replica/replica.ts",
-        find: ' else if (entry.kind === "command") this.#runner.runBody(index, untilMs);\n',
+        file: "node/replica/applier.ts",
+        find: ' else if (entry.kind === "command") runner.runBody(index, untilMs);\n',
         replace: "\n",
       },
     ],

@@ -147,9 +147,9 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #449, #519: the leader's snapshot comes in while a node loads",
     edits: [
       {
-        file: "node/cluster-member.ts",
-        find: "          this.#loading?.cancel();\n          this.compactor",
-        replace: "          this.compactor",
+        file: "node/member-reactions.ts",
+        find: "    this.loading?.cancel();\n    member.compactor",
+        replace: "    member.compactor",
       },
     ],
   },

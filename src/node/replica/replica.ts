@@ -13,7 +13,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { AppendEntries, Entry, InstallSnapshot, LogIndex } from "../../raft/types.ts";
+import type { AppendEntries, InstallSnapshot } from "../../raft/types.ts";
 import { levelOf, type Message, noNode, type Ready, type Term } from "../../raft/types.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
@@ -21,6 +21,8 @@ import type { HardStateFile } from "../../storage/notes/hard-state.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { ApplyGuard } from "./apply-guard.ts";
+import { Applier } from "./applier.ts";
+import { EntryReceiver } from "./entry-receiver.ts";
 import { CommandFailure } from "./command-failure.ts";
 import { EntryRunner } from "./entry-runner.ts";
 import { Fullness } from "./fullness.ts";
@@ -32,7 +34,6 @@ import { LogSync } from "./log-sync.ts";
 import { LogTime } from "./log-time.ts";
 import { Proposer } from "./proposer.ts";
 import { Reads } from "./reads.ts";
-import { holds, readEntries } from "./received-entries.ts";
 import type { ReplicaOptions, ReceivedSnapshot, ReplicaEvents } from "./replica-options.ts";
 import { answerUnknown } from "../requests/refusals.ts";
 import type { Request, Requester } from "../requests/request.ts";
@@ -72,7 +73,8 @@ export class Replica {
   readonly #proposer: Proposer;
   readonly #blocked: BlockedRequests;
   readonly #runner: EntryRunner;
-  readonly #holdsWrites: () => boolean;
+  readonly #applier: Applier;
+  readonly #receiver: EntryReceiver;
   #turnScheduled = false;
   /** The term that this node leads, 0 while it leads none. */
   #ledTerm: Term = 0;
@@ -99,7 +101,6 @@ export class Replica {
     this.#hardState = options.hardState;
     this.#room = options.room;
     this.#fullness = new Fullness(options.raft, options.room, options.logger);
-    this.#holdsWrites = options.holdsWrites;
     this.#blocked = options.blocked;
     this.#events = options.events;
     this.sync = new LogSync({
@@ -135,6 +136,15 @@ export class Replica {
       forget: (requester) => this.forget(requester),
       isLeading: () => this.#ledTerm !== 0,
     });
+    const failed = (error: unknown): void => this.#fail(error);
+    this.#applier = new Applier(this, {
+      ...options,
+      runner: this.#runner,
+      proposer: this.#proposer,
+      wake,
+      failed,
+    });
+    this.#receiver = new EntryReceiver({ ...options, askRoom: (question) => this.#ask(question), failed });
   }
 
   /** Entries proposed here that have not been applied, with clients that wait for them. */
@@ -164,7 +174,7 @@ export class Replica {
   /** Applies the rest of the entry at hand, if some is left: whoever compares states needs whole ones. */
   finishEntry(): void {
     if (!this.stateMachine.isWithinEntry) return;
-    this.#applyUpTo(this.stateMachine.appliedIndex + 1, Infinity);
+    this.#applier.applyUpTo(this.stateMachine.appliedIndex + 1, Infinity);
     this.#schedule();
   }
 
@@ -237,26 +247,9 @@ export class Replica {
   }
 
   #step(message: Message, records: Uint8Array | null): void {
-    let complete = message;
-    if (message.kind === "AppendEntries" && records !== null) {
-      const entries = this.#readEntries(message, records);
-      if (entries === null) return;
-      if (typeof entries === "string") {
-        this.#logger.warning(`Dropped entries from node ${message.from}: ${entries}`);
-        // Unless it is the own record before them that has changed since: that stops this node.
-        const { prevLogIndex, prevLogTerm } = message;
-        const isOwn = prevLogIndex >= this.log.firstIndex && holds(this.log, prevLogIndex, prevLogTerm);
-        if (isOwn) this.#verifiedEntry(prevLogIndex);
-        return;
-      }
-      // What there is no room for counts as not sent: the rest of the message is heard, and the leader told.
-      const count = this.#ask((room) => room.storable(this.#heldBack(entries), records.length));
-      if (count === null) return;
-      complete =
-        count === entries.length
-          ? { ...message, entries }
-          : { ...message, entries: entries.slice(0, count), lastEntryIndex: message.prevLogIndex + count };
-    }
+    const hasEntries = message.kind === "AppendEntries" && records !== null;
+    const complete = hasEntries ? this.#receiver.withEntries(message, records) : message;
+    if (complete === null) return;
     const refusal = this.raft.step(complete, this.#clock.monotonicMs());
     if (refusal !== null)
       this.#logger.verbose(`Ignored ${message.kind} from node ${message.from}: ${refusal}`);
@@ -277,12 +270,6 @@ export class Replica {
     return !intake.isBatchEmpty || intake.hasReads || this.reads.isWaiting || this.#fullness.refusesWrites;
   }
 
-  /** What of `entries` may be stored now: with writes on hold only what comes before the first of them. */
-  #heldBack(entries: readonly Entry[]): readonly Entry[] {
-    const firstWrite = this.#holdsWrites() ? entries.findIndex(({ kind }) => kind === "command") : -1;
-    return firstWrite === -1 ? entries : entries.slice(0, firstWrite);
-  }
-
   /** A snapshot has arrived, for which `message` stands; true if it took the place of log and state. */
   receiveSnapshot(message: InstallSnapshot, received: ReceivedSnapshot): boolean {
     if (this.#hasFailed()) return false;
@@ -300,18 +287,6 @@ export class Replica {
     this.#events.restored();
     this.#schedule();
   }
-
-  /** As `readEntries`; null when an own record that it looks at is damaged, and this node stops. */
-  #readEntries(request: AppendEntries, records: Uint8Array): readonly Entry[] | string | null {
-    try {
-      return readEntries(request, records, this.log, this.#bodyProblem);
-    } catch (error) {
-      this.#fail(error);
-      return null;
-    }
-  }
-
-  readonly #bodyProblem = (body: Uint8Array): string | null => this.stateMachine.bodyProblem(body);
 
   /** Time has passed. */
   tick(): void {
@@ -486,7 +461,7 @@ export class Replica {
     if (machine.appliedIndex >= target || !machine.isLoaded || this.#stopped) return;
     const isAwaited = this.#ledTerm === 0 && this.sync.isUnderWay;
     const startMs = this.#clock.monotonicMs();
-    const endMs = this.#applyUpTo(target, startMs + (isAwaited ? awaitedApplySliceMs : applySliceMs));
+    const endMs = this.#applier.applyUpTo(target, startMs + (isAwaited ? awaitedApplySliceMs : applySliceMs));
     if (endMs === null) return;
     this.guard.applied();
     this.#takeBackBlocked();
@@ -495,52 +470,6 @@ export class Replica {
     this.#handleReady();
     // An entry frees a thousand keys: a million with one deadline must not wait for a tick each time.
     if (machine.keyspace.isBehind && this.#expireDueKeys()) this.#schedule();
-  }
-
-  /** Applies entries until `target` or `untilMs` is reached. Returns the time then; null when nothing could be applied, or this node stops. */
-  #applyUpTo(target: LogIndex, untilMs: number): number | null {
-    const machine = this.stateMachine;
-    let nowMs: number | null = null;
-    try {
-      while (machine.appliedIndex < target) {
-        if (machine.isWithinEntry) this.#runner.goOn(untilMs);
-        else if (!this.#applyEntry(machine.appliedIndex + 1, untilMs)) break;
-        if (!machine.isWithinEntry) this.#proposer.answerRefusedBatches();
-        nowMs = this.#clock.monotonicMs();
-        if (nowMs >= untilMs && machine.appliedIndex < target) {
-          this.syncs.applyThrottled++;
-          this.#schedule();
-          break;
-        }
-      }
-    } catch (error) {
-      this.#fail(error);
-      return null;
-    }
-    return nowMs;
-  }
-
-  /** The entry as it reads back from the log; null when it is damaged, and this node stops. */
-  #verifiedEntry(index: LogIndex): Entry | null {
-    try {
-      return this.log.entry(index);
-    } catch (error) {
-      this.#fail(error);
-      return null;
-    }
-  }
-
-  /** Runs an entry, or what of it can be run until `untilMs`. False when it may not be applied yet. */
-  #applyEntry(index: LogIndex, untilMs: number): boolean {
-    const plan = this.guard.planFor(index);
-    if (plan === "wait") return false;
-    const entry = this.log.entry(index);
-    this.stateMachine.beginEntry(entry, plan);
-    const requests = this.#proposer.takeRequestsOf(index, entry.term);
-    if (requests !== null) {
-      this.#runner.runRequests(requests, untilMs);
-    } else if (entry.kind === "command") this.#runner.runBody(index, untilMs);
-    return true;
   }
 
   // ── Requests that wait for keys ─────────────────────────────────────────────────────────────────────────────────

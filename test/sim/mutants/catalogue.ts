@@ -384,10 +384,10 @@ const application: readonly Mutant[] = [
     summary: "the first command of the log is applied twice by a node that starts again",
     edits: [
       {
-        file: "node/replica/replica.ts",
-        find: 'else if (entry.kind === "command") this.#runner.runBody(index, untilMs);',
+        file: "node/replica/applier.ts",
+        find: 'else if (entry.kind === "command") runner.runBody(index, untilMs);',
         replace:
-          'else if (entry.kind === "command") {\n      this.#runner.runBody(index, Infinity);\n      if (this.raft.appliedIndex === 0) this.#runner.runBody(index, Infinity);\n    }',
+          'else if (entry.kind === "command") {\n      runner.runBody(index, Infinity);\n      if (this.#replica.raft.appliedIndex === 0) runner.runBody(index, Infinity);\n    }',
       },
     ],
   },
@@ -396,10 +396,10 @@ const application: readonly Mutant[] = [
     summary: "keys expire by each node's own clock",
     edits: [
       {
-        file: "node/replica/replica.ts",
-        find: "this.stateMachine.beginEntry(entry, plan);",
+        file: "node/replica/applier.ts",
+        find: "stateMachine.beginEntry(entry, plan);",
         replace:
-          "this.stateMachine.beginEntry({ ...entry, stampMs: Math.max(this.#clock.wallMs(), this.stateMachine.keyspace.clockMs) }, plan);",
+          "stateMachine.beginEntry({ ...entry, stampMs: Math.max(this.#options.clock.wallMs(), stateMachine.keyspace.clockMs) }, plan);",
       },
     ],
   },

@@ -33,7 +33,7 @@ export type Settings = Readonly<Record<string, string>>;
 export const virtualPort = 6379;
 /** Where each machine has its data. */
 export const dataPath = "/data";
-const allCommands = new CommandTable(allCommands);
+const commandTable = new CommandTable(allCommands);
 
 export interface ProcessOptions {
   /** Of its machine, which is reached under it unless it has moved. */
@@ -108,7 +108,7 @@ export class VirtualProcess implements Station {
 
   constructor(options: ProcessOptions) {
     const { name, time, clocks, network, disk, events, snapshotStepMs: stepMs } = options;
-    const { commands = allCommands } = options;
+    const { commands = commandTable } = options;
     this.#options = options;
     this.name = name;
     this.clock = new VirtualClock(time, this, clocks);

@@ -1,0 +1,96 @@
+// Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
+// order of construction does not matter.
+
+import { redis8Level, sessionsLevel, sharedSettingsLevel } from "../base/version.ts";
+import { usersOf } from "../commands/acl/users.ts";
+import type { TransportOptions } from "../peer/transport-options.ts";
+import { Transport } from "../peer/transport.ts";
+import { noNode } from "../raft/types.ts";
+import type { ClusterMemberOptions } from "./member-options.ts";
+import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
+import { ProxyOrigin } from "./followers/proxy-origin.ts";
+import { ProxyTarget } from "./followers/proxy-target.ts";
+import { UnheardAnswers } from "./requests/unheard-answers.ts";
+import type { ClusterMember } from "./cluster-member.ts";
+
+/** Numbers of requests begin below this, which leaves enough for any life of a node. */
+const requestIdsMax = 2 ** 48;
+
+/** Requeues elements that were popped for clients which have gone. */
+export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
+  return new UnheardAnswers({
+    mayGiveBack: () => member.level >= sharedSettingsLevel,
+    submit: (request) => {
+      const { leaderId, role, canServe } = member.raft;
+      if (role === "leader") return canServe && member.replica.submitWrite(request);
+      return leaderId !== noNode && member.proxyOrigin.submit(request, leaderId);
+    },
+    sendOn: (givenBack, done) => member.sharding.sendOn(givenBack, done),
+    forget: (requester) => member.proxyOrigin.forget(requester),
+  });
+}
+
+/** Forwards the commands of this node's clients to the leader. */
+export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOptions): ProxyOrigin {
+  const { clock, random } = options;
+  return new ProxyOrigin({
+    node: member.id,
+    firstId: random.below(requestIdsMax),
+    clock,
+    state: member.replica.stateMachine,
+    term: () => (member.level >= sessionsLevel ? member.raft.currentTerm : 0),
+    send: (to, request) => member.transport.sendProxyRequest(to, request),
+    sendsReports: () => member.level >= redis8Level,
+    closeClient: (to, clientId) => member.transport.sendProxyClientClosed(to, clientId),
+    waiting: member.blocked,
+    unheard: member.unheard,
+  });
+}
+
+/** Takes the commands that other nodes forward. */
+export function newProxyTarget(member: ClusterMember, options: ClusterMemberOptions): ProxyTarget {
+  const { clock, commands, executedFor } = options;
+  return new ProxyTarget({
+    commands,
+    standing: () => proxyStandingOf(member),
+    ...(executedFor === undefined ? {} : { executed: executedFor }),
+    waitRefusal: () => member.waitRefusal,
+    users: () => usersOf(member.replica.stateMachine.definitions, commands),
+    term: () => member.raft.currentTerm,
+    monotonicMs: () => clock.monotonicMs(),
+    isWaitingKnown: () => member.level >= sessionsLevel,
+    argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
+    writeRefusal: (request) => member.writeRefusal(request),
+    holds: (request) => member.sharding.holds(request),
+    redirection: (call, isOfOtherShard) => member.sharding.redirectionOf(call, isOfOtherShard),
+    forget: (requester) => member.replica.forget(requester),
+    unblock: (requester, how, done) => member.replica.unblock(requester, how, done),
+    submitRead: (request) => member.replica.submitRead(request),
+    submitWrite: (request) => member.replica.submitWrite(request),
+    send: (session, response) => member.transport.sendProxyResponse(session, response),
+  });
+}
+
+/** The links to the other members. */
+export function newTransport(
+  member: ClusterMember,
+  options: ClusterMemberOptions,
+  linkOptions: TransportOptions,
+): Transport {
+  const { identity, log } = options.files;
+  const { clusterId, nodeId } = identity;
+  return new Transport(
+    { ...options, clusterId, nodeId, options: linkOptions, clusterLevel: () => member.level },
+    peerListenerOf({ ...options, member }),
+    {
+      recordsOf: (from, to) => (from >= log.firstIndex && to <= log.lastIndex ? log.records(from, to) : null),
+      isKnown: (id) => membershipStateOf(member.raft, id),
+    },
+    member.exchange,
+  );
+}
+
+function proxyStandingOf(member: ClusterMember): "serve" | "wait" | "refuse" {
+  if (member.disposition === "serve") return "serve";
+  return member.raft.role === "leader" ? "wait" : "refuse";
+}

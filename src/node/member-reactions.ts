@@ -1,0 +1,117 @@
+// Passes events on to the parts of a cluster member, in a fixed order: entries were applied, a snapshot was loaded, time has passed.
+
+import type { DataLoading } from "./replica/data-loading.ts";
+import type { LeaderLimits } from "./leader-limits.ts";
+import { LostSubscribers } from "./lost-subscribers.ts";
+import { raiseLevel } from "./membership/feature-level.ts";
+import type { ClusterMemberOptions } from "./member-options.ts";
+import { type Loading, loadState } from "./replica/state-loader.ts";
+import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
+import { UsersInForce } from "./replica/users-in-force.ts";
+import type { LogIndex } from "../raft/types.ts";
+import type { ClusterMember } from "./cluster-member.ts";
+
+export interface MemberReactionsOptions extends ClusterMemberOptions {
+  readonly limits: LeaderLimits;
+  readonly dataLoading: DataLoading;
+  /** The member's disposition may have changed. */
+  readonly changed: () => void;
+}
+
+/** One for each member. */
+export class MemberReactions {
+  /** The loading of this node's own snapshot at its start; null if it has none. */
+  loading: Loading | null = null;
+  readonly #member: ClusterMember;
+  readonly #options: MemberReactionsOptions;
+  readonly #users: UsersInForce;
+  readonly #slowDiskHandover: SlowDiskHandover;
+  readonly #lostSubscribers: LostSubscribers;
+
+  constructor(member: ClusterMember, options: MemberReactionsOptions) {
+    this.#member = member;
+    this.#options = options;
+    this.#users = new UsersInForce({ ...options.files, ...options.events, logger: options.logger });
+    this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
+    this.#lostSubscribers = new LostSubscribers(member);
+  }
+
+  /** Starts to load the snapshot that the log continues from. Later entries are applied after that. */
+  loadOwnSnapshot(): void {
+    const { events, files, logger } = this.#options;
+    const { stateMachine } = this.#member.replica;
+    const snapshot = files.snapshots.newest;
+    if (snapshot === null) return;
+    stateMachine.awaitState(snapshot.point.index);
+    this.loading = loadState(this.#options, snapshot.path, (outcome) => {
+      if (outcome instanceof Error) return events.failed(outcome);
+      files.snapshots.noteChecksum(outcome.size.checksum);
+      stateMachine.restore(outcome);
+      this.#followUsers();
+      logger.notice(`Loaded the snapshot at entry ${snapshot.point.index}`);
+      this.#member.settle();
+    });
+  }
+
+  /** As `ReplicaEvents.applied`. */
+  applied(index: LogIndex, tookMs: number): void {
+    const member = this.#member;
+    const { changed, dataLoading, limits } = this.#options;
+    member.compactor.applied(tookMs);
+    if (member.trace.isOn) member.trace.mark("applied", index);
+    member.administration.applied(index);
+    member.proxyOrigin.applied();
+    member.wake();
+    dataLoading.applied();
+    member.ticks.forWaiters();
+    this.#followUsers();
+    member.followerReads.applied();
+    member.catchUp.applied();
+    if (member.disposition === "wait") changed();
+    limits.look();
+    member.sharding.look();
+  }
+
+  /** As `ReplicaEvents.restored`. */
+  restored(): void {
+    const member = this.#member;
+    // This node's own snapshot may still be loading, and would replace the newer one.
+    this.loading?.cancel();
+    member.compactor.abandon();
+    member.administration.restored();
+    this.#followUsers();
+    member.proxyOrigin.restored();
+    member.blocked.restored(member.replica.stateMachine);
+  }
+
+  /** The periodic work of all parts except the replica. */
+  tick(): void {
+    const member = this.#member;
+    const { config, limits } = this.#options;
+    if (member.raft.canServe)
+      for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
+    member.unheard.retry();
+    member.copyWaits.check();
+    limits.look();
+    member.sharding.look();
+    this.#slowDiskHandover.tick();
+    this.#lostSubscribers.look();
+    raiseLevel(member, this.#options);
+    member.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
+    member.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
+    member.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
+    member.administration.tick();
+    member.haltRecovery.look();
+    member.ownSettings.look();
+    member.compactor.tick();
+    member.lending.tick();
+    member.checkpoint.look();
+  }
+
+  #followUsers(): void {
+    const { followerReads, raft, replica } = this.#member;
+    if (!this.#users.follow(replica.stateMachine)) return;
+    raft.announceCommit();
+    followerReads.usersChanged();
+  }
+}

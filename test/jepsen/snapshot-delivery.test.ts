@@ -162,7 +162,7 @@ test("redisraft #449, #519: the leader's snapshot comes in while a node loads it
 
 // Its own is given up then; what it was to cover is covered.
 test("redisraft #449, #519: the leader's snapshot comes in while a node makes its own, for which somebody waits", () => {
-  const world = compactingCluster(450, 3);
+  const world = compactingCluster(451, 3);
   const [name = ""] = othersThan(world, leaderOf(world));
   fill(world, "large", 100, 70_000);
   world.settle();

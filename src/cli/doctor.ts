@@ -1,10 +1,10 @@
 // `vlot doctor`: what is wrong with a running cluster and its machines, the worst first, each with what to do.
 
-import type { Finding, Severity } from "../watch/finding.ts";
-import type { WholeView } from "../watch/shards-watch.ts";
+import type { Finding, Severity } from "../health/finding.ts";
+import type { WholeView } from "../health/shards-poller.ts";
 import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
-import { watchedCluster } from "./watched-cluster.ts";
+import { polledCluster } from "./polled-cluster.ts";
 
 /** Between two looks: what the disks do is judged by that time. */
 const lookMs = 1000;
@@ -17,7 +17,7 @@ export async function doctor(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const command = { name: "doctor", flags: { json: "--json" }, readsSettings: true };
-  const watched = watchedCluster(command, args, env);
+  const watched = polledCluster(command, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
   await watch.look();

@@ -1,10 +1,10 @@
 // A cluster of several shards on one screen: a line for each shard, and one for slots on their way.
 
 import { parseSlots, slotsOf } from "../shards/slots.ts";
-import type { NodeView } from "../watch/node-view.ts";
-import { bytesText } from "../watch/phrases.ts";
-import { type ShardSummary, shardSummaries } from "../watch/shard-summary.ts";
-import type { MoveView, WholeView } from "../watch/shards-watch.ts";
+import type { NodeView } from "../health/node-view.ts";
+import { bytesText } from "../health/phrases.ts";
+import { type ShardSummary, shardSummaries } from "../health/shard-summary.ts";
+import type { MoveView, WholeView } from "../health/shards-poller.ts";
 import { printable } from "./printable.ts";
 import { tableOf } from "./table.ts";
 

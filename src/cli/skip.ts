@@ -2,14 +2,14 @@
 
 import { skipArgs } from "../commands/raft/halt.ts";
 import type { Credentials } from "../peer/hello.ts";
-import type { ClusterView } from "../watch/cluster-watch.ts";
-import { commandToSkip, type HaltView } from "../watch/halted-nodes.ts";
+import type { ClusterView } from "../health/cluster-poller.ts";
+import { commandToSkip, type HaltView } from "../health/halted-nodes.ts";
 import { callNode } from "./ask-node.ts";
 import { isConfirmed } from "./confirmation.ts";
 import { commandNetwork } from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
 import { printable } from "./printable.ts";
-import { watchedCluster } from "./watched-cluster.ts";
+import { polledCluster } from "./polled-cluster.ts";
 
 const about = `Skips the command at which the nodes have halted because it crashed them twice. Everything after it in the log is
 applied as usual. All members must be running. The skip is refused if the command may have been acknowledged.
@@ -26,7 +26,7 @@ export async function skip(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const command = { name: "skip", flags: { yes: "--yes", force: "--force" }, about, readsSettings: false };
-  const watched = watchedCluster(command, args, env);
+  const watched = polledCluster(command, args, env);
   if (watched === null) return 0;
   const { cluster, shards } = await watched.watch.look();
   const stuck = shards.flatMap((shard) => {

@@ -4,12 +4,12 @@ import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
 import { addressArgument } from "./flags.ts";
 import { shardLines } from "./shards-table.ts";
 import { tableOf } from "./table.ts";
-import { watchedCluster } from "./watched-cluster.ts";
+import { polledCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { shardSummaries } from "../watch/shard-summary.ts";
-import type { WholeView } from "../watch/shards-watch.ts";
+import { shardSummaries } from "../health/shard-summary.ts";
+import type { WholeView } from "../health/shards-poller.ts";
 
 /** A node as `vlot status --json` shows it. Numbers are null when the node gives no answer. */
 export interface NodeStatus {
@@ -35,7 +35,7 @@ export async function status(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const watched = watchedCluster(
+  const watched = polledCluster(
     { name: "status", flags: { json: "--json" }, readsSettings: false },
     args,
     env,

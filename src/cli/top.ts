@@ -1,15 +1,15 @@
 // `vlot top`: a cluster on one screen of a terminal, renewed every second: who leads, what each node does, and what is wrong.
 
 import { systemClock } from "../node/system-clock.ts";
-import type { NodeView } from "../watch/node-view.ts";
-import { bytesText, durationText } from "../watch/phrases.ts";
-import type { WholeView } from "../watch/shards-watch.ts";
+import type { NodeView } from "../health/node-view.ts";
+import { bytesText, durationText } from "../health/phrases.ts";
+import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
 import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
 import { shardLines } from "./shards-table.ts";
 import { tableOf } from "./table.ts";
-import { watchedCluster } from "./watched-cluster.ts";
+import { polledCluster } from "./polled-cluster.ts";
 
 /** Home, and nothing below: without clearing first the screen does not flicker. */
 const toTop = "\u001b[H";
@@ -24,7 +24,7 @@ export async function top(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const own = { interval: "--interval 1", count: "--count n" };
-  const watched = watchedCluster({ name: "top", flags: own, readsSettings: false }, args, env);
+  const watched = polledCluster({ name: "top", flags: own, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
   const seconds = numberFlag("interval", flags.get("interval") ?? "1", 1, 3600);

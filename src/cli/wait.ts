@@ -6,7 +6,7 @@ import { systemClock } from "../node/system-clock.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { numberFlag } from "./flags.ts";
-import { watchedCluster } from "./watched-cluster.ts";
+import { polledCluster } from "./polled-cluster.ts";
 
 const about =
   "Waits until the node's shard has a leader that serves. Exits with status 1 when the timeout, in seconds, has passed.";
@@ -22,7 +22,7 @@ export async function wait(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const own = { leader: "--leader", timeout: "--timeout 30" };
-  const watched = watchedCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
+  const watched = polledCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { address, flags, login } = watched;
   const seconds = numberFlag("timeout", (flags.get("timeout") ?? "30").replace(/s$/, ""), 0, 86_400);

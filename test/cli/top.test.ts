@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { screenOf } from "../../src/cli/top.ts";
-import type { Finding } from "../../src/watch/finding.ts";
-import type { NodeView } from "../../src/watch/node-view.ts";
-import type { WholeView } from "../../src/watch/shards-watch.ts";
+import type { Finding } from "../../src/health/finding.ts";
+import type { NodeView } from "../../src/health/node-view.ts";
+import type { WholeView } from "../../src/health/shards-poller.ts";
 
 const node: NodeView = {
   address: "10.0.0.1:6379",

@@ -32,7 +32,7 @@ const all = [
   "commands",
   "node",
   "server",
-  "watch",
+  "health",
   "web",
 ];
 
@@ -114,7 +114,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     modules: ["bun", "bun:jsc", "node:*"],
   },
   // It asks nodes as any client could; how is handed to it.
-  watch: {
+  health: {
     rooms: ["base", "config/option.ts", "config/parse-value.ts", "resp/reply-parser.ts", "shards/slots.ts"],
     modules: [],
   },
@@ -135,7 +135,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "server/client/access-control.ts",
       "server/client/admission.ts",
       "server/metrics/largest-keys.ts",
-      "watch",
+      "health",
     ],
     modules: ["bun", "node:fs", "node:path"],
   },
@@ -155,7 +155,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "values",
       "rdb",
       "shards",
-      "watch",
+      "health",
       "host/host-link.ts",
     ],
     // Subcommands that read all data collect garbage more often than the runtime would.

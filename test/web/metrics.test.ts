@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { InfoSections } from "../../src/watch/info-fields.ts";
+import { InfoSections } from "../../src/health/info-fields.ts";
 import { MetricText } from "../../src/web/metrics/metric-text.ts";
 import { addRedisMetrics } from "../../src/web/metrics/redis-metrics.ts";
 

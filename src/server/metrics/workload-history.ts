@@ -1,5 +1,5 @@
 // What a node has done in the last hour, for the console's charts: its counters every ten seconds, by its wall clock, so that those of
-// several nodes can be added up. `INFO workload_history` has a field for each time; watch/history.ts reads them.
+// several nodes can be added up. `INFO workload_history` has a field for each time; health/history.ts reads them.
 
 import { isObserving } from "../../base/observing-commands.ts";
 import type { StatusSource } from "../../node/status.ts";

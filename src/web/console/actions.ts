@@ -2,7 +2,7 @@
 
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
-import type { ClusterView } from "../../watch/cluster-watch.ts";
+import type { ClusterView } from "../../health/cluster-poller.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { shownText, typedText } from "./texts.ts";
 

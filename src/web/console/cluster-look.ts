@@ -5,12 +5,12 @@ import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { question } from "../../watch/cluster-watch.ts";
-import { headlineOf } from "../../watch/headline.ts";
-import { type Moment, momentsIn } from "../../watch/history.ts";
-import { InfoSections } from "../../watch/info-fields.ts";
-import { shardSummaries } from "../../watch/shard-summary.ts";
-import { ShardsWatch, type WholeView } from "../../watch/shards-watch.ts";
+import { question } from "../../health/cluster-poller.ts";
+import { headlineOf } from "../../health/headline.ts";
+import { type Moment, momentsIn } from "../../health/history.ts";
+import { InfoSections } from "../../health/info-fields.ts";
+import { shardSummaries } from "../../health/shard-summary.ts";
+import { ShardsPoller, type WholeView } from "../../health/shards-poller.ts";
 import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { shownText } from "./texts.ts";
@@ -64,7 +64,7 @@ interface Remembered {
 
 export class ClusterLook {
   readonly #options: ClusterLookOptions;
-  #watch: ShardsWatch;
+  #watch: ShardsPoller;
   #watchStart: string;
   #last: { readonly atMs: number; readonly view: Promise<WholeView> } | null = null;
   /** Answers to questions that are asked now and then, by address and question. */
@@ -131,9 +131,9 @@ export class ClusterLook {
     return this.#last.view;
   }
 
-  #newWatch(): ShardsWatch {
+  #newWatch(): ShardsPoller {
     const { clock, calls } = this.#options;
-    return new ShardsWatch({
+    return new ShardsPoller({
       start: calls.here,
       clock,
       ask: (address, args) => (args === question ? calls.ask(address, args) : this.#askSlowly(address, args)),

@@ -1,10 +1,10 @@
 // What the page in the browser gets to show; the page and the server share these records, and nothing else.
 
-import type { Election } from "../../watch/elections.ts";
-import type { Finding } from "../../watch/finding.ts";
-import type { Headline } from "../../watch/headline.ts";
-import type { NodeView } from "../../watch/node-view.ts";
-import type { ShardSummary } from "../../watch/shard-summary.ts";
+import type { Election } from "../../health/elections.ts";
+import type { Finding } from "../../health/finding.ts";
+import type { Headline } from "../../health/headline.ts";
+import type { NodeView } from "../../health/node-view.ts";
+import type { ShardSummary } from "../../health/shard-summary.ts";
 
 export interface ConsoleView {
   /** By the clock of the node that was asked. */

@@ -4,7 +4,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterPort, ServerPort } from "../../commands/context.ts";
 import type { StatusSource } from "../../node/status.ts";
-import { InfoSections } from "../../watch/info-fields.ts";
+import { InfoSections } from "../../health/info-fields.ts";
 import { addClusterMetrics } from "./cluster-metrics.ts";
 import { MetricText } from "./metric-text.ts";
 import { addCertificateMetrics, addRaftMetrics } from "./raft-metrics.ts";

@@ -1,7 +1,7 @@
 // What vlot has in common with Redis, under the names that redis_exporter gives it: dashboards and alerts made for Redis work
 // as they are. The values are those of INFO; a field that INFO leaves out is left out here too.
 
-import { type InfoSections, partsOf } from "../../watch/info-fields.ts";
+import { type InfoSections, partsOf } from "../../health/info-fields.ts";
 import type { Metric, MetricKind, MetricText } from "./metric-text.ts";
 
 type Row = readonly [field: string, name: string, kind: MetricKind, help: string];

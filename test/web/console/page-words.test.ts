@@ -1,10 +1,10 @@
 // What somebody reads on the page who knows nothing but that writes fail.
 
 import { expect, test } from "bun:test";
-import { headlineOf } from "../../../src/watch/headline.ts";
+import { headlineOf } from "../../../src/health/headline.ts";
 import { textOf } from "../../../src/web/console/page/dom.ts";
 import { findingsView, headlineView } from "../../../src/web/console/page/overview.ts";
-import { type MadeUpNode, nowMs, seen, well } from "../../watch/made-up-cluster.ts";
+import { type MadeUpNode, nowMs, seen, well } from "../../health/made-up-cluster.ts";
 
 /** The top of the page, for a cluster of these nodes. */
 async function read(...nodes: readonly MadeUpNode[]): Promise<string> {

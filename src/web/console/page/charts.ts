@@ -1,6 +1,6 @@
 // What a shard has done in the last hour, as three charts: first what its nodes have recorded, then each look of the page.
 
-import type { Moment } from "../../../watch/history.ts";
+import type { Moment } from "../../../health/history.ts";
 import type { ConsoleView } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { countText, msText } from "./words.ts";

@@ -1,6 +1,6 @@
 // The page: asks the node how the cluster is, every two seconds while somebody looks, and shows it.
 
-import type { Moment } from "../../../watch/history.ts";
+import type { Moment } from "../../../health/history.ts";
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
 import { chartsView, gapMs, momentOf, recent } from "./charts.ts";
 import { type Child, h, show } from "./dom.ts";

@@ -1,6 +1,6 @@
 // What the page asks of the node that it came from.
 
-import type { Moment } from "../../../watch/history.ts";
+import type { Moment } from "../../../health/history.ts";
 import type { ConsoleView, LargestKeys, Outcome, Welcome } from "../console-view.ts";
 
 /** The session is over. */

@@ -1,6 +1,6 @@
 // The members, a row each; on a narrow screen each is a paragraph with the names of the columns before the values.
 
-import type { NodeView } from "../../../watch/node-view.ts";
+import type { NodeView } from "../../../health/node-view.ts";
 import type { ConsoleView } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { countText, msText, sizeText, spanText } from "./words.ts";

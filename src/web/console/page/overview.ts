@@ -1,6 +1,6 @@
 // The top of the page: do writes work, and if not, why, and what to do.
 
-import type { Finding } from "../../../watch/finding.ts";
+import type { Finding } from "../../../health/finding.ts";
 import type { ConsoleView } from "../console-view.ts";
 import { type Child, h, type Piece } from "./dom.ts";
 

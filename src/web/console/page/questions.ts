@@ -1,6 +1,6 @@
 // What can be done, and the question before each, which says what will happen.
 
-import type { NodeView } from "../../../watch/node-view.ts";
+import type { NodeView } from "../../../health/node-view.ts";
 import type { ConsoleView } from "../console-view.ts";
 import { type Child, h, type Piece } from "./dom.ts";
 

@@ -4,7 +4,7 @@
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { formatSlots, hasSlot, parseSlots, rangesOf, slotCount, type SlotRange } from "../shards/slots.ts";
-import { type ClusterView, ClusterWatch, type ClusterWatchOptions } from "./cluster-watch.ts";
+import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
 import {
@@ -40,21 +40,21 @@ export interface WholeView {
   readonly moves: readonly MoveView[];
 }
 
-export class ShardsWatch {
-  readonly #options: ClusterWatchOptions;
+export class ShardsPoller {
+  readonly #options: ClusterPollerOptions;
   /** The one from which it all begins. */
-  readonly #alone: ClusterWatch;
-  readonly #watches = new Map<string, ClusterWatch>();
+  readonly #alone: ClusterPoller;
+  readonly #watches = new Map<string, ClusterPoller>();
   /** Nodes that have been seen, in case the first one does not answer. */
   #known: readonly Address[] = [];
   #contestedBefore: ReadonlySet<string> = new Set();
 
-  constructor(options: ClusterWatchOptions) {
+  constructor(options: ClusterPollerOptions) {
     this.#options = options;
-    this.#alone = new ClusterWatch(options);
+    this.#alone = new ClusterPoller(options);
   }
 
-  /** As `ClusterWatch.look`. */
+  /** As `ClusterPoller.look`. */
   async look(): Promise<WholeView> {
     const several = await this.lookIfSeveral();
     if (several !== null) return several;
@@ -120,7 +120,7 @@ export class ShardsWatch {
   }
 
   async #lookAt({ id, slots, nodes }: ShardPlace): Promise<ShardView> {
-    const watch = this.#watches.get(id) ?? new ClusterWatch(this.#options);
+    const watch = this.#watches.get(id) ?? new ClusterPoller(this.#options);
     this.#watches.set(id, watch);
     return { ...(await watch.look(nodes)), id, slots: formatSlots(slots) };
   }

@@ -1,7 +1,7 @@
 // Clusters that are nothing but what their nodes say of themselves.
 
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { type ClusterView, ClusterWatch } from "../../src/watch/cluster-watch.ts";
+import { type ClusterView, ClusterPoller } from "../../src/health/cluster-poller.ts";
 
 export const nowMs = 1_790_000_000_000;
 const steady = { wallMs: () => nowMs, monotonicMs: () => 1000 };
@@ -27,7 +27,7 @@ export async function seen(nodes: readonly MadeUpNode[]): Promise<ClusterView> {
 /** The same of a cluster that is as each of `moments` says, one after the other, and is looked at each time. */
 export async function seenInTurn(...moments: readonly (readonly MadeUpNode[])[]): Promise<ClusterView[]> {
   let nodes: readonly MadeUpNode[] = [];
-  const watch = new ClusterWatch({
+  const watch = new ClusterPoller({
     start: { host: "10.0.0.1", port: 1 },
     ask: ({ port }, [command]) => Promise.resolve(answerOf(nodes, port - 1, command === "INFO")),
     clock,

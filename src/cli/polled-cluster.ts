@@ -3,13 +3,13 @@
 import { systemClock } from "../node/system-clock.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { ShardsWatch } from "../watch/shards-watch.ts";
+import { ShardsPoller } from "../health/shards-poller.ts";
 import { askNode } from "./ask-node.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "./connection-flags.ts";
 import { isEncrypting } from "./encryption.ts";
 import { subcommandFlags } from "./flags.ts";
 
-export interface WatchCommand {
+export interface PollingCommand {
   readonly name: string;
   /** Its own flags, as `--help` shows them, by their names. */
   readonly flags: Readonly<Record<string, string>>;
@@ -18,8 +18,8 @@ export interface WatchCommand {
   readonly readsSettings: boolean;
 }
 
-export interface WatchedCluster {
-  readonly watch: ShardsWatch;
+export interface PolledCluster {
+  readonly watch: ShardsPoller;
   /** The node that was named. */
   readonly address: Address;
   readonly login: Credentials | null;
@@ -28,11 +28,11 @@ export interface WatchedCluster {
 }
 
 /** Null after `--help` was answered. Throws ConfigError. */
-export function watchedCluster(
-  { name, flags: own, about, readsSettings }: WatchCommand,
+export function polledCluster(
+  { name, flags: own, about, readsSettings }: PollingCommand,
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
-): WatchedCluster | null {
+): PolledCluster | null {
   const known = [...Object.keys(own), ...connectionFlags, "help"];
   const { words, flags } = subcommandFlags(name, args, known, 1);
   if (flags.has("help")) {
@@ -43,12 +43,16 @@ export function watchedCluster(
     return null;
   }
   const { address, login } = nodeTarget(words[0] ?? "", flags, env);
-  return { watch: clusterWatch(address, login, readsSettings), address, login, flags };
+  return { watch: clusterPoller(address, login, readsSettings), address, login, flags };
 }
 
 /** Looks from the node at `start` on, as `login`. */
-export function clusterWatch(start: Address, login: Credentials | null, readsSettings = false): ShardsWatch {
-  return new ShardsWatch({
+export function clusterPoller(
+  start: Address,
+  login: Credentials | null,
+  readsSettings = false,
+): ShardsPoller {
+  return new ShardsPoller({
     start,
     ask: (address, command) => askNode(address, login, command),
     clock: systemClock,

@@ -17,7 +17,7 @@ export type Ask = (
   args: readonly string[],
 ) => Promise<ReplyValue | { readonly kind: "unreachable"; readonly reason: string }>;
 
-export interface ClusterWatchOptions {
+export interface ClusterPollerOptions {
   /** A node to begin with; it names the others. */
   readonly start: Address;
   readonly ask: Ask;
@@ -44,12 +44,12 @@ export interface ClusterView {
   readonly elections: readonly Election[];
 }
 
-export class ClusterWatch {
-  readonly #options: ClusterWatchOptions;
+export class ClusterPoller {
+  readonly #options: ClusterPollerOptions;
   /** The last answers, by address. */
   readonly #answers = new Map<string, NodeAnswer>();
 
-  constructor(options: ClusterWatchOptions) {
+  constructor(options: ClusterPollerOptions) {
     this.#options = options;
   }
 

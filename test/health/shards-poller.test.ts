@@ -3,9 +3,9 @@
 import { expect, test } from "bun:test";
 import { shardLines } from "../../src/cli/shards-table.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { headlineOf } from "../../src/watch/headline.ts";
-import { shardSummaries } from "../../src/watch/shard-summary.ts";
-import { ShardsWatch, type WholeView } from "../../src/watch/shards-watch.ts";
+import { headlineOf } from "../../src/health/headline.ts";
+import { shardSummaries } from "../../src/health/shard-summary.ts";
+import { ShardsPoller, type WholeView } from "../../src/health/shards-poller.ts";
 import { textOf } from "../../src/web/console/page/dom.ts";
 import { shardTable } from "../../src/web/console/page/shard-table.ts";
 import { nowMs } from "./made-up-cluster.ts";
@@ -73,9 +73,9 @@ function look(shards: readonly MadeUpShard[]): Promise<WholeView> {
   return watchOf(shards).look();
 }
 
-function watchOf(shards: readonly MadeUpShard[]): ShardsWatch {
+function watchOf(shards: readonly MadeUpShard[]): ShardsPoller {
   const away = shards.flatMap((shard) => shard.away ?? []);
-  return new ShardsWatch({
+  return new ShardsPoller({
     start: { host: "10.0.0.1", port: shards[0]!.ports[0]! },
     ask: ({ port }, args) =>
       Promise.resolve(

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { WorkloadHistory } from "../../src/server/metrics/workload-history.ts";
-import { momentsIn } from "../../src/watch/history.ts";
+import { momentsIn } from "../../src/health/history.ts";
 
 /** A node that runs `perSecond` commands of 2 ms and ten syncs of 5 ms a second, and is watched by INFO. */
 function recorded({ seconds, perSecond, role }) {

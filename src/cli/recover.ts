@@ -4,7 +4,7 @@
 
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { featureLevel } from "../base/version.ts";
-import { leaveOthers } from "../commands/shards/shard-entries.ts";
+import { leaveOthers } from "../commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../commands/table.ts";
 import { commandExitStatus, ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";

@@ -32,7 +32,12 @@ import type { DataContext } from "./context.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
-import { refusalByShard, slotOfCall, type SlottedCall, touchesForeignKeys } from "./shards/ownership.ts";
+import {
+  refusalByShard,
+  slotOfCall,
+  type SlottedCall,
+  touchesForeignKeys,
+} from "./shard-entries/ownership.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import type { CommandTable, FoundCommand } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";

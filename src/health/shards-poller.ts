@@ -3,7 +3,14 @@
 
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { formatSlots, hasSlot, parseSlots, rangesOf, slotCount, type SlotRange } from "../shards/slots.ts";
+import {
+  formatSlots,
+  hasSlot,
+  parseSlots,
+  rangesOf,
+  slotCount,
+  type SlotRange,
+} from "../shard-state/slots.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";

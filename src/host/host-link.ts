@@ -6,7 +6,7 @@
 
 import { ConfigError, usageExitStatus } from "../config/config-error.ts";
 import type { Siblings } from "../node/member-options.ts";
-import type { SlotRange } from "../shards/slots.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 
 const hostedCommand = "run-node";
 const runningWord = "RUNNING=";

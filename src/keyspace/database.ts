@@ -16,7 +16,7 @@ import { KeyEntry, type StoredKey } from "./key-entry.ts";
 import { KeyStore } from "./key-store.ts";
 import type { KeyChange } from "./keyspace-observer.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
-import type { SlotRange } from "../shards/slots.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 import type { Timeline } from "./timeline.ts";
 import type { StoredString } from "./string-value.ts";
 import { type Value, valueType } from "./value.ts";

@@ -23,7 +23,7 @@ import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
-import type { Shard } from "../shards/shard.ts";
+import type { Shard } from "../shard-state/shard.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";

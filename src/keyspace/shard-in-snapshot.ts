@@ -1,7 +1,7 @@
 // Whose slots a snapshot has, without its keys.
 
 import type { PartSteps } from "./collections/collection.ts";
-import type { Shard } from "../shards/shard.ts";
+import type { Shard } from "../shard-state/shard.ts";
 import { Keyspace } from "./keyspace.ts";
 import { readShard } from "./shard-part.ts";
 import { ChunkReader, LongTexts } from "./snapshot-chunk.ts";

@@ -1,10 +1,10 @@
-// What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see shards/shard.ts.
+// What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see shard-state/shard.ts.
 
-import { ChangeRecord } from "../shards/change-record.ts";
-import type { ArrivalStage, DepartureStage } from "../shards/move.ts";
-import { formatNodes, type ShardNode } from "../shards/neighbour.ts";
-import { Shard } from "../shards/shard.ts";
-import { formatSlots, parseSlots, slotCount, type SlotRange } from "../shards/slots.ts";
+import { ChangeRecord } from "../shard-state/change-record.ts";
+import type { ArrivalStage, DepartureStage } from "../shard-state/move.ts";
+import { formatNodes, type ShardNode } from "../shard-state/neighbour.ts";
+import { Shard } from "../shard-state/shard.ts";
+import { formatSlots, parseSlots, slotCount, type SlotRange } from "../shard-state/slots.ts";
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
 import { anyInteger, more } from "./collections/collection.ts";
 import type { Keyspace } from "./keyspace.ts";

@@ -3,7 +3,7 @@
 import type { AccessFrequency } from "./access-frequency.ts";
 import type { Following } from "./following.ts";
 import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
-import type { Shard } from "../shards/shard.ts";
+import type { Shard } from "../shard-state/shard.ts";
 import { Waiters } from "./waiters.ts";
 
 /**

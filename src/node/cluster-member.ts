@@ -38,7 +38,7 @@ import { Replica } from "./replica/replica.ts";
 import type { Request } from "./requests/request.ts";
 import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
-import { Sharding } from "./shards/sharding.ts";
+import { Sharding } from "./shard-coordination/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";

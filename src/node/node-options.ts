@@ -7,7 +7,7 @@ import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import type { Network } from "../peer/connection.ts";
 import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
-import type { SlotRange } from "../shards/slots.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 import type { Disk } from "../storage/disk/disk.ts";
 import type { ClusterMemberOptions, MemberEvents } from "./member-options.ts";
 import type { Advertised } from "./membership/relocation.ts";

@@ -7,7 +7,7 @@ import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
-import { slotOfCall } from "../commands/shards/ownership.ts";
+import { slotOfCall } from "../commands/shard-entries/ownership.ts";
 import type { CommandTable, FoundCommand } from "../commands/table.ts";
 import { exec, multi, versionsCommand } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";

@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { KeyDigest, pieceWith } from "../../src/commands/shards/key-copies.ts";
-import { partsOfPiece } from "../../src/commands/shards/piece-parts.ts";
+import { KeyDigest, pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
+import { partsOfPiece } from "../../src/commands/shard-entries/piece-parts.ts";
 import { CommandHarness } from "./harness.ts";
 
 const limits = { wholeBytesMax: 200_000, partBytes: 100_000 };

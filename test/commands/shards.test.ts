@@ -2,15 +2,15 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { ArrivedKeys, pieceOf } from "../../src/commands/shards/key-copies.ts";
+import { ArrivedKeys, pieceOf } from "../../src/commands/shard-entries/key-copies.ts";
 import { redis8Level } from "../../src/base/version.ts";
-import { needsOneShard } from "../../src/commands/shards/ownership.ts";
+import { needsOneShard } from "../../src/commands/shard-entries/ownership.ts";
 import type { DataCommand } from "../../src/commands/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { shardErrors } from "../../src/resp/shard-errors.ts";
 import { eventsOf } from "../../src/server/messaging/key-events.ts";
-import { Shard } from "../../src/shards/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 const other = { id: 9, address: "127.0.0.1:7000", tlsPort: 7443 };

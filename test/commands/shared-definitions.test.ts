@@ -2,11 +2,11 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { changesAfter } from "../../src/commands/shards/definition-entries.ts";
+import { changesAfter } from "../../src/commands/shard-entries/definition-entries.ts";
 import { sharedKinds } from "../../src/keyspace/editions.ts";
 import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { Shard } from "../../src/shards/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);

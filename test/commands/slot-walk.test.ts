@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { SlotWalk, type WalkPlace, walkStart } from "../../src/commands/shards/slot-keys.ts";
+import { SlotWalk, type WalkPlace, walkStart } from "../../src/commands/shard-entries/slot-keys.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 interface FoundKey {

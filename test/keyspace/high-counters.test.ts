@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { ArrivedKeys, KeyDigest, pieceWith } from "../../src/commands/shards/key-copies.ts";
+import { ArrivedKeys, KeyDigest, pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
 import { AccessFrequency } from "../../src/keyspace/access-frequency.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";

@@ -11,9 +11,9 @@ import type {
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";
-import { formatSlots, type SlotRange } from "../../src/shards/slots.ts";
+import { formatSlots, type SlotRange } from "../../src/shard-state/slots.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { nothingAnnounced } from "../../src/shards/client-address.ts";
+import { nothingAnnounced } from "../../src/shard-state/client-address.ts";
 
 export class FakeCluster implements ClusterPort, StatusSource {
   clusterId = "0123456789abcdef0123456789abcdef";

@@ -3,13 +3,13 @@
 
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { messageOf } from "../../src/base/message-of.ts";
-import { runRandomMoves } from "../shards/random-moves.ts";
-import { runRandomUnions } from "../shards/random-unions.ts";
+import { runRandomMoves } from "../shard-state/random-moves.ts";
+import { runRandomUnions } from "../shard-state/random-unions.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
 import { runShardedSeed } from "./shards/sharded-history.ts";
 
 /**
- * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/shards/random-moves.ts), and how they come
+ * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/shard-state/random-moves.ts), and how they come
  * together (random-unions.ts there).
  */
 export type HistoryKind = "cluster" | "shards" | "logs" | "unions";

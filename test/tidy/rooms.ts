@@ -24,7 +24,7 @@ const all = [
   "peer",
   "tls",
   "resp",
-  "shards",
+  "shard-state",
   "keyspace",
   "values",
   "rdb",
@@ -47,9 +47,9 @@ export const rooms: Readonly<Record<string, Room>> = {
   // The runtime has certificates and handshakes.
   tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
-  shards: { rooms: ["base"], modules: [] },
+  "shard-state": { rooms: ["base"], modules: [] },
   // Whose slots the keys are in is state that replicas share as well.
-  keyspace: { rooms: ["base", platform, "shards", "values"], modules: ["msgpackr/pack"] },
+  keyspace: { rooms: ["base", platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
   // A value type is built from the parts that collections share, and reads and writes itself. It knows no database.
   values: {
     rooms: ["base", "keyspace", "rdb"],
@@ -69,7 +69,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // DUMP and RESTORE speak Redis' format; of passwords only hashes are kept.
   commands: {
-    rooms: ["base", "config", "resp", "shards", "keyspace", "values", "rdb", "script"],
+    rooms: ["base", "config", "resp", "shard-state", "keyspace", "values", "rdb", "script"],
     modules: [],
   },
   node: {
@@ -81,7 +81,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "raft",
       "storage",
       "peer",
-      "shards",
+      "shard-state",
       "keyspace",
       "values",
       "rdb",
@@ -107,7 +107,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/connection.ts",
       "peer/sockets/keep-alive.ts",
       "peer/sockets/tcp-option.ts",
-      "shards/client-address.ts",
+      "shard-state/client-address.ts",
       "tls",
     ],
     // Only `bun:jsc` collects garbage without throwing away compiled code.
@@ -115,7 +115,13 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // It asks nodes as any client could; how is handed to it.
   health: {
-    rooms: ["base", "config/option.ts", "config/parse-value.ts", "resp/reply-parser.ts", "shards/slots.ts"],
+    rooms: [
+      "base",
+      "config/option.ts",
+      "config/parse-value.ts",
+      "resp/reply-parser.ts",
+      "shard-state/slots.ts",
+    ],
     modules: [],
   },
   // It shows what the others know, and asks nodes only as a client of theirs.
@@ -154,7 +160,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "keyspace",
       "values",
       "rdb",
-      "shards",
+      "shard-state",
       "health",
       "host/host-link.ts",
     ],
@@ -168,7 +174,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       platform,
       "config",
       "storage",
-      "shards/slots.ts",
+      "shard-state/slots.ts",
       "node/executable-memory.ts",
       "node/member-options.ts",
       "node/membership/new-node.ts",
@@ -205,7 +211,7 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/followers": ["requests", "replica"],
   "node/snapshots": ["requests", "replica"],
   "node/membership": ["requests", "configured.ts"],
-  "node/shards": [
+  "node/shard-coordination": [
     "requests",
     "replica",
     "followers",

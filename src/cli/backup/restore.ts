@@ -2,7 +2,7 @@
 
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
-import { leaveOthers } from "../../commands/shards/shard-entries.ts";
+import { leaveOthers } from "../../commands/shard-entries/shard-entries.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";

@@ -3,7 +3,7 @@
 import { shardIn } from "../../keyspace/shard-in-snapshot.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { storageErrorOf } from "../../node/replica/state-loader.ts";
-import { Shard } from "../../shards/shard.ts";
+import { Shard } from "../../shard-state/shard.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 

@@ -3,13 +3,13 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type Neighbour } from "../../shards/neighbour.ts";
-import type { Shard } from "../../shards/shard.ts";
-import { isAlone, mayLeave, noUnion } from "../../shards/union.ts";
+import { addressParts, type Neighbour } from "../../shard-state/neighbour.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { isAlone, mayLeave, noUnion } from "../../shard-state/union.ts";
 import type { LocalCommand } from "../command.ts";
 import type { ClusterPort, LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { unionCommand } from "../shards/union-entries.ts";
+import { unionCommand } from "../shard-entries/union-entries.ts";
 import { memberNamed, nameIn, nodeIdArgument, nodeName, shardIdOf, steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;

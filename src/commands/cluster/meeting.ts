@@ -9,7 +9,7 @@ import type { Address } from "../../config/option.ts";
 import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { introductionEntry, introductionIn, introductionOf } from "../shards/introduction.ts";
+import { introductionEntry, introductionIn, introductionOf } from "../shard-entries/introduction.ts";
 import { shardIdOf, steeringFacts } from "./members.ts";
 import { type Done, unite } from "./uniting.ts";
 

@@ -2,7 +2,7 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
-import { addressFor, type ClientLink } from "../../shards/client-address.ts";
+import { addressFor, type ClientLink } from "../../shard-state/client-address.ts";
 
 export const slotCount = 16384;
 const nodeIdHexDigits = 8;

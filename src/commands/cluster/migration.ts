@@ -3,12 +3,12 @@
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../shards/neighbour.ts";
-import type { Shard } from "../../shards/shard.ts";
-import { formatSlots, type SlotRange, slotsOf } from "../../shards/slots.ts";
+import { addressParts } from "../../shard-state/neighbour.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import type { LocalCommand } from "../command.ts";
 import type { ClusterPort, LocalContext } from "../context.ts";
-import { moveCommand } from "../shards/move-entries.ts";
+import { moveCommand } from "../shard-entries/move-entries.ts";
 import { steeringFacts } from "./members.ts";
 import { isOver, type JobInView, type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
 import { leaderName } from "./shard-views.ts";

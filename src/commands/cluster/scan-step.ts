@@ -5,8 +5,8 @@ import { redis8Level } from "../../base/version.ts";
 import type { Database, ScanStep } from "../../keyspace/database.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
-import type { Shard } from "../../shards/shard.ts";
-import { slotCount, type SlotRange } from "../../shards/slots.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { valueTypeNames } from "../../values/table.ts";
 import { readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import {

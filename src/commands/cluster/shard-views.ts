@@ -1,9 +1,9 @@
 // The shards as cluster clients are shown them, whichever of their nodes is asked: this one as its members know it, the others by what
 // they have said of themselves.
 
-import { announcedIn, type ClientLink } from "../../shards/client-address.ts";
-import { addressParts } from "../../shards/neighbour.ts";
-import { slotCount, type SlotRange } from "../../shards/slots.ts";
+import { announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
+import { addressParts } from "../../shard-state/neighbour.ts";
+import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
 import { membersOf, nameIn, viewFor } from "./members.ts";
 

@@ -4,14 +4,14 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../shards/neighbour.ts";
-import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shards/slots.ts";
-import { isFounder, isPledged } from "../../shards/union.ts";
+import { addressParts } from "../../shard-state/neighbour.ts";
+import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
+import { isFounder, isPledged } from "../../shard-state/union.ts";
 import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { newsArgs } from "../shards/shard-entries.ts";
-import { unionCommand } from "../shards/union-entries.ts";
+import { newsArgs } from "../shard-entries/shard-entries.ts";
+import { unionCommand } from "../shard-entries/union-entries.ts";
 import { steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;

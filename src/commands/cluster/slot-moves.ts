@@ -1,16 +1,23 @@
 // Slots on their way from one shard to another: CLUSTER MIGRATESLOTS and its kin as in Valkey 9, and CLUSTER SETSLOT, which is the whole
-// move of one slot. Where the slots are decides each shard's log (shards/shard.ts).
+// move of one slot. Where the slots are decides each shard's log (shard-state/shard.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../shards/neighbour.ts";
-import type { Shard } from "../../shards/shard.ts";
-import { formatSlots, rangesIn, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shards/slots.ts";
+import { addressParts } from "../../shard-state/neighbour.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import {
+  formatSlots,
+  rangesIn,
+  rangesOf,
+  slotCount,
+  type SlotRange,
+  slotsOf,
+} from "../../shard-state/slots.ts";
 import type { LocalCommand } from "../command.ts";
 import type { ClusterPort, LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { moveCommand } from "../shards/move-entries.ts";
+import { moveCommand } from "../shard-entries/move-entries.ts";
 import { steeringFacts } from "./members.ts";
 import { type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
 import { leaderName, shardWithNode } from "./shard-views.ts";

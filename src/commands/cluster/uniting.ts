@@ -1,17 +1,17 @@
 // Makes two clusters that know each other shards of one union, whichever of the two was asked. One of them joins the other's union:
 //
 //   one without keys that owns no slots, or gives up those that it has      FOUND there, JOIN here
-//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the union's founder, ENTER here (shards/union.ts)
+//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the union's founder, ENTER here (shard-state/union.ts)
 //
 // Each step may be given again: whoever is left half way goes on from there at the next CLUSTER MEET.
 
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type ShardNews, type ShardNode } from "../../shards/neighbour.ts";
-import { slotCount, slotsOf } from "../../shards/slots.ts";
-import type { Introduction } from "../shards/introduction.ts";
-import { newsArgs } from "../shards/shard-entries.ts";
+import { addressParts, type ShardNews, type ShardNode } from "../../shard-state/neighbour.ts";
+import { slotCount, slotsOf } from "../../shard-state/slots.ts";
+import type { Introduction } from "../shard-entries/introduction.ts";
+import { newsArgs } from "../shard-entries/shard-entries.ts";
 
 export type Done = (error: string | null) => void;
 /** `mayBeOld`: the error follows from the introductions alone, and each is what one node has heard of its cluster. */

@@ -7,7 +7,7 @@ import { errors } from "../../resp/errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { ArgumentSpec, Command, KeySpec, LocalCommand } from "../command.ts";
 import type { ClientPort, LocalContext, SubscriptionKind } from "../context.ts";
-import { refusalByShard } from "../shards/ownership.ts";
+import { refusalByShard } from "../shard-entries/ownership.ts";
 
 /** Shard channels count as keys, so that clients of a Redis cluster find the node that has them. */
 const shardChannels: KeySpec = {

@@ -16,7 +16,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Shard } from "../../shards/shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
 import { restrictedCaller } from "../acl/users.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

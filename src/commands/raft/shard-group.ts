@@ -8,7 +8,7 @@ import type { LocalContext } from "../context.ts";
 import { meetUntilDone } from "../cluster/meeting.ts";
 import { membersOf, nameIn } from "../cluster/members.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { rangesOf, slotCount, type SlotRange } from "../../shards/slots.ts";
+import { rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { isWord, parseAddress } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 

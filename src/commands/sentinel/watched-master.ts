@@ -3,7 +3,7 @@
 
 import type { Config } from "../../config/config.ts";
 import type { ClusterNodeView, ClusterPort } from "../context.ts";
-import type { ClientLink } from "../../shards/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 
 /** What most configurations of Sentinel call their only master, as the example that comes with Redis does. */
 const usualName = "mymaster";

@@ -6,7 +6,7 @@ import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
-import { announcedIn } from "../../shards/client-address.ts";
+import { announcedIn } from "../../shard-state/client-address.ts";
 import { announcedOf, tlsPortOf } from "../configured.ts";
 import type { Onlooker } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";

@@ -3,7 +3,7 @@
 import type { CallReport } from "../../commands/call-report.ts";
 import type { DataCommand } from "../../commands/command.ts";
 import { type Call, nobody } from "../../commands/execution.ts";
-import type { CallSlot } from "../../commands/shards/ownership.ts";
+import type { CallSlot } from "../../commands/shard-entries/ownership.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { PassedFrom } from "./batch.ts";

@@ -17,7 +17,7 @@ import {
 } from "../../commands/sentinel/watched-master.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { type ClientLink, formatAnnounced } from "../../shards/client-address.ts";
+import { type ClientLink, formatAnnounced } from "../../shard-state/client-address.ts";
 
 export interface SentinelNewsOptions {
   readonly config: Config;

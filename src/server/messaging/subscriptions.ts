@@ -3,7 +3,7 @@
 
 import { matchesGlob } from "../../base/glob.ts";
 import type { SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
-import type { ClientLink } from "../../shards/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { Outbox } from "./outbox.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 

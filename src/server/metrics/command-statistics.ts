@@ -3,7 +3,7 @@
 
 import { type Command, isBetweenNodes } from "../../commands/command.ts";
 import { hasOneKeyAtMost } from "../../commands/keys-of.ts";
-import { needsOneShard, type SlottedCall } from "../../commands/shards/ownership.ts";
+import { needsOneShard, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import type { CommandDurations } from "../../commands/diagnosis/ports.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";

@@ -4,7 +4,7 @@
 import { slotCount } from "../../commands/cluster/members.ts";
 import type { DataCommand } from "../../commands/command.ts";
 import type { SlotTraffic, TrafficPort } from "../../commands/diagnosis/ports.ts";
-import { slotOfCall } from "../../commands/shards/ownership.ts";
+import { slotOfCall } from "../../commands/shard-entries/ownership.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";

@@ -3,7 +3,7 @@
 
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { Shard } from "../../../src/shards/shard.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
 import { viewOf } from "../../server/fake-cluster.ts";
 import { serveTests } from "../serving-each.ts";
 

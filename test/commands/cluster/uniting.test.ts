@@ -1,4 +1,4 @@
-// Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/shards/random-unions.test.ts.
+// Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/shard-state/random-unions.test.ts.
 
 import { expect, test } from "bun:test";
 import { type Party, unite } from "../../../src/commands/cluster/uniting.ts";

@@ -7,7 +7,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
 import { Execution, nobody } from "../../../src/commands/execution.ts";
-import { ArrivedKeys, pieceWith } from "../../../src/commands/shards/key-copies.ts";
+import { ArrivedKeys, pieceWith } from "../../../src/commands/shard-entries/key-copies.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.ts";

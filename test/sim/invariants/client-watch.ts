@@ -6,7 +6,7 @@
 
 import type { CommandTable } from "../../../src/commands/table.ts";
 import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.ts";
-import { slotOfCall } from "../../../src/commands/shards/ownership.ts";
+import { slotOfCall } from "../../../src/commands/shard-entries/ownership.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { RequestParser } from "../../../src/resp/request-parser.ts";

@@ -10,7 +10,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "shards/next-step.ts",
+        file: "shard-state/next-step.ts",
         find: 'it may have accepted just now.\n      if (told === null) return tell("prepare");',
         replace: 'it may have accepted just now.\n      if (told === null) return log("lift");',
       },
@@ -22,17 +22,17 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "shards/shard.ts",
+        file: "shard-state/shard.ts",
         find: 'if (known.stage === "staging") this.#settle(known, "refused");',
         replace: 'if (known.stage === "staging") known.stage = "refused";',
       },
       {
-        file: "shards/shard.ts",
+        file: "shard-state/shard.ts",
         find: 'assert(arrival?.stage === "staging", "a move that is not decided yet");',
         replace: 'assert(arrival !== undefined, "a move");',
       },
       {
-        file: "commands/shards/move-entries.ts",
+        file: "commands/shard-entries/move-entries.ts",
         find: 'if (arrival?.stage !== "staging" ||',
         replace: 'if (arrival === undefined || arrival.stage === "accepted" ||',
       },
@@ -56,12 +56,12 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "commands/shards/key-copies.ts",
+        file: "commands/shard-entries/key-copies.ts",
         find: "else if (entry === undefined) piece.addGone(dbIndex, key);",
         replace: "else if (entry === undefined) continue;",
       },
       {
-        file: "commands/shards/move-entries.ts",
+        file: "commands/shard-entries/move-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -73,12 +73,12 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "node/shards/departing-keys.ts",
+        file: "node/shard-coordination/departing-keys.ts",
         find: 'return count === 0 ? "nothing" : "little";',
         replace: 'return "nothing";',
       },
       {
-        file: "commands/shards/move-entries.ts",
+        file: "commands/shard-entries/move-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -103,7 +103,7 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "node/shards/departure-driver.ts",
+        file: "node/shard-coordination/departure-driver.ts",
         find: "!isLast || pieceCount <= this.#doubtfulCount ||",
         replace: "!isLast ||",
       },
@@ -115,12 +115,12 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "shards/shard.ts",
+        file: "shard-state/shard.ts",
         find: " || arrival.pieces.length !== pieceCount) return;",
         replace: ") return;",
       },
       {
-        file: "commands/shards/move-entries.ts",
+        file: "commands/shard-entries/move-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -144,7 +144,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "commands/shards/definition-entries.ts",
+        file: "commands/shard-entries/definition-entries.ts",
         find: "  if (!editions.isNewer(kind, name, told)) return;\n",
         replace: "",
       },

@@ -9,7 +9,7 @@ export const unions: readonly Mutant[] = [
     histories: "unions",
     edits: [
       {
-        file: "shards/union.ts",
+        file: "shard-state/union.ts",
         find: 'if (owner !== "" && owner !== to) return slot;',
         replace: 'if (owner === "?") return slot;',
       },
@@ -21,7 +21,7 @@ export const unions: readonly Mutant[] = [
     histories: "unions",
     edits: [
       {
-        file: "shards/shard.ts",
+        file: "shard-state/shard.ts",
         find: "if (!isPledged(this)) this.meet(news);",
         replace: "this.meet(news);",
       },
@@ -33,7 +33,7 @@ export const unions: readonly Mutant[] = [
     histories: "unions",
     edits: [
       {
-        file: "shards/union.ts",
+        file: "shard-state/union.ts",
         find: "if (shard.departed.has(id) || isPledged(shard)) return true;",
         replace: "if (shard.departed.has(id)) return true;",
       },

@@ -1,0 +1,123 @@
+// The entries by which all shards come to the same users and function libraries (keyspace/editions.ts).
+//
+//   RAFT.DEFINE begin                                                   from here on this shard notes which changes are the newest
+//   RAFT.DEFINE hear { kind name time shard present text } …            what another shard has; older than what is here, it is void
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { sharedDefinitionsLevel } from "../../base/version.ts";
+import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { isFounder } from "../../shard-state/union.ts";
+import type { Command, DataCommand } from "../command.ts";
+import { compiledLibrary } from "../scripting/programs.ts";
+import { shardEntryFacts } from "./facts.ts";
+
+/** A user or a library, or that there is none any more, as one shard tells another. */
+interface ToldDefinition extends Edition {
+  readonly kind: SharedKind;
+  readonly name: string;
+  /** Null for what is gone. */
+  readonly text: string | null;
+}
+
+const wordsEach = 6;
+
+export const defineCommand: DataCommand = {
+  ...shardEntryFacts,
+  name: "raft.define",
+  summary: "Takes over users and functions from another shard.",
+  complexity: "O(N) where N is the number of them.",
+  arity: -2,
+  level: sharedDefinitionsLevel,
+  arguments: [
+    { name: "word", type: "string" },
+    { name: "argument", type: "string", optional: true, multiple: true },
+  ],
+  run({ keyspace, reply }, [, word, ...rest]) {
+    if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (word === "begin") keyspace.editions ??= firstEditions(keyspace);
+    else {
+      const told = word === "hear" ? toldIn(rest) : null;
+      const { editions } = keyspace;
+      if (told === null) return reply.error(errors.syntax);
+      if (editions === null) return reply.error(shardErrors.notListening);
+      if (told.some((each) => isUnreadable(each, keyspace.level)))
+        return reply.error(shardErrors.libraryTooNew);
+      for (const definition of told) hear(keyspace, editions, definition);
+    }
+    reply.ok();
+  },
+};
+
+/** What was there before counts as old, but where the union began: a cluster that joins takes over what has the same name there. */
+function firstEditions({ clockMs, definitions, shard }: Keyspace): Editions {
+  const editions = new Editions();
+  if (shard === null) return editions;
+  const atMs = isFounder(shard) ? clockMs : 1;
+  for (const kind of sharedKinds)
+    for (const [name] of definitions.entries(kind)) editions.take(kind, name, { atMs, shardId: shard.id });
+  return editions;
+}
+
+function hear({ definitions }: Keyspace, editions: Editions, told: ToldDefinition): void {
+  const { kind, name, text } = told;
+  if (!editions.isNewer(kind, name, told)) return;
+  if (text === null) definitions.delete(kind, name);
+  else definitions.set(kind, name, text);
+  editions.take(kind, name, told);
+}
+
+/** A library for a newer build than this one. */
+function isUnreadable({ kind, text }: ToldDefinition, level: number): boolean {
+  return kind === "library" && text !== null && typeof compiledLibrary(text, level) === "string";
+}
+
+/** The arguments behind `hear` for what has changed behind `revision`, as much as one entry takes; and how far that goes. */
+export function changesAfter(
+  { definitions, editions }: Pick<Keyspace, "definitions" | "editions">,
+  revision: number,
+): { readonly words: readonly string[]; readonly revision: number } {
+  const words: string[] = [];
+  let reached = revision;
+  let size = 0;
+  for (const edition of editions?.after(revision) ?? []) {
+    if (size >= entryBytes) break;
+    const { kind, name, atMs, shardId } = edition;
+    const text = definitions.get(kind, name);
+    words.push(kind, name, String(atMs), shardId, text === undefined ? "0" : "1", text ?? "");
+    reached = edition.revision;
+    size += name.length + (text?.length ?? 0);
+  }
+  return { words, revision: reached };
+}
+
+const entryBytes = 1024 * 1024;
+
+/** Whether the words of an entry tell anything new. */
+export function hasNewDefinitions({ editions }: Keyspace, [, , ...rest]: readonly string[]): boolean {
+  const told = toldIn(rest);
+  return (
+    editions === null ||
+    told === null ||
+    told.some((definition) => editions.isNewer(definition.kind, definition.name, definition))
+  );
+}
+
+/** Null when the words are others. */
+function toldIn(words: readonly string[]): readonly ToldDefinition[] | null {
+  const told: ToldDefinition[] = [];
+  for (let at = 0; at < words.length; at += wordsEach) {
+    const [kind = "", name = "", time = "", shardId = "", isPresent = "", text] = words.slice(
+      at,
+      at + wordsEach,
+    );
+    const atMs = parseSafeInteger(time);
+    if (!isShared(kind) || atMs === null || text === undefined) return null;
+    told.push({ kind, name, atMs, shardId, text: isPresent === "1" ? text : null });
+  }
+  return told;
+}
+
+export const definitionEntryCommands: readonly Command[] = [defineCommand];

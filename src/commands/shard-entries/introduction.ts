@@ -1,0 +1,133 @@
+// RAFT.INTRODUCE: how two clusters that are to become one get to know each other, before either is one of several shards.
+
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { formatNodes, parseNodes, type ShardNews, type ShardNode } from "../../shard-state/neighbour.ts";
+import { isAlone, noUnion } from "../../shard-state/union.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { LocalCommand } from "../command.ts";
+import type { ClusterPort } from "../context.ts";
+import { raftFacts } from "../raft/facts.ts";
+import { mayBeNode } from "../raft/known-nodes.ts";
+import { mayJoin, newsArgs, newsOf, shardCommand } from "./shard-entries.ts";
+import { unionCommand } from "./union-entries.ts";
+
+/** What a cluster says of itself to another one. */
+export interface Introduction {
+  /** Of the shards that it belongs to; "" while it is alone. */
+  readonly unionId: string;
+  /** It has no keys and would give up its slots, if it owns any. */
+  readonly isFree: boolean;
+  /** As `Shard.isNewcomer`. */
+  readonly isNewcomer: boolean;
+  readonly news: ShardNews;
+  /** No other shard depends on it: it would become part of another union with its slots. Not said by builds of level 7. */
+  readonly isAlone: boolean;
+  /** Of the shard that has founded its union; none while it is about to enter one. */
+  readonly founder: readonly ShardNode[];
+}
+
+/** Words that one cluster may ask of another, each with the command of the entry that it becomes there. */
+const entryOf: Readonly<Record<string, string>> = {
+  found: shardCommand.name,
+  join: shardCommand.name,
+  pledge: unionCommand.name,
+  grant: unionCommand.name,
+  enter: unionCommand.name,
+  withdraw: unionCommand.name,
+};
+
+/**
+ * The entry for the log of shard `shardId` that a call stands for; null when it stands for none, or is meant for another one that was at the
+ * same address: those of RAFT.UNION name the shard that they are for.
+ */
+export function introductionEntry(
+  shardId: string,
+  [word = "", ...rest]: readonly string[],
+): readonly string[] | null {
+  const name = Object.hasOwn(entryOf, word) ? entryOf[word] : undefined;
+  if (name === unionCommand.name) return rest[0] === shardId ? [name, word, ...rest] : null;
+  return name === undefined ? null : [name, word, shardId, ...rest];
+}
+
+/**
+ * `RAFT.INTRODUCE`, answered with an introduction; `RAFT.INTRODUCE word argument …` has it act on one. `RAFT.INTRODUCE begin` has a
+ * node without cluster found one that has no slots.
+ */
+const introduce: LocalCommand = {
+  ...raftFacts,
+  name: "raft.introduce",
+  summary: "Tells another cluster what this one is, or makes both shards of one.",
+  internal: true,
+  arity: -1,
+  arguments: [
+    { name: "word", type: "string", optional: true },
+    { name: "argument", type: "string", optional: true, multiple: true },
+  ],
+  forward({ client, cluster, config }, [, ...call]) {
+    const args = introductionEntry(cluster.keyspace?.shard?.id ?? cluster.clusterId, call);
+    if (args === null || cluster.clusterId === "" || !mayBeNode(client, config)) return null;
+    return { args, answer: (context, encoded) => context.client.pass(encoded) };
+  },
+  run({ reply, client, cluster, config }, args) {
+    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    // Its clients would not understand where keys are.
+    if (!config.get("cluster-enabled")) return reply.error(errors.clusterDisabled);
+    const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
+    if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
+      const founded = cluster.init(undefined, []);
+      return "error" in founded ? reply.error(founded.error) : reply.ok();
+    }
+    const own = introductionOf(cluster);
+    if (own === null) return reply.error(cluster.stateError() ?? errors.noCluster);
+    if (own.unionId === noUnion) return reply.error(shardErrors.hasLeft);
+    if (args.length > 1) return reply.error(shardErrors.otherShard);
+    const texts = [
+      own.unionId,
+      own.isFree ? "1" : "0",
+      ...newsArgs(own.news),
+      own.isAlone ? "1" : "0",
+      formatNodes(own.founder),
+      own.isNewcomer ? "1" : "0",
+    ];
+    reply.array(texts.length);
+    for (const text of texts) reply.bulk(text);
+  },
+};
+
+/** What this node knows of its cluster; null when it belongs to none, or has yet to get its data. */
+export function introductionOf({ keyspace, isLoading, shardNews }: ClusterPort): Introduction | null {
+  if (keyspace === null || isLoading || shardNews === null) return null;
+  const { shard } = keyspace;
+  const unionId = shard?.unionId ?? "";
+  // With the founder the last slots that were nobody's are gone: anybody can say so.
+  const isUpToThis = unionId === "" || unionId === shard?.id || shard?.departed.has(unionId) === true;
+  const founder = isUpToThis ? shardNews : shard?.neighbours.get(unionId);
+  return {
+    unionId,
+    isFree: mayJoin(keyspace, ""),
+    isNewcomer: shard?.isNewcomer === true,
+    news: shardNews,
+    isAlone: shard === null || isAlone(shard),
+    founder: founder?.nodes ?? [],
+  };
+}
+
+/** The introduction that another cluster has answered with; null for anything else. */
+export function introductionIn(answer: ReplyValue | null): Introduction | null {
+  if (answer?.kind !== "array") return null;
+  const [unionId = "", isFree, ...rest] = answer.items.map((item) => (item.kind === "bulk" ? item.text : ""));
+  const news = newsOf(rest);
+  if (news === null) return null;
+  const [, , , , alone, founder = "", newcomer] = rest;
+  return {
+    unionId,
+    isFree: isFree === "1",
+    isNewcomer: newcomer === "1",
+    news,
+    isAlone: alone === undefined ? unionId === "" : alone === "1",
+    founder: alone === undefined ? news.nodes : (parseNodes(founder) ?? []),
+  };
+}
+
+export const introductionCommands: readonly LocalCommand[] = [introduce];

@@ -1,0 +1,124 @@
+// Whether a shard answers a call, by the slots of its keys: from the second shard on a call has the keys of one slot, as in Redis Cluster.
+// Asked when a command is applied and when a read is answered, so the answer is that of a place in the log.
+
+import { keySlot } from "../../base/key-slot.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { errorFor } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { addressFor, announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
+import { addressParts } from "../../shard-state/neighbour.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import type { DataCommand } from "../command.ts";
+import { keysOf } from "../keys-of.ts";
+import { evictCommand } from "../server/eviction.ts";
+import type { CommandTable } from "../table.ts";
+import { transactionOf } from "../transactions/execute.ts";
+import { callGivenBack, giveBackCommand } from "../waiting/give-back.ts";
+
+/** The slot of all keys of a call; `none` without keys, `several` when they are in more than one. */
+export type CallSlot = number | "none" | "several";
+
+/** A command with its arguments. */
+export interface SlottedCall {
+  readonly command: DataCommand;
+  readonly args: readonly string[];
+  /** As it was found last; null for one that will be asked again. */
+  slot?: CallSlot | null;
+}
+
+/** The slot of a call's keys, those of a transaction's commands and of what it watches included. */
+export function slotOfCall(commands: CommandTable, call: SlottedCall): CallSlot {
+  if (call.slot != null) return call.slot;
+  const slot = findSlot(commands, call);
+  if (call.slot === null) call.slot = slot;
+  return slot;
+}
+
+function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallSlot {
+  // Most commands have no keys but those that they name.
+  if (command.internal !== true && command.group !== "pubsub" && command.routedBy === undefined) {
+    const places = keysOf(command, args);
+    let slot: CallSlot = "none";
+    for (let i = 0; i < places.length; i++) {
+      const next = keySlot(args[places[i] as number] ?? "");
+      if (slot !== "none" && slot !== next) return "several";
+      slot = next;
+    }
+    return slot;
+  }
+  const [slot = "none", ...others] = new Set(Array.from(keysTouched(commands, command, args), keySlot));
+  return others.length > 0 ? "several" : slot;
+}
+
+/** Whether a call that a cluster of one shard has carried out would be refused by one of several, wherever its keys are. */
+export function needsOneShard(commands: CommandTable, call: SlottedCall): boolean {
+  const { command, args } = call;
+  return (
+    command.isForOneShard === true ||
+    command.needsOneShard?.(args) === true ||
+    slotOfCall(commands, call) === "several"
+  );
+}
+
+/** The state that tells who owns a slot, and where clients reach it. */
+export type SlotOwners = Pick<Keyspace, "settings" | "shard">;
+
+/** How a client is told of other nodes. */
+export interface Sight extends ClientLink {
+  /** It is to go to the host that it knows. */
+  readonly hidesHost?: boolean;
+}
+
+/** The error reply to a call with keys of `slot` that this shard does not answer as things are; null when it does. */
+export function refusalByShard(keyspace: SlotOwners, slot: CallSlot, sight: Sight): string | null {
+  const { shard } = keyspace;
+  if (shard === null || slot === "none") return null;
+  if (slot === "several") return shardErrors.crossSlot;
+  const standing = shard.standingOf(slot);
+  if (standing === "served") return null;
+  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, sight);
+}
+
+/** Sends a client to the owner of a slot that is another shard's. */
+export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sight: Sight): string {
+  const node = shard?.nodeFor(slot);
+  if (shard === null || node === undefined) return shardErrors.slotNotServed;
+  const announced = announcedIn(settings, shard.table.ownerOf(slot), node.id);
+  const { host, port } = addressFor(
+    sight,
+    { ...addressParts(node.address), tlsPort: node.tlsPort },
+    announced,
+  );
+  return errorFor.moved(slot, sight.hidesHost === true ? "" : host, port);
+}
+
+/** Whether a command within another names a key that is not for this shard to touch. */
+export function touchesForeignKeys(shard: Shard, command: DataCommand, args: readonly string[]): boolean {
+  for (const at of keysOf(command, args))
+    if (shard.standingOf(keySlot(args[at] ?? "")) !== "served") return true;
+  return false;
+}
+
+function* keysTouched(
+  commands: CommandTable,
+  command: DataCommand,
+  args: readonly string[],
+): Generator<string, void, undefined> {
+  // What makes room names keys of any slots, and does no harm to those that leave.
+  if (command === evictCommand) return;
+  for (const at of keysOf(command, args)) yield args[at] ?? "";
+  // Shard channels are where a key of their name would be.
+  if (command.group === "pubsub" && command.keySpecs.length > 0) yield args[1] ?? "";
+  const routing = command.routedBy?.(args);
+  if (routing !== undefined) yield routing;
+  if (command.internal !== true) return;
+  const transaction = command.runsOthers === true ? transactionOf(args) : null;
+  for (const { key } of transaction?.watched ?? []) yield key;
+  const calls = transaction?.calls.map((call) => call.args) ?? [];
+  if (command === giveBackCommand) calls.push(callGivenBack(args));
+  for (const call of calls) {
+    const found = call.length > 0 ? commands.lookup(call) : null;
+    if (found?.kind === "command" && found.command.scope === "data")
+      yield* keysTouched(commands, found.command, call);
+  }
+}

@@ -1,0 +1,97 @@
+// RAFT.RELAY: how another shard has an entry written into the log of this one. Any node of the shard takes it, its leader writes it.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { databaseCount } from "../../keyspace/keyspace.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { isPledged } from "../../shard-state/union.ts";
+import type { Forwarded, LocalCommand } from "../command.ts";
+import { raftFacts } from "../raft/facts.ts";
+import { mayBeNode } from "../raft/known-nodes.ts";
+import { defineCommand, hasNewDefinitions } from "./definition-entries.ts";
+import { isTargetWord, moveCommand } from "./move-entries.ts";
+import { giveBackCommand } from "../waiting/give-back.ts";
+import { newsOf, shardCommand } from "./shard-entries.ts";
+import { spreadCommand } from "./spreading.ts";
+import { unionCommand } from "./union-entries.ts";
+import { isAnnouncement } from "../../shard-state/client-address.ts";
+import { settingsCommand } from "../server/settings.ts";
+
+/** `RAFT.RELAY shard [database] command argument …` */
+const relay: LocalCommand = {
+  ...raftFacts,
+  name: "raft.relay",
+  summary: "Has a shard note what another one tells it.",
+  internal: true,
+  arity: -4,
+  arguments: [
+    { name: "shard-id", type: "string" },
+    { name: "database", type: "integer", optional: true },
+    { name: "command", type: "string" },
+    { name: "argument", type: "string", multiple: true },
+  ],
+  forward({ client, cluster, config }, [, id, ...words]) {
+    const { call, dbIndex } = callIn(words);
+    const { keyspace } = cluster;
+    const shard = keyspace?.shard ?? null;
+    if (keyspace === null || shard === null || shard.id !== id) return null;
+    if (!mayBeNode(client, config) || !isForOthers(call)) return null;
+    // What is known would only fill the log.
+    if (call[0] === unionCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? "")) return null;
+    if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
+    if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
+    if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
+    const news = newsOf(call.slice(2));
+    if (news === null || !isOfUnion(shard, call) || !shard.isNews(news)) return null;
+    return { args: call.slice(0, unionAt), answer: passOn };
+  },
+  run({ reply, cluster, client, config }, [, id, ...words]) {
+    const { call } = callIn(words);
+    const shard = cluster.keyspace?.shard ?? null;
+    if (!mayBeNode(client, config)) reply.error(errors.linkNotEncrypted);
+    else if (shard?.id !== id) reply.error(shardErrors.otherShard);
+    else if (call[0] === shardCommand.name && !isOfUnion(shard, call)) reply.error(shardErrors.otherUnion);
+    else if (isForOthers(call)) reply.ok();
+    else reply.error(errors.syntax);
+  },
+};
+
+function callIn(words: readonly string[]): {
+  readonly call: readonly string[];
+  readonly dbIndex: number;
+} {
+  const dbIndex = parseSafeInteger(words[0] ?? "") ?? -1;
+  return dbIndex >= 0 && dbIndex < databaseCount
+    ? { call: words.slice(1), dbIndex }
+    : { call: words, dbIndex: 0 };
+}
+
+/** Whether another shard may ask for that. */
+function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
+  if (name === settingsCommand.name)
+    return word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text));
+  // Whoever is asked to move a slot of another shard has that begin, or give up.
+  if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
+  // What was taken here before the slot went.
+  if (name === spreadCommand.name || name === giveBackCommand.name) return true;
+  if (name === unionCommand.name) return word === "part" || word === "leave";
+  return (name === shardCommand.name || name === defineCommand.name) && word === "hear";
+}
+
+/** Whether `settings` have all these names and texts. */
+function isSet(settings: ReadonlyMap<string, string>, pairs: readonly string[]): boolean {
+  return pairs.every((name, at) => at % 2 === 1 || settings.get(name) === pairs[at + 1]);
+}
+
+/** Where news have the union of whoever tells them, behind all else; builds of level 7 do not say it. */
+const unionAt = 6;
+
+/** Whether news come from the union to which this shard belongs for certain. */
+function isOfUnion(shard: Shard | null, call: readonly string[]): boolean {
+  return shard !== null && !isPledged(shard) && (call[unionAt] ?? shard.unionId) === shard.unionId;
+}
+
+const passOn: Forwarded["answer"] = (context, encoded) => context.client.pass(encoded);
+
+export const relayCommands: readonly LocalCommand[] = [relay];

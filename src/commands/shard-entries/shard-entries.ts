@@ -1,0 +1,93 @@
+// The entries by which a cluster becomes one of several shards, and by which shards hear of each other.
+//
+//   RAFT.SHARD found id [news]             this cluster is the first shard of a union, and owns all slots
+//   RAFT.SHARD join id union [news]        it is a further one, and owns none: only a cluster without keys can be that
+//   RAFT.SHARD hear news                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
+
+import { keySlot } from "../../base/key-slot.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { formatNodes, parseNodes, type ShardNews } from "../../shard-state/neighbour.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
+import { mayLeave, noUnion } from "../../shard-state/union.ts";
+import type { Command, DataCommand } from "../command.ts";
+import { shardEntryFacts } from "./facts.ts";
+
+export const shardCommand: DataCommand = {
+  ...shardEntryFacts,
+  name: "raft.shard",
+  summary: "Makes this cluster one of several shards, or tells it of another.",
+  complexity: "O(N) where N is the number of slots.",
+  run({ keyspace, reply }, args) {
+    const [, word = "", id = "", unionId = ""] = args;
+    const told = args.slice({ found: 3, join: 4, hear: 2 }[word] ?? args.length);
+    const news = told.length === 0 ? null : newsOf(told);
+    if (news === null && (told.length > 0 || word === "hear")) return reply.error(errors.syntax);
+    const isGossip = word === "hear" && keyspace.shard !== null;
+    if (keyspace.following !== null && !isGossip) return reply.error(errors.following);
+    if (word === "found") keyspace.shard ??= Shard.first(id);
+    else if (word === "join") {
+      if (!mayJoin(keyspace, unionId)) return reply.error(shardErrors.shardNotEmpty);
+      if (keyspace.shard?.unionId !== unionId) keyspace.shard = new Shard(id, unionId);
+    } else if (word !== "hear") return reply.error(errors.syntax);
+    if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (news !== null) keyspace.shard.hear(news);
+    reply.ok();
+  },
+};
+
+/** Whether the cluster can be a shard of that union, or is one: it must have nothing that it would have to give up. */
+export function mayJoin({ shard, databases }: Keyspace, unionId: string): boolean {
+  if (shard?.unionId === unionId) return true;
+  const isFree = shard === null || (mayLeave(shard) && shard.unionId !== noUnion);
+  return isFree && databases.every(({ size }) => size === 0);
+}
+
+/** Makes of the data of one shard those of a cluster by itself, which owns all slots. For a copy: the shard goes on beside it. */
+export function leaveOthers(keyspace: Keyspace): void {
+  const { shard } = keyspace;
+  if (shard === null) return;
+  keepSlots(keyspace, shard);
+  keyspace.shard = null;
+}
+
+/** Makes of the data those of `shard`: what is not in its slots goes. */
+export function keepSlots(keyspace: Keyspace, shard: Shard): void {
+  keyspace.shard = null;
+  for (const database of keyspace.databases)
+    for (const { key } of [...database.storedEntries()])
+      if (!shard.table.isOwn(keySlot(key))) database.remove(key);
+  keyspace.shard = shard;
+}
+
+/** What a shard says of itself, as arguments. */
+export function newsArgs({ id, asOf, nodes, slots }: ShardNews): readonly string[] {
+  const runs = slots.map((run) => `${formatSlots([run])}:${run.epoch}`);
+  return [id, String(asOf), formatNodes(nodes), runs.join()];
+}
+
+/** The news that `newsArgs` has made these arguments of; null when they are others. */
+export function newsOf([
+  id = "",
+  asOfText = "",
+  nodesText = "",
+  runs = "",
+]: readonly string[]): ShardNews | null {
+  const nodes = parseNodes(nodesText);
+  const asOf = parseSafeInteger(asOfText);
+  if (id === "" || nodes === null || asOf === null) return null;
+  const slots = [];
+  for (const run of runs === "" ? [] : runs.split(",")) {
+    const [range = "", epochText = ""] = run.split(":");
+    const [slot] = parseSlots(range) ?? [];
+    const epoch = parseSafeInteger(epochText);
+    if (slot === undefined || epoch === null) return null;
+    slots.push({ ...slot, epoch });
+  }
+  return { id, asOf, nodes, slots };
+}
+
+export const shardEntryCommands: readonly Command[] = [shardCommand];

@@ -1,0 +1,131 @@
+// The entries by which slots that are nobody's get an owner, and clusters that own different slots become one (shard-state/union.ts).
+//
+//   RAFT.UNION claim id slots union              this shard takes slots that are nobody's; one that has not founded the union does after `grant`
+//   RAFT.UNION grant id slots news               the founder gives them to another shard, and hears from it
+//   RAFT.UNION pledge id union                   this cluster belongs to another union, if that has its slots for it; answers which they are
+//   RAFT.UNION enter id union slots news         it has, for exactly these slots
+//   RAFT.UNION withdraw id                       it has not, and never will
+//   RAFT.UNION leave id                          this shard, which owns nothing, belongs to no union any more: its nodes begin anew
+//   RAFT.UNION part id shard                     another one has left
+//
+// `id` is that of the cluster in whose log this is.
+
+import { vacantSlotsLevel } from "../../base/version.ts";
+import { errors } from "../../resp/errors.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, parseSlots, rangesOf } from "../../shard-state/slots.ts";
+import {
+  claim,
+  enter,
+  forget,
+  grant,
+  isFounder,
+  isPledged,
+  leave,
+  mayLeave,
+  pledge,
+  withdraw,
+} from "../../shard-state/union.ts";
+import type { Command, DataCommand } from "../command.ts";
+import { shardEntryFacts } from "./facts.ts";
+import { newsOf } from "./shard-entries.ts";
+
+export type UnionWord = "claim" | "grant" | "pledge" | "enter" | "withdraw" | "leave" | "part";
+
+/** Answers an entry, given what follows the cluster's id; false when it is none. */
+type UnionEntry = (shard: Shard, rest: readonly string[], reply: Reply) => boolean;
+
+const entries: Readonly<Record<UnionWord, UnionEntry>> = {
+  claim(shard, [text = "", unionId], reply) {
+    const slots = parseSlots(text);
+    if (slots === null) return false;
+    const busy = shard.unionId === unionId ? claim(shard, slots) : null;
+    // What another founder has granted says nothing here.
+    if (shard.unionId !== unionId) reply.error(shardErrors.otherUnion);
+    else if (busy === null) reply.ok();
+    else reply.error(shardErrors.slotBusy(busy));
+    return true;
+  },
+  grant(shard, [text = "", ...rest], reply) {
+    const slots = parseSlots(text);
+    const news = newsOf(rest);
+    if (slots === null || news === null) return false;
+    if (!isFounder(shard)) {
+      reply.error(isPledged(shard) ? shardErrors.unionInTheMaking : shardErrors.notTheFounder);
+      return true;
+    }
+    const busy = grant(shard, news.id, slots);
+    if (busy !== null) reply.error(shardErrors.slotBusy(busy));
+    else {
+      shard.hear({ ...news, slots: [] });
+      reply.ok();
+    }
+    return true;
+  },
+  pledge(shard, [unionId = ""], reply) {
+    if (unionId === "") return false;
+    if (pledge(shard, unionId)) reply.bulk(ownSlots(shard));
+    // It was by itself a moment ago, or would not have been asked: whoever asks looks again.
+    else reply.error(shardErrors.unionInTheMaking);
+    return true;
+  },
+  enter(shard, [unionId, slots, ...rest], reply) {
+    const news = newsOf(rest);
+    if (news === null) return false;
+    // What was granted to an earlier pledge says nothing of slots that have come since.
+    if (shard.unionId === unionId && ownSlots(shard) === slots) {
+      enter(shard, news);
+      reply.ok();
+    } else reply.error(shardErrors.otherShard);
+    return true;
+  },
+  withdraw(shard, _rest, reply) {
+    withdraw(shard);
+    reply.ok();
+    return true;
+  },
+  leave(shard, _rest, reply) {
+    if (!mayLeave(shard)) reply.error(shardErrors.shardNeeded);
+    else {
+      leave(shard);
+      reply.ok();
+    }
+    return true;
+  },
+  part(shard, [departed = ""], reply) {
+    if (departed === "" || departed === shard.id) return false;
+    if (forget(shard, departed)) reply.ok();
+    else reply.error(shardErrors.shardHasSlots);
+    return true;
+  },
+};
+
+function ownSlots({ id, table }: Shard): string {
+  return formatSlots(rangesOf((slot) => table.ownerOf(slot) === id));
+}
+
+export const unionCommand: DataCommand = {
+  ...shardEntryFacts,
+  name: "raft.union",
+  summary: "Gives slots that are nobody's an owner, or makes clusters with different slots one.",
+  complexity: "O(N) where N is the number of slots.",
+  level: vacantSlotsLevel,
+  run({ keyspace, reply }, [, word = "", id = "", ...rest]) {
+    if (!isUnionWord(word)) return reply.error(errors.syntax);
+    if (keyspace.following !== null) return reply.error(errors.following);
+    const shard = keyspace.shard ?? Shard.first(id);
+    const { unionId } = shard;
+    if (!entries[word](shard, rest, reply)) return reply.error(errors.syntax);
+    if (shard.unionId !== unionId) keyspace.editions = null;
+    // A cluster by itself remains one when this has changed nothing.
+    if (isPledged(shard)) keyspace.shard = shard;
+  },
+};
+
+export function isUnionWord(word: string): word is UnionWord {
+  return Object.hasOwn(entries, word);
+}
+
+export const unionEntryCommands: readonly Command[] = [unionCommand];

@@ -1,0 +1,133 @@
+// Tells the other shards of users and function libraries that have changed, while this node leads, until they have them. Who has heard of a
+// change tells it as well: so all come to the same, though the shard where it was made may be gone.
+
+import { sharedDefinitionsLevel } from "../../base/version.ts";
+import { changesAfter, defineCommand } from "../../commands/shard-entries/definition-entries.ts";
+import { errors } from "../../resp/errors.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts";
+import { callNeighbour } from "./neighbour-calls.ts";
+
+export interface DefinitionNewsOptions extends Pick<
+  ClusterMemberOptions,
+  "clock" | "commands" | "config" | "logger" | "network"
+> {
+  readonly member: LeadingMember & Pick<ClusterMember, "level" | "raft" | "replica">;
+  /** A shard knows more than before. */
+  readonly told: () => void;
+}
+
+/** What another shard has been told in this term. */
+interface Told {
+  /** It knows all changes up to this one, by the count of this node. */
+  revision: number;
+  isBusy: boolean;
+  /** Its build knew nothing of this when it was asked last. */
+  isOlder: boolean;
+  /** Since when it lacks something; on the monotonic clock. */
+  behindMs: number;
+  hasWarned: boolean;
+}
+
+const retryMs = 500;
+/** Before a shard of an older build is asked again. */
+const olderRetryMs = 10_000;
+/** After so long somebody should know that a shard goes by old users. */
+const warningMs = 10_000;
+
+export class DefinitionNews {
+  readonly #options: DefinitionNewsOptions;
+  readonly #told = new Map<ShardId, Told>();
+  #term = 0;
+  #isBeginning = false;
+
+  constructor(options: DefinitionNewsOptions) {
+    this.#options = options;
+  }
+
+  /** To be called when entries have been applied, and now and then. Costs next to nothing while all have everything. */
+  look(): void {
+    const { member } = this.#options;
+    const { shard, editions } = member.replica.stateMachine.keyspace;
+    if (shard === null || member.level < sharedDefinitionsLevel) return;
+    if (member.disposition !== "serve" || member.raft.currentTerm !== this.#term) this.#told.clear();
+    this.#term = member.raft.currentTerm;
+    if (member.disposition !== "serve") return;
+    if (editions === null) return this.#begin();
+    for (const id of shard.neighbours.keys()) {
+      const told = this.#toldTo(id);
+      if (told.revision !== editions.revision && !told.isBusy) this.#tell(id, told);
+    }
+  }
+
+  /** Whether a shard that is to get its first slots knows the users and functions for them. */
+  isInformed(id: ShardId): boolean {
+    const { member } = this.#options;
+    const { editions } = member.replica.stateMachine.keyspace;
+    if (member.level < sharedDefinitionsLevel) return true;
+    const told = this.#told.get(id);
+    return told !== undefined && (told.isOlder || told.revision === editions?.revision);
+  }
+
+  /** How many shards have yet to get something; null on a node that does not tell them. */
+  get outdatedCount(): number | null {
+    const { member } = this.#options;
+    const { shard, editions } = member.replica.stateMachine.keyspace;
+    if (shard === null || editions === null || member.disposition !== "serve") return null;
+    return [...shard.neighbours.keys()].filter((id) => this.#toldTo(id).revision !== editions.revision)
+      .length;
+  }
+
+  #toldTo(id: ShardId): Told {
+    let told = this.#told.get(id);
+    if (told === undefined) {
+      const behindMs = this.#options.clock.monotonicMs();
+      told = { revision: 0, isBusy: false, isOlder: false, behindMs, hasWarned: false };
+      this.#told.set(id, told);
+    }
+    return told;
+  }
+
+  /** From the first entry on all nodes of the shard note the same. */
+  #begin(): void {
+    if (this.#isBeginning) return;
+    const { clock, commands, member } = this.#options;
+    this.#isBeginning = true;
+    askAs(ownClientOf(member), commands, { args: [defineCommand.name, "begin"], dbIndex: 0 }, () => {
+      clock.after(retryMs, () => (this.#isBeginning = false));
+      clock.endOfTurn(() => this.look());
+    });
+  }
+
+  #tell(id: ShardId, told: Told): void {
+    const { clock, member } = this.#options;
+    const { keyspace } = member.replica.stateMachine;
+    const { words, revision } = changesAfter(keyspace, told.revision);
+    const nodes = keyspace.shard?.neighbours.get(id)?.nodes ?? [];
+    const args = [defineCommand.name, "hear", ...words];
+    told.isBusy = true;
+    let isOlder = false;
+    const refused = (text: string): void => void (isOlder ||= text === errors.syntax);
+    callNeighbour(this.#options, { shard: id, nodes, args, refused }, (answer) => {
+      told.isOlder = isOlder && answer === null;
+      if (answer !== null) Object.assign(told, { revision, behindMs: clock.monotonicMs(), hasWarned: false });
+      else this.#warn(id, told);
+      if (answer !== null || isOlder) this.#options.told();
+      const pauseMs = told.isOlder ? olderRetryMs : retryMs;
+      clock.after(answer === null ? pauseMs : 0, () => {
+        told.isBusy = false;
+        this.look();
+      });
+    });
+  }
+
+  #warn(id: ShardId, told: Told): void {
+    const { clock, logger } = this.#options;
+    if (told.hasWarned || clock.monotonicMs() - told.behindMs < warningMs) return;
+    told.hasWarned = true;
+    const reason = told.isOlder ? "its vlot is older" : "nobody there takes them";
+    logger.warning(`Shard ${id} goes on with old users and functions: ${reason}`);
+  }
+}

@@ -1,0 +1,39 @@
+// What a node says at once to a command for another shard, by the slots that it knows of. That spares the log; whether a command is
+// answered here is decided where it is applied.
+
+import {
+  redirectionTo,
+  slotOfCall,
+  type SlotOwners,
+  type SlottedCall,
+} from "../../commands/shard-entries/ownership.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import type { Config } from "../../config/config.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
+
+/** Of the node. */
+export interface DoorOptions {
+  readonly commands: CommandTable;
+  readonly config: Config;
+}
+
+/** The error reply to a call with keys of another shard's slot, or of several slots; null for any other. */
+export function refusalAtDoor(
+  keyspace: SlotOwners,
+  call: SlottedCall,
+  { commands, config }: DoorOptions,
+  link: ClientLink,
+): string | null {
+  const { shard } = keyspace;
+  if (shard === null) return null;
+  const slot = slotOfCall(commands, call);
+  if (slot === "several") return shardErrors.crossSlot;
+  if (slot === "none" || shard.standingOf(slot) !== "elsewhere") return null;
+  const hidesHost = config.get("cluster-preferred-endpoint-type") === "unknown-endpoint";
+  return redirectionTo(keyspace, slot, {
+    isEncrypted: link.isEncrypted === true,
+    ipVersion: link.ipVersion,
+    hidesHost,
+  });
+}

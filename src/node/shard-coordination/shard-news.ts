@@ -1,0 +1,151 @@
+// Tells the other shards where this one is and which slots it owns, and what it has heard of the rest, whenever that changes and this
+// node leads. They send clients by it, and moves. Who has not heard sends a client to an old owner, which sends it on.
+
+import { settingsArgs } from "../../commands/server/settings.ts";
+import { newsArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
+import { unionCommand } from "../../commands/shard-entries/union-entries.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { announcementPrefix } from "../../shard-state/client-address.ts";
+import type { ShardNews } from "../../shard-state/neighbour.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { noUnion } from "../../shard-state/union.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import { callNeighbour, type NeighbourCallOptions } from "./neighbour-calls.ts";
+
+/** The member that tells. */
+export type DescribedMember = Pick<ClusterMember, "id" | "lastLeaderId" | "members" | "raft" | "tlsPortOf">;
+
+export interface ShardNewsOptions extends NeighbourCallOptions {
+  readonly member: DescribedMember & Pick<ClusterMember, "disposition" | "replica">;
+}
+
+/** Whoever has yet to enter the union, or to get up again, is told later: soon at first. */
+const retryMsMin = 20;
+const retryMsMax = 500;
+
+/** Something that another shard is to write into its log. */
+interface Word {
+  readonly about: ShardId;
+  /** All but its age, which moves with every entry. */
+  readonly content: string;
+  readonly args: readonly string[];
+}
+
+/** What another shard has been told. */
+interface Told {
+  /** The whole up to which it knows everything; "" while it does not. */
+  state: string;
+  /** The content of the last word about each shard. */
+  readonly news: Map<ShardId, string>;
+  isBusy: boolean;
+  retryMs: number;
+}
+
+/** Keeps the other shards informed, as long as this node leads. */
+export class ShardNewsTeller {
+  readonly #options: ShardNewsOptions;
+  /** Of this term alone, as another leader may have told them something since. */
+  readonly #told = new Map<ShardId, Told>();
+  #term = 0;
+
+  constructor(options: ShardNewsOptions) {
+    this.#options = options;
+  }
+
+  /** To be called when entries have been applied, and now and then. */
+  look(): void {
+    const { member } = this.#options;
+    const { shard } = member.replica.stateMachine.keyspace;
+    if (shard === null || shard.neighbours.size === 0 || shard.unionId === noUnion) return;
+    const { currentTerm, membershipIndex } = member.raft;
+    if (member.disposition !== "serve" || currentTerm !== this.#term) this.#told.clear();
+    this.#term = currentTerm;
+    if (member.disposition !== "serve") return;
+    const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
+    const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
+    const state = `${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
+    for (const id of shard.neighbours.keys()) {
+      const told = this.#told.get(id) ?? { state: "", news: new Map(), isBusy: false, retryMs: retryMsMin };
+      this.#told.set(id, told);
+      if (told.state === state || told.isBusy) continue;
+      told.isBusy = true;
+      const news = [newsOfMember(shard, member), ...newsOfOthers(shard, id)].map((one) => wordOf(shard, one));
+      for (const departed of shard.departed)
+        news.push({ about: departed, content: "", args: [unionCommand.name, "part", id, departed] });
+      // Last, as a shard of an older build refuses it.
+      if (announced.length > 0)
+        news.push({
+          about: announcementPrefix(shard.id),
+          content: announced.join(" "),
+          args: settingsArgs(announced),
+        });
+      const unheard = news.filter(({ about, content }) => told.news.get(about) !== content);
+      this.#tell(id, told, unheard, (isTold) => {
+        told.state = isTold ? state : "";
+        told.retryMs = isTold ? retryMsMin : Math.min(2 * told.retryMs, retryMsMax);
+        this.#options.clock.after(isTold ? 0 : told.retryMs, () => {
+          told.isBusy = false;
+          this.look();
+        });
+      });
+    }
+  }
+
+  /** One after the other. */
+  #tell(id: ShardId, told: Told, [first, ...rest]: readonly Word[], done: (isTold: boolean) => void): void {
+    const { shard } = this.#options.member.replica.stateMachine.keyspace;
+    if (first === undefined) return done(true);
+    const call = { shard: id, nodes: shard?.neighbours.get(id)?.nodes ?? [], args: first.args };
+    callNeighbour(this.#options, call, (answer) => {
+      if (answer === null) return done(false);
+      told.news.set(first.about, first.content);
+      this.#tell(id, told, rest, done);
+    });
+  }
+}
+
+/** Names and texts of the settings in which the shard's nodes announce addresses to clients. */
+function announcementsOf(id: ShardId, settings: ReadonlyMap<string, string>): readonly string[] {
+  if (settings.size === 0) return [];
+  const prefix = announcementPrefix(id);
+  return [...settings].filter(([name]) => name.startsWith(prefix)).flat();
+}
+
+function wordOf({ unionId }: Shard, news: ShardNews): Word {
+  return {
+    about: news.id,
+    content: newsArgs({ ...news, asOf: 0 }).join(" "),
+    args: [shardCommand.name, "hear", ...newsArgs(news), unionId],
+  };
+}
+
+/** What a member knows of its own shard. */
+export function newsOfMember(shard: Shard, member: DescribedMember): ShardNews {
+  const { members, lastLeaderId, raft } = member;
+  const leaderFirst = [...members].sort(
+    (a, b) => Number(b.id === lastLeaderId) - Number(a.id === lastLeaderId),
+  );
+  return {
+    id: shard.id,
+    asOf: raft.commitIndex,
+    nodes: leaderFirst.map(({ id, host, port }) => ({
+      id,
+      address: formatAddress({ host, port }),
+      tlsPort: member.tlsPortOf(id),
+    })),
+    slots: slotsOwnedBy(shard, shard.id),
+  };
+}
+
+/** What a shard has heard of those other than `id`. */
+function newsOfOthers(shard: Shard, id: ShardId): readonly ShardNews[] {
+  const news: ShardNews[] = [];
+  for (const [other, { asOf, nodes }] of shard.neighbours)
+    if (other !== id) news.push({ id: other, asOf, nodes, slots: slotsOwnedBy(shard, other) });
+  return news;
+}
+
+function slotsOwnedBy({ table }: Shard, id: ShardId): ShardNews["slots"] {
+  return table.runs().filter(({ owner }) => owner === id);
+}

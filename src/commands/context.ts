@@ -11,7 +11,7 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Caller, Claim, Wait } from "../keyspace/waiters.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Announced, ClientLink } from "../shard-state/client-address.ts";
-import type { ShardNews } from "../shard-state/neighbour.ts";
+import type { ShardGossip } from "../shard-state/neighbour.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { DeniedCall } from "./call-report.ts";
@@ -504,7 +504,7 @@ export interface ClusterPort {
     done: (answer: ReplyValue | null) => void,
   ): void;
   /** What this cluster would tell others of itself, as one of several shards or to become one; null before INIT and JOIN. */
-  readonly shardNews: ShardNews | null;
+  readonly shardGossip: ShardGossip | null;
   /** Sends the leader an administrative command as this node; `done` gets its error, or null when it has answered otherwise. */
   askLeader(args: readonly string[], done: (error: string | null) => void): void;
   /** What this node has applied, to look at for diagnosis; null before INIT and JOIN. */

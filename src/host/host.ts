@@ -105,12 +105,12 @@ export class Host {
     const state = describe(running, waiting);
     this.#timer?.cancel();
     if (supervisor === "systemd" && (becomesReady || !this.#isReady || state !== this.#told)) {
-      const news = becomesReady
+      const fields = becomesReady
         ? ["READY=1"]
         : this.#isReady
           ? []
           : [`EXTEND_TIMEOUT_USEC=${patienceMs * 1000}`];
-      const isTaken = notify([...news, `STATUS=${state}`, ""].join("\n"));
+      const isTaken = notify([...fields, `STATUS=${state}`, ""].join("\n"));
       const isWaiting = isTaken && !this.#isReady && !becomesReady;
       if (!isTaken || isWaiting)
         this.#timer = clock.after(isTaken ? patienceMs / 2 : retryMs, () => this.#tell());

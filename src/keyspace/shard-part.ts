@@ -10,7 +10,7 @@ import { anyInteger, more } from "./collections/collection.ts";
 import type { Keyspace } from "./keyspace.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
-/** A shard that has left stands among the others, with news that nothing can be newer than. */
+/** A shard that has left stands among the others, with gossip that nothing can be newer than. */
 const departedAge = MAX_SAFE_INTEGER;
 const nowhere = "0/0/-:0";
 const departureStages: readonly DepartureStage[] = ["copying", "fenced", "released", "cancelled"];
@@ -121,7 +121,7 @@ export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<voi
   reader = yield* more(reader);
   for (let count = reader.integer("count of shards", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    const asOf = anyInteger(reader, "age of news");
+    const asOf = anyInteger(reader, "age of gossip");
     const id = reader.text();
     const nodes = reader.text();
     if (asOf === departedAge && nodes === nowhere) shard.departed.add(id);

@@ -20,7 +20,7 @@ import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
 import { addressFor, announcedIn, type ClientLink } from "../shard-state/client-address.ts";
-import type { ShardNews } from "../shard-state/neighbour.ts";
+import type { ShardGossip } from "../shard-state/neighbour.ts";
 import { Shard } from "../shard-state/shard.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
@@ -35,7 +35,7 @@ import type { ClusterNodeOptions } from "./node-options.ts";
 import { type CommandsElsewhere, sendElsewhere } from "./requests/commands-elsewhere.ts";
 import { askAs, writeAs } from "./requests/own-call.ts";
 import { executeOn } from "./own-data.ts";
-import { newsOfMember } from "./shard-coordination/shard-news.ts";
+import { gossipOfMember } from "./shard-coordination/shard-gossip.ts";
 import type { NeighbourProxy } from "./shard-coordination/neighbour-proxy.ts";
 import { pushDefinitions } from "./shard-coordination/definition-push.ts";
 import { refusalAtDoor } from "./shard-coordination/door.ts";
@@ -409,10 +409,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     askNode({ ...this.#options, address, args }, done);
   }
 
-  get shardNews(): ShardNews | null {
+  get shardGossip(): ShardGossip | null {
     const member = this.#member;
     if (member === null) return null;
-    return newsOfMember(this.keyspace?.shard ?? Shard.first(this.clusterId), member);
+    return gossipOfMember(this.keyspace?.shard ?? Shard.first(this.clusterId), member);
   }
 
   askLeader(args: readonly string[], done: Done): void {

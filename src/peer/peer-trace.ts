@@ -41,11 +41,11 @@ export class PeerTrace {
   }
 
   #tell(direction: "To" | "From", frame: FrameParts): void {
-    if (this.#isNews(frame))
+    if (this.#isNew(frame))
       this.#logger.debug(`${direction} node ${this.#peer}: ${describeFrame(frame, this.#requestTerm)}`);
   }
 
-  #isNews({ type, fields, body }: FrameParts): boolean {
+  #isNew({ type, fields, body }: FrameParts): boolean {
     if (type === frameType.alive) return false;
     if (type !== frameType.appendEntries && type !== frameType.appendEntriesResponse) return true;
     const bodyBytes = body.reduce((sum, { length }) => sum + length, 0);
@@ -58,10 +58,10 @@ export class PeerTrace {
 
   #isNewAnswer({ term, success, matchIndex, full }: AppendEntriesResponse): boolean {
     if (term !== this.#answerTerm) this.#matchIndex = 0;
-    const isNews = !success || matchIndex > this.#matchIndex || full !== this.#isFull;
+    const isNew = !success || matchIndex > this.#matchIndex || full !== this.#isFull;
     this.#answerTerm = term;
     this.#matchIndex = Math.max(this.#matchIndex, matchIndex);
     this.#isFull = full;
-    return isNews;
+    return isNew;
   }
 }

@@ -90,9 +90,9 @@ export class Supervision {
   /** Tells systemd what is new; false when that was not taken. */
   #tell(status: RaftStatus, serves: boolean): boolean {
     const state = describe(status);
-    const news = this.#isReady ? [] : serves ? ["READY=1"] : this.#extension();
-    if (news.length === 0 && state === this.#told) return true;
-    const isTaken = this.#options.notify([...news, `STATUS=${state}`, ""].join("\n"));
+    const fields = this.#isReady ? [] : serves ? ["READY=1"] : this.#extension();
+    if (fields.length === 0 && state === this.#told) return true;
+    const isTaken = this.#options.notify([...fields, `STATUS=${state}`, ""].join("\n"));
     if (isTaken) this.#told = state;
     return isTaken;
   }

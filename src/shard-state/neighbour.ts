@@ -21,7 +21,7 @@ export interface Neighbour {
 }
 
 /** What a shard tells the others of itself. */
-export interface ShardNews extends Neighbour {
+export interface ShardGossip extends Neighbour {
   readonly id: ShardId;
   /** Its own slots. */
   readonly slots: readonly (SlotRange & { readonly epoch: number })[];

@@ -8,7 +8,7 @@ import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
 import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
-import { formatNodes, type Neighbour, type ShardNews, type ShardNode } from "./neighbour.ts";
+import { formatNodes, type Neighbour, type ShardGossip, type ShardNode } from "./neighbour.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
 import { slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./union.ts";
@@ -37,7 +37,7 @@ export class Shard {
   pastSinceMs = 0;
   /** Time of the entry at hand. */
   nowMs = 0;
-  /** Moves with all news of other shards; of this node alone. */
+  /** Rises with each gossip message from other shards; local to this node. */
   revision = 0;
   /** Moves with all that happens to departures; of this node alone. */
   departuresRevision = 0;
@@ -255,7 +255,7 @@ export class Shard {
   // ── Other shards ────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Whether `hear` would change anything. */
-  isNews({ id, asOf, nodes, slots }: ShardNews): boolean {
+  isNew({ id, asOf, nodes, slots }: ShardGossip): boolean {
     const known = this.neighbours.get(id);
     if (id === this.id || this.departed.has(id) || (known !== undefined && asOf <= known.asOf)) return false;
     if (known === undefined || formatNodes(known.nodes) !== formatNodes(nodes)) return true;
@@ -263,15 +263,15 @@ export class Shard {
   }
 
   /** Notes what another shard says of itself. Nothing that is said changes which slots are this shard's own. */
-  hear(news: ShardNews): void {
+  hear(gossip: ShardGossip): void {
     // Who has yet to enter a union takes nobody's word but the founder's.
-    if (!isPledged(this)) this.meet(news);
+    if (!isPledged(this)) this.meet(gossip);
   }
 
   /** As `hear`, from whoever says that this shard belongs to the union. */
-  meet(news: ShardNews): void {
-    if (!this.isNews(news)) return;
-    const { id, asOf, nodes, slots } = news;
+  meet(gossip: ShardGossip): void {
+    if (!this.isNew(gossip)) return;
+    const { id, asOf, nodes, slots } = gossip;
     this.neighbours.set(id, { asOf, nodes });
     this.revision++;
     for (const { first, last, epoch } of slots)

@@ -13,7 +13,7 @@
 // and its nodes begin anew under other names.
 
 import { assert } from "../base/assert.ts";
-import type { ShardNews } from "./neighbour.ts";
+import type { ShardGossip } from "./neighbour.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { type SlotRange, slotsOf } from "./slots.ts";
@@ -84,9 +84,9 @@ export function pledge(shard: Shard, unionId: ShardId): boolean {
   return true;
 }
 
-/** The founder has granted the slots; `news` are those of any shard of the union. */
-export function enter(shard: Shard, news: ShardNews): void {
-  if (isPledged(shard)) shard.meet(news);
+/** The founder has granted the slots; `gossip` is that of any shard of the union. */
+export function enter(shard: Shard, gossip: ShardGossip): void {
+  if (isPledged(shard)) shard.meet(gossip);
 }
 
 /** The founder has refused, for good. */
@@ -106,7 +106,7 @@ export function leave(shard: Shard): void {
   shard.unionId = noUnion;
 }
 
-/** Another shard has left. False while it has slots as far as this one knows, or may get some from here: news of that are on their way. */
+/** Another shard has left. False while it has slots as far as this one knows, or may get some from here: gossip about that is on its way. */
 export function forget(shard: Shard, id: ShardId): boolean {
   // Whoever is about to enter a union knows nobody: that is how it is told from those who have.
   if (shard.departed.has(id) || isPledged(shard)) return true;

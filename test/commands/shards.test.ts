@@ -102,19 +102,19 @@ test("only a cluster without keys gives up its slots to join others", () => {
 test("words of unions that are not meant for what has become of a shard are void", () => {
   const harness = new CommandHarness();
   const run = (...args: string[]): string => harness.runArgs(["RAFT.UNION", ...args]);
-  const news = ["one", "1", "1/0/one:1", ""];
+  const gossip = ["one", "1", "1/0/one:1", ""];
   harness.keyspace.shard = Shard.founder("two", [{ first: 5, last: 5 }]);
   expect(run("claim", "two", "6", "one")).toContain("does not belong");
-  expect(run("grant", "two", "5", ...news)).toBe("(error) ERR Slot 5 is already busy");
+  expect(run("grant", "two", "5", ...gossip)).toBe("(error) ERR Slot 5 is already busy");
   expect(run("pledge", "two", "one")).toBe('"5"');
-  expect(run("grant", "two", "7", ...news)).toContain("TRYAGAIN");
+  expect(run("grant", "two", "7", ...gossip)).toContain("TRYAGAIN");
   // CLUSTER MEET goes on with that, as the other union may take it in the end.
   expect(run("pledge", "two", "three")).toContain("TRYAGAIN");
-  expect(run("enter", "two", "one", "5-6", ...news)).toContain("another shard");
+  expect(run("enter", "two", "one", "5-6", ...gossip)).toContain("another shard");
   expect(harness.keyspace.shard.neighbours.size).toBe(0);
-  expect(run("enter", "two", "one", "5", ...news)).toBe("OK");
+  expect(run("enter", "two", "one", "5", ...gossip)).toBe("OK");
   expect([...harness.keyspace.shard.neighbours.keys()]).toEqual(["one"]);
-  expect(run("grant", "two", "7", ...news)).toContain("part of another cluster");
+  expect(run("grant", "two", "7", ...gossip)).toContain("part of another cluster");
   expect(run("leave", "two")).toContain("owns slots");
   expect(run("part", "two", "one")).toBe("OK");
   expect(run("what", "two")).toContain("syntax");

@@ -21,7 +21,7 @@ function shardNamed(id: string, ...lines: readonly string[]): CommandHarness {
 }
 
 /** All that a shard would tell another one. */
-function newsOf({ keyspace }: CommandHarness): readonly string[] {
+function gossipOf({ keyspace }: CommandHarness): readonly string[] {
   return changesAfter(keyspace, 0).words;
 }
 
@@ -31,7 +31,7 @@ function hear(harness: CommandHarness, words: readonly string[]): void {
 
 function exchange(...shards: readonly CommandHarness[]): void {
   for (let round = 0; round < 2; round++)
-    for (const from of shards) for (const to of shards) if (from !== to) hear(to, newsOf(from));
+    for (const from of shards) for (const to of shards) if (from !== to) hear(to, gossipOf(from));
 }
 
 function definedBy({ keyspace }: CommandHarness): unknown {
@@ -53,7 +53,7 @@ function libraryOf(name: string, ...functions: readonly string[]): string {
 test("a user who is deleted or loses a permission on one shard does so on all", () => {
   const [one, two] = [shardNamed("one", "ACL SETUSER alice on nopass +@all ~*"), shardNamed("two")];
   exchange(one, two);
-  const before = newsOf(one);
+  const before = gossipOf(one);
   expect(rulesOf(two, "alice")).toContain("+@all");
   two.run("ACL SETUSER alice -set");
   exchange(one, two);
@@ -102,7 +102,7 @@ test(`shards that hear anything in any order end up the same (SEED=${seed})`, ()
       const name = `u${random.below(3)}`;
       if (random.below(3) === 0) shard.run(`ACL DELUSER ${name}`);
       else shard.run(`ACL SETUSER ${name} on ~${step}`);
-      said.push(newsOf(shard));
+      said.push(gossipOf(shard));
       if (random.below(2) === 0)
         hear(shards[random.below(3)] as CommandHarness, said[random.below(said.length)] ?? []);
     }
@@ -117,7 +117,7 @@ test("who goes to another union begins anew there", () => {
   expect(one.run("RAFT.UNION pledge one two")).not.toContain("ERR");
   expect(one.keyspace.editions).toBeNull();
   expect(one.run("RAFT.DEFINE begin")).toBe("OK");
-  expect(newsOf(one).slice(0, 4)).toEqual(["user", "frank", "1", "one"]);
+  expect(gossipOf(one).slice(0, 4)).toEqual(["user", "frank", "1", "one"]);
 });
 
 test("a snapshot keeps which are the newest", () => {
@@ -128,5 +128,5 @@ test("a snapshot keeps which are the newest", () => {
   for (const chunk of keyspaceChunks(one.keyspace)) loader.load(chunk);
   loader.finish();
   expect(copy.digest()).toBe(one.keyspace.digest());
-  expect(changesAfter(copy, 0).words).toEqual(newsOf(one));
+  expect(changesAfter(copy, 0).words).toEqual(gossipOf(one));
 });

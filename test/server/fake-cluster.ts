@@ -189,7 +189,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
     done({ answers: [], problem: "connecting" });
   }
 
-  readonly shardNews = null;
+  readonly shardGossip = null;
   prospect: { readonly clusterId: string; readonly nodeId: number } | null = null;
 
   askOther(

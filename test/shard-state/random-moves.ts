@@ -6,7 +6,7 @@
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
-import { newsArgs } from "../../src/commands/shard-entries/shard-entries.ts";
+import { gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -138,7 +138,7 @@ class RandomMoves {
             [
               "raft.shard",
               "hear",
-              ...newsArgs({ id, asOf: 1, nodes: [{ id: 1, address: `${id}:1`, tlsPort: 0 }], slots: [] }),
+              ...gossipArgs({ id, asOf: 1, nodes: [{ id: 1, address: `${id}:1`, tlsPort: 0 }], slots: [] }),
             ],
             startMs,
           );

@@ -5,7 +5,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { type Party, unite } from "../../src/commands/cluster/uniting.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
 import { introductionEntry } from "../../src/commands/shard-entries/introduction.ts";
-import { mayJoin, newsArgs } from "../../src/commands/shard-entries/shard-entries.ts";
+import { mayJoin, gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -64,9 +64,9 @@ class Log {
     const { shard } = this;
     const { id, unionId, neighbours, table: slots } = shard;
     const own = slots.runs().filter(({ owner }) => owner === id);
-    const news = { id, asOf: this.#index, nodes: nodesOf(this.host), slots: own };
-    const founder = isFounder(shard) ? news.nodes : (neighbours.get(unionId)?.nodes ?? []);
-    return { unionId, isFree: mayJoin(this.#keyspace, ""), news, isAlone: isAlone(shard), founder, write };
+    const gossip = { id, asOf: this.#index, nodes: nodesOf(this.host), slots: own };
+    const founder = isFounder(shard) ? gossip.nodes : (neighbours.get(unionId)?.nodes ?? []);
+    return { unionId, isFree: mayJoin(this.#keyspace, ""), gossip, isAlone: isAlone(shard), founder, write };
   }
 }
 
@@ -143,10 +143,10 @@ class History {
 
   /** What shards tell each other by themselves. */
   #tell(log: Log): void {
-    const { news, unionId } = log.party(() => undefined);
+    const { gossip, unionId } = log.party(() => undefined);
     for (const other of this.#logs)
       if (log.shard.neighbours.has(other.id) && other.shard.unionId === unionId)
-        other.write(["raft.shard", "hear", ...newsArgs(news)]);
+        other.write(["raft.shard", "hear", ...gossipArgs(gossip)]);
   }
 
   /** As CLUSTER ADDSLOTS. */
@@ -159,8 +159,8 @@ class History {
     if (free.length === 0 || founder === undefined) return;
     const take = ["raft.union", "claim", log.id, formatSlots(free), shard.unionId];
     if (founder === log) return void log.write(take);
-    const { news } = log.party(() => undefined);
-    const grant = ["grant", shard.unionId, formatSlots(free), ...newsArgs({ ...news, slots: [] })];
+    const { gossip } = log.party(() => undefined);
+    const grant = ["grant", shard.unionId, formatSlots(free), ...gossipArgs({ ...gossip, slots: [] })];
     this.#send(founder.host, grant, (answer) => {
       if (answer?.kind === "simple") log.write(take);
     });

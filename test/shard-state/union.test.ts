@@ -16,7 +16,7 @@ import {
 } from "../../src/shard-state/union.ts";
 
 const slots = (first: number, last = first): { first: number; last: number }[] => [{ first, last }];
-const newsOf = (id: string): Parameters<Shard["hear"]>[0] => ({
+const gossipOf = (id: string): Parameters<Shard["hear"]>[0] => ({
   id,
   asOf: 1,
   nodes: [{ id: 1, address: `${id}:1`, tlsPort: 0 }],
@@ -39,7 +39,7 @@ test("slots that are nobody's are taken and given all or none, and each once", (
 
 test("a slot that has been here and has gone is not taken again by a late word", () => {
   const two = new Shard("two", "one");
-  two.hear(newsOf("one"));
+  two.hear(gossipOf("one"));
   expect(claim(two, slots(5))).toBeNull();
   two.begin("m", "one", slots(5));
   two.fence("m");
@@ -52,7 +52,7 @@ test("who is about to enter a union keeps its slots, gets no others, and believe
   expect(pledge(two, "one")).toBe(true);
   expect(pledge(two, "one")).toBe(true);
   expect(pledge(two, "three")).toBe(false);
-  two.hear(newsOf("one"));
+  two.hear(gossipOf("one"));
   expect(isPledged(two)).toBe(true);
   expect(claim(two, slots(6))).toBe(6);
   expect(two.standingOf(5)).toBe("served");
@@ -60,7 +60,7 @@ test("who is about to enter a union keeps its slots, gets no others, and believe
   expect(isAlone(two)).toBe(true);
   expect(claim(two, slots(6))).toBeNull();
   pledge(two, "one");
-  enter(two, newsOf("one"));
+  enter(two, gossipOf("one"));
   expect(isPledged(two)).toBe(false);
   withdraw(two);
   expect(two.unionId).toBe("one");
@@ -68,14 +68,14 @@ test("who is about to enter a union keeps its slots, gets no others, and believe
 
 test("a shard on which others depend enters no other union", () => {
   const one = Shard.founder("one", slots(0));
-  one.hear(newsOf("two"));
+  one.hear(gossipOf("two"));
   expect(pledge(one, "three")).toBe(false);
   expect(pledge(Shard.founder("four", []), "three")).toBe(false);
 });
 
 test("who has nothing and is not needed may leave, and gets no slot from then on", () => {
   const one = Shard.founder("one", slots(0));
-  one.hear(newsOf("two"));
+  one.hear(gossipOf("two"));
   expect(mayLeave(one)).toBe(false);
   one.begin("m", "two", slots(0));
   one.fence("m");
@@ -97,7 +97,7 @@ test("who has nothing and is not needed may leave, and gets no slot from then on
 
 test("a shard that has left is not believed in again, and none is forgotten that may have slots", () => {
   const one = Shard.founder("one", slots(0, 9));
-  for (const id of ["two", "three"]) one.hear(newsOf(id));
+  for (const id of ["two", "three"]) one.hear(gossipOf(id));
   grant(one, "two", slots(10));
   expect(forget(one, "two")).toBe(false);
   one.begin("m", "three", slots(0));
@@ -106,6 +106,6 @@ test("a shard that has left is not believed in again, and none is forgotten that
   one.lift("m");
   expect(forget(one, "three")).toBe(true);
   expect(forget(one, "three")).toBe(true);
-  one.hear({ ...newsOf("three"), asOf: 99 });
+  one.hear({ ...gossipOf("three"), asOf: 99 });
   expect([...one.neighbours.keys()]).toEqual(["two"]);
 });

@@ -30,7 +30,7 @@ export class Follower {
   #layout: SourceLayout;
   #sources: FollowedSource[] = [];
   #feed: StreamFeed | null = null;
-  #news = Promise.withResolvers<void>();
+  #change = Promise.withResolvers<void>();
   #layoutPoll: { readonly atMs: number; hasChanged: boolean | null } = { atMs: 0, hasChanged: false };
   #hasReceived = false;
 
@@ -169,7 +169,7 @@ export class Follower {
     const { progress, say } = this.#settings;
     const source = this.#layout.servers[server]!;
     return new FollowedSource(source, from, {
-      changed: () => this.#news.resolve(),
+      changed: () => this.#change.resolve(),
       progress: (received, total) => progress.show(received, total),
       interrupted: (reason) => say(reason ?? `${shownAddress(source)} is connected again`),
     });
@@ -181,16 +181,16 @@ export class Follower {
 
   /** Until something comes from a server; false when a second has passed before. */
   async #wait(): Promise<boolean> {
-    let hasNews = true;
+    let hasChanged = true;
     const timer = systemClock.after(waitMsMax, () => {
-      hasNews = false;
-      this.#news.resolve();
+      hasChanged = false;
+      this.#change.resolve();
     });
-    await this.#news.promise;
+    await this.#change.promise;
     timer.cancel();
-    this.#news = Promise.withResolvers();
+    this.#change = Promise.withResolvers();
     this.#check();
-    return hasNews;
+    return hasChanged;
   }
 
   /** Throws what has ended a server's stream, or LayoutChange. */

@@ -10,7 +10,7 @@ import { isFounder, isPledged } from "../../shard-state/union.ts";
 import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { newsArgs } from "../shard-entries/shard-entries.ts";
+import { gossipArgs } from "../shard-entries/shard-entries.ts";
 import { unionCommand } from "../shard-entries/union-entries.ts";
 import { steeringFacts } from "./members.ts";
 
@@ -103,10 +103,10 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
     cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
   if (isFounder(shard)) return take();
   const founder = shard.neighbours.get(shard.unionId)?.nodes[0];
-  const { shardNews } = cluster;
-  if (isPledged(shard) || founder === undefined || shardNews === null)
+  const { shardGossip } = cluster;
+  if (isPledged(shard) || founder === undefined || shardGossip === null)
     return done(shardErrors.founderUnknown);
-  const grant = ["grant", shard.unionId, formatSlots(slots), ...newsArgs({ ...shardNews, slots: [] })];
+  const grant = ["grant", shard.unionId, formatSlots(slots), ...gossipArgs({ ...shardGossip, slots: [] })];
   cluster.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
     if (answer === null) done(errors.timeoutNoReply);
     else if (answer.kind === "error") done(answer.text);

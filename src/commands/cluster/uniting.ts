@@ -8,10 +8,10 @@
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type ShardNews, type ShardNode } from "../../shard-state/neighbour.ts";
+import { addressParts, type ShardGossip, type ShardNode } from "../../shard-state/neighbour.ts";
 import { slotCount, slotsOf } from "../../shard-state/slots.ts";
 import type { Introduction } from "../shard-entries/introduction.ts";
-import { newsArgs } from "../shard-entries/shard-entries.ts";
+import { gossipArgs } from "../shard-entries/shard-entries.ts";
 
 export type Done = (error: string | null) => void;
 /** `mayBeOld`: the error follows from the introductions alone, and each is what one node has heard of its cluster. */
@@ -39,14 +39,14 @@ export interface Uniting {
 export function unite({ asked, other, askNode }: Uniting, done: United): void {
   const isOne = asked.unionId !== "" && asked.unionId === other.unionId;
   const isPending = [asked, other].some(({ founder }) => founder.length === 0);
-  if (asked.news.id === other.news.id || (isOne && !isPending)) return done(null);
+  if (asked.gossip.id === other.gossip.id || (isOne && !isPending)) return done(null);
   const [joiner, keeper] = joinerFirst(asked, other);
   if (isForsaken(joiner, keeper))
-    return joiner.write(["withdraw", joiner.news.id], () => done(shardErrors.unionInTheMaking));
+    return joiner.write(["withdraw", joiner.gossip.id], () => done(shardErrors.unionInTheMaking));
   if (joiner.isFree) return joinWithNothing(joiner, keeper, done);
   if (!joiner.isAlone && !isOne)
     return done(isPending ? shardErrors.unionInTheMaking : shardErrors.bothAreUnions, true);
-  const common = slotOfBoth(joiner.news, keeper.news);
+  const common = slotOfBoth(joiner.gossip, keeper.gossip);
   if (common !== null) return done(shardErrors.slotOfBoth(common), true);
   joinWithSlots({ joiner, keeper, askNode }, done);
 }
@@ -56,18 +56,18 @@ export function unite({ asked, other, askNode }: Uniting, done: United): void {
  * both without keys, the one that is asked gives them up.
  */
 function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
-  const isWhole = [asked, other].every(({ news }) => slotsIn(news) === slotCount);
+  const isWhole = [asked, other].every(({ gossip }) => slotsIn(gossip) === slotCount);
   const order =
     effortOf(asked) - effortOf(other) ||
-    slotsIn(asked.news) - slotsIn(other.news) ||
-    (isWhole || asked.news.id > other.news.id ? -1 : 1);
+    slotsIn(asked.gossip) - slotsIn(other.gossip) ||
+    (isWhole || asked.gossip.id > other.gossip.id ? -1 : 1);
   return order < 0 ? [asked, other] : [other, asked];
 }
 
 /** The founder of whom it waits for a word has become part of another union itself, and will hand out nothing any more. */
 function isForsaken(joiner: Party, keeper: Party): boolean {
-  const isWaiting = joiner.founder.length === 0 && joiner.unionId === keeper.news.id;
-  return isWaiting && keeper.founder.length > 0 && unionOf(keeper) !== keeper.news.id;
+  const isWaiting = joiner.founder.length === 0 && joiner.unionId === keeper.gossip.id;
+  return isWaiting && keeper.founder.length > 0 && unionOf(keeper) !== keeper.gossip.id;
 }
 
 /** What it would take for a cluster to join another union; the last cannot. */
@@ -78,11 +78,11 @@ function effortOf({ founder, isAlone, isFree }: Party): number {
   return isFree ? 3 : 4;
 }
 
-function slotsIn({ slots }: ShardNews): number {
+function slotsIn({ slots }: ShardGossip): number {
   return slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
-function slotOfBoth(one: ShardNews, other: ShardNews): number | null {
+function slotOfBoth(one: ShardGossip, other: ShardGossip): number | null {
   const own = new Set(slotsOf(one.slots));
   for (const slot of slotsOf(other.slots)) if (own.has(slot)) return slot;
   return null;
@@ -90,9 +90,11 @@ function slotOfBoth(one: ShardNews, other: ShardNews): number | null {
 
 function joinWithNothing(joiner: Party, keeper: Party, done: Done): void {
   const find = (then: Done): void =>
-    keeper.write(["found", ...newsArgs({ ...joiner.news, slots: [] })], (answer) => then(errorIn(answer)));
+    keeper.write(["found", ...gossipArgs({ ...joiner.gossip, slots: [] })], (answer) =>
+      then(errorIn(answer)),
+    );
   const join = (then: Done): void =>
-    joiner.write(["join", unionOf(keeper), ...newsArgs(keeper.news)], (answer) => {
+    joiner.write(["join", unionOf(keeper), ...gossipArgs(keeper.gossip)], (answer) => {
       const error = errorIn(answer);
       // It has got keys or slots of which the node that introduced it had yet to hear.
       then(error === shardErrors.shardNotEmpty ? shardErrors.introductionOld : error);
@@ -110,14 +112,14 @@ interface Joining extends Pick<Uniting, "askNode"> {
 
 function joinWithSlots({ joiner, keeper, askNode }: Joining, done: Done): void {
   const unionId = unionOf(keeper);
-  const { id } = joiner.news;
+  const { id } = joiner.gossip;
   joiner.write(["pledge", id, unionId], (pledged) => {
     if (pledged?.kind !== "bulk") return done(errorIn(pledged));
-    const grant = ["grant", unionId, pledged.text, ...newsArgs({ ...joiner.news, slots: [] })];
+    const grant = ["grant", unionId, pledged.text, ...gossipArgs({ ...joiner.gossip, slots: [] })];
     askFounder({ joiner, keeper, askNode }, grant, (granted) => {
       const error = errorIn(granted);
       if (error === null)
-        joiner.write(["enter", id, unionId, pledged.text, ...newsArgs(keeper.news)], (entered) =>
+        joiner.write(["enter", id, unionId, pledged.text, ...gossipArgs(keeper.gossip)], (entered) =>
           done(errorIn(entered)),
         );
       // Without its word the slots may be the joiner's there.
@@ -130,7 +132,7 @@ function joinWithSlots({ joiner, keeper, askNode }: Joining, done: Done): void {
 
 /** The founder of the union may be the keeper itself, or another shard. */
 function askFounder({ keeper, askNode }: Joining, call: readonly string[], done: Answered): void {
-  if (keeper.unionId === "" || keeper.unionId === keeper.news.id) return keeper.write(call, done);
+  if (keeper.unionId === "" || keeper.unionId === keeper.gossip.id) return keeper.write(call, done);
   const askFrom = ([node, ...others]: readonly ShardNode[]): void => {
     if (node === undefined) return done(null);
     askNode(addressParts(node.address), call, (answer) => {
@@ -147,6 +149,6 @@ function errorIn(answer: ReplyValue | null): string | null {
 }
 
 /** A cluster by itself would found a union under its own name. */
-function unionOf({ unionId, news }: Party): string {
-  return unionId || news.id;
+function unionOf({ unionId, gossip }: Party): string {
+  return unionId || gossip.id;
 }

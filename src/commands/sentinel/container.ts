@@ -1,5 +1,5 @@
 // SENTINEL: what clients ask a Sentinel before they connect, answered by every node, so that an application whose settings name
-// Sentinels finds the leader when they name nodes instead. When another node leads, server/messaging/sentinel-news.ts tells it.
+// Sentinels finds the leader when they name nodes instead. When another node leads, server/messaging/sentinel-events.ts tells it.
 //
 // A Sentinel keeps its answers for administrators. Here they are for everybody, as those of CLUSTER are: who asks is the user of
 // the application, and learns nothing that MOVED would not tell.

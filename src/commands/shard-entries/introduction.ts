@@ -1,7 +1,7 @@
 // RAFT.INTRODUCE: how two clusters that are to become one get to know each other, before either is one of several shards.
 
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { formatNodes, parseNodes, type ShardNews, type ShardNode } from "../../shard-state/neighbour.ts";
+import { formatNodes, parseNodes, type ShardGossip, type ShardNode } from "../../shard-state/neighbour.ts";
 import { isAlone, noUnion } from "../../shard-state/union.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -9,7 +9,7 @@ import type { LocalCommand } from "../command.ts";
 import type { ClusterPort } from "../context.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
-import { mayJoin, newsArgs, newsOf, shardCommand } from "./shard-entries.ts";
+import { mayJoin, gossipArgs, gossipOf, shardCommand } from "./shard-entries.ts";
 import { unionCommand } from "./union-entries.ts";
 
 /** What a cluster says of itself to another one. */
@@ -20,7 +20,7 @@ export interface Introduction {
   readonly isFree: boolean;
   /** As `Shard.isNewcomer`. */
   readonly isNewcomer: boolean;
-  readonly news: ShardNews;
+  readonly gossip: ShardGossip;
   /** No other shard depends on it: it would become part of another union with its slots. Not said by builds of level 7. */
   readonly isAlone: boolean;
   /** Of the shard that has founded its union; none while it is about to enter one. */
@@ -85,7 +85,7 @@ const introduce: LocalCommand = {
     const texts = [
       own.unionId,
       own.isFree ? "1" : "0",
-      ...newsArgs(own.news),
+      ...gossipArgs(own.gossip),
       own.isAlone ? "1" : "0",
       formatNodes(own.founder),
       own.isNewcomer ? "1" : "0",
@@ -96,18 +96,18 @@ const introduce: LocalCommand = {
 };
 
 /** What this node knows of its cluster; null when it belongs to none, or has yet to get its data. */
-export function introductionOf({ keyspace, isLoading, shardNews }: ClusterPort): Introduction | null {
-  if (keyspace === null || isLoading || shardNews === null) return null;
+export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort): Introduction | null {
+  if (keyspace === null || isLoading || shardGossip === null) return null;
   const { shard } = keyspace;
   const unionId = shard?.unionId ?? "";
   // With the founder the last slots that were nobody's are gone: anybody can say so.
   const isUpToThis = unionId === "" || unionId === shard?.id || shard?.departed.has(unionId) === true;
-  const founder = isUpToThis ? shardNews : shard?.neighbours.get(unionId);
+  const founder = isUpToThis ? shardGossip : shard?.neighbours.get(unionId);
   return {
     unionId,
     isFree: mayJoin(keyspace, ""),
     isNewcomer: shard?.isNewcomer === true,
-    news: shardNews,
+    gossip: shardGossip,
     isAlone: shard === null || isAlone(shard),
     founder: founder?.nodes ?? [],
   };
@@ -117,16 +117,16 @@ export function introductionOf({ keyspace, isLoading, shardNews }: ClusterPort):
 export function introductionIn(answer: ReplyValue | null): Introduction | null {
   if (answer?.kind !== "array") return null;
   const [unionId = "", isFree, ...rest] = answer.items.map((item) => (item.kind === "bulk" ? item.text : ""));
-  const news = newsOf(rest);
-  if (news === null) return null;
+  const gossip = gossipOf(rest);
+  if (gossip === null) return null;
   const [, , , , alone, founder = "", newcomer] = rest;
   return {
     unionId,
     isFree: isFree === "1",
     isNewcomer: newcomer === "1",
-    news,
+    gossip,
     isAlone: alone === undefined ? unionId === "" : alone === "1",
-    founder: alone === undefined ? news.nodes : (parseNodes(founder) ?? []),
+    founder: alone === undefined ? gossip.nodes : (parseNodes(founder) ?? []),
   };
 }
 

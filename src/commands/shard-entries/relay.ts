@@ -12,7 +12,7 @@ import { mayBeNode } from "../raft/known-nodes.ts";
 import { defineCommand, hasNewDefinitions } from "./definition-entries.ts";
 import { isTargetWord, moveCommand } from "./move-entries.ts";
 import { giveBackCommand } from "../waiting/give-back.ts";
-import { newsOf, shardCommand } from "./shard-entries.ts";
+import { gossipOf, shardCommand } from "./shard-entries.ts";
 import { spreadCommand } from "./spreading.ts";
 import { unionCommand } from "./union-entries.ts";
 import { isAnnouncement } from "../../shard-state/client-address.ts";
@@ -42,8 +42,8 @@ const relay: LocalCommand = {
     if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
     if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
     if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
-    const news = newsOf(call.slice(2));
-    if (news === null || !isOfUnion(shard, call) || !shard.isNews(news)) return null;
+    const gossip = gossipOf(call.slice(2));
+    if (gossip === null || !isOfUnion(shard, call) || !shard.isNew(gossip)) return null;
     return { args: call.slice(0, unionAt), answer: passOn };
   },
   run({ reply, cluster, client, config }, [, id, ...words]) {
@@ -84,10 +84,10 @@ function isSet(settings: ReadonlyMap<string, string>, pairs: readonly string[]):
   return pairs.every((name, at) => at % 2 === 1 || settings.get(name) === pairs[at + 1]);
 }
 
-/** Where news have the union of whoever tells them, behind all else; builds of level 7 do not say it. */
+/** Where gossip has its sender's union, after all other arguments; builds of level 7 do not say it. */
 const unionAt = 6;
 
-/** Whether news come from the union to which this shard belongs for certain. */
+/** Whether the gossip comes from the union to which this shard belongs for certain. */
 function isOfUnion(shard: Shard | null, call: readonly string[]): boolean {
   return shard !== null && !isPledged(shard) && (call[unionAt] ?? shard.unionId) === shard.unionId;
 }

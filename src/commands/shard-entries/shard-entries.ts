@@ -1,15 +1,15 @@
 // The entries by which a cluster becomes one of several shards, and by which shards hear of each other.
 //
-//   RAFT.SHARD found id [news]             this cluster is the first shard of a union, and owns all slots
-//   RAFT.SHARD join id union [news]        it is a further one, and owns none: only a cluster without keys can be that
-//   RAFT.SHARD hear news                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
+//   RAFT.SHARD found id [gossip]             this cluster is the first shard of a union, and owns all slots
+//   RAFT.SHARD join id union [gossip]        it is a further one, and owns none: only a cluster without keys can be that
+//   RAFT.SHARD hear gossip                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
 
 import { keySlot } from "../../base/key-slot.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { formatNodes, parseNodes, type ShardNews } from "../../shard-state/neighbour.ts";
+import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/neighbour.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
 import { mayLeave, noUnion } from "../../shard-state/union.ts";
@@ -24,8 +24,8 @@ export const shardCommand: DataCommand = {
   run({ keyspace, reply }, args) {
     const [, word = "", id = "", unionId = ""] = args;
     const told = args.slice({ found: 3, join: 4, hear: 2 }[word] ?? args.length);
-    const news = told.length === 0 ? null : newsOf(told);
-    if (news === null && (told.length > 0 || word === "hear")) return reply.error(errors.syntax);
+    const gossip = told.length === 0 ? null : gossipOf(told);
+    if (gossip === null && (told.length > 0 || word === "hear")) return reply.error(errors.syntax);
     const isGossip = word === "hear" && keyspace.shard !== null;
     if (keyspace.following !== null && !isGossip) return reply.error(errors.following);
     if (word === "found") keyspace.shard ??= Shard.first(id);
@@ -34,7 +34,7 @@ export const shardCommand: DataCommand = {
       if (keyspace.shard?.unionId !== unionId) keyspace.shard = new Shard(id, unionId);
     } else if (word !== "hear") return reply.error(errors.syntax);
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    if (news !== null) keyspace.shard.hear(news);
+    if (gossip !== null) keyspace.shard.hear(gossip);
     reply.ok();
   },
 };
@@ -64,18 +64,18 @@ export function keepSlots(keyspace: Keyspace, shard: Shard): void {
 }
 
 /** What a shard says of itself, as arguments. */
-export function newsArgs({ id, asOf, nodes, slots }: ShardNews): readonly string[] {
+export function gossipArgs({ id, asOf, nodes, slots }: ShardGossip): readonly string[] {
   const runs = slots.map((run) => `${formatSlots([run])}:${run.epoch}`);
   return [id, String(asOf), formatNodes(nodes), runs.join()];
 }
 
-/** The news that `newsArgs` has made these arguments of; null when they are others. */
-export function newsOf([
+/** The gossip that `gossipArgs` has encoded in these arguments; null if they are malformed. */
+export function gossipOf([
   id = "",
   asOfText = "",
   nodesText = "",
   runs = "",
-]: readonly string[]): ShardNews | null {
+]: readonly string[]): ShardGossip | null {
   const nodes = parseNodes(nodesText);
   const asOf = parseSafeInteger(asOfText);
   if (id === "" || nodes === null || asOf === null) return null;

@@ -1,9 +1,9 @@
 // The entries by which slots that are nobody's get an owner, and clusters that own different slots become one (shard-state/union.ts).
 //
 //   RAFT.UNION claim id slots union              this shard takes slots that are nobody's; one that has not founded the union does after `grant`
-//   RAFT.UNION grant id slots news               the founder gives them to another shard, and hears from it
+//   RAFT.UNION grant id slots gossip               the founder gives them to another shard, and hears from it
 //   RAFT.UNION pledge id union                   this cluster belongs to another union, if that has its slots for it; answers which they are
-//   RAFT.UNION enter id union slots news         it has, for exactly these slots
+//   RAFT.UNION enter id union slots gossip         it has, for exactly these slots
 //   RAFT.UNION withdraw id                       it has not, and never will
 //   RAFT.UNION leave id                          this shard, which owns nothing, belongs to no union any more: its nodes begin anew
 //   RAFT.UNION part id shard                     another one has left
@@ -30,7 +30,7 @@ import {
 } from "../../shard-state/union.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { shardEntryFacts } from "./facts.ts";
-import { newsOf } from "./shard-entries.ts";
+import { gossipOf } from "./shard-entries.ts";
 
 export type UnionWord = "claim" | "grant" | "pledge" | "enter" | "withdraw" | "leave" | "part";
 
@@ -50,16 +50,16 @@ const entries: Readonly<Record<UnionWord, UnionEntry>> = {
   },
   grant(shard, [text = "", ...rest], reply) {
     const slots = parseSlots(text);
-    const news = newsOf(rest);
-    if (slots === null || news === null) return false;
+    const gossip = gossipOf(rest);
+    if (slots === null || gossip === null) return false;
     if (!isFounder(shard)) {
       reply.error(isPledged(shard) ? shardErrors.unionInTheMaking : shardErrors.notTheFounder);
       return true;
     }
-    const busy = grant(shard, news.id, slots);
+    const busy = grant(shard, gossip.id, slots);
     if (busy !== null) reply.error(shardErrors.slotBusy(busy));
     else {
-      shard.hear({ ...news, slots: [] });
+      shard.hear({ ...gossip, slots: [] });
       reply.ok();
     }
     return true;
@@ -72,11 +72,11 @@ const entries: Readonly<Record<UnionWord, UnionEntry>> = {
     return true;
   },
   enter(shard, [unionId, slots, ...rest], reply) {
-    const news = newsOf(rest);
-    if (news === null) return false;
+    const gossip = gossipOf(rest);
+    if (gossip === null) return false;
     // What was granted to an earlier pledge says nothing of slots that have come since.
     if (shard.unionId === unionId && ownSlots(shard) === slots) {
-      enter(shard, news);
+      enter(shard, gossip);
       reply.ok();
     } else reply.error(shardErrors.otherShard);
     return true;

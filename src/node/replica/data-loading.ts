@@ -53,7 +53,7 @@ export class DataLoading {
     return !isLoaded || (appliedIndex < this.#foundIndex && appliedIndex < raft.commitIndex);
   }
 
-  /** The data are there, and count as that ever after: what comes later is news. */
+  /** The data are there, and count as that ever after: later entries are ordinary writes. */
   get isDone(): boolean {
     this.applied();
     return this.#isDone;

@@ -136,7 +136,7 @@ export class WriteTrace {
   #received(from: LogIndex, to: LogIndex): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (let index = Math.max(from, to - this.#capacity) + 1; index <= to; index++) {
-      // One that comes again is old news.
+      // An entry that arrives again is ignored.
       if (!this.#has(index)) this.#begin(index, nowMs, false);
     }
   }

@@ -138,7 +138,7 @@ export class NeighbourProxy {
     return this.#origin.submit(request, link);
   }
 
-  /** Whoever was asked for a key of `slot` says that the node at `address` has it. Returns whether that is news. */
+  /** Whoever was asked for a key of `slot` says that the node at `address` has it. Returns whether that was not known. */
   redirected(slot: number, address: string): boolean {
     const shard = this.#options.shard();
     if (shard === null) return false;

@@ -16,17 +16,17 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request } from "../requests/request.ts";
-import { DefinitionNews } from "./definition-news.ts";
+import { DefinitionGossip } from "./definition-gossip.ts";
 import { NeighbourProxy } from "./neighbour-proxy.ts";
 import { ShardMoves, type ShardMovesOptions } from "./shard-moves.ts";
 import { ShardMessages } from "./shard-messages.ts";
 import { SiblingShards } from "./sibling-shards.ts";
-import { ShardNewsTeller, type ShardNewsOptions } from "./shard-news.ts";
+import { ShardGossiper, type ShardGossipOptions } from "./shard-gossip.ts";
 
 export interface ShardingOptions
-  extends ClusterMemberOptions, Omit<ShardMovesOptions, "isInformed">, ShardNewsOptions {
+  extends ClusterMemberOptions, Omit<ShardMovesOptions, "isInformed">, ShardGossipOptions {
   readonly member: ShardMovesOptions["member"] &
-    ShardNewsOptions["member"] &
+    ShardGossipOptions["member"] &
     Pick<ClusterMember, "leader" | "level" | "proxyTarget" | "unheard">;
   readonly linkOptions: TransportOptions;
 }
@@ -40,10 +40,10 @@ const ownSight: Sight = {};
 /** The part of one member, from its start to its end. */
 export class Sharding {
   readonly proxy: NeighbourProxy;
-  readonly definitions: DefinitionNews;
+  readonly definitions: DefinitionGossip;
   readonly #options: ShardingOptions;
   readonly #moves: ShardMoves;
-  readonly #news: ShardNewsTeller;
+  readonly #gossip: ShardGossiper;
   readonly #messages: ShardMessages;
   readonly #siblings: SiblingShards;
 
@@ -65,9 +65,9 @@ export class Sharding {
       changed: () => events.changed(),
       repliesWritten: () => events.repliesWritten(),
     });
-    this.definitions = new DefinitionNews({ ...options, told: () => this.#moves.look() });
+    this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
     this.#moves = new ShardMoves({ ...options, isInformed: (id) => this.definitions.isInformed(id) });
-    this.#news = new ShardNewsTeller(options);
+    this.#gossip = new ShardGossiper(options);
     this.#messages = new ShardMessages(options);
     this.#siblings = new SiblingShards({ ...options, siblings: options.siblings ?? null });
   }
@@ -81,7 +81,7 @@ export class Sharding {
   /** To be called when entries have been applied, and now and then. */
   look(): void {
     this.#moves.look();
-    this.#news.look();
+    this.#gossip.look();
     this.definitions.look();
     this.proxy.look();
   }

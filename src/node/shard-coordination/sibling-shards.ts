@@ -21,11 +21,11 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { Siblings } from "../member-options.ts";
 import { askNode } from "../requests/leader-call.ts";
 import type { NeighbourCallOptions } from "./neighbour-calls.ts";
-import { newsOfMember, type ShardNewsOptions } from "./shard-news.ts";
+import { gossipOfMember, type ShardGossipOptions } from "./shard-gossip.ts";
 
 export interface SiblingShardsOptions extends NeighbourCallOptions {
   readonly logger: Logger;
-  readonly member: ShardNewsOptions["member"];
+  readonly member: ShardGossipOptions["member"];
   readonly siblings: Siblings | null;
 }
 
@@ -131,13 +131,13 @@ export class SiblingShards {
     const siblingCount = this.#options.siblings?.count ?? 0;
     const newcomers = united.filter(({ isNewcomer }) => isNewcomer);
     // Its leader knows best what has come to it.
-    const leaders = newcomers.map(({ news }) => addressParts(news.nodes[0]?.address ?? ""));
+    const leaders = newcomers.map(({ gossip }) => addressParts(gossip.nodes[0]?.address ?? ""));
     this.#askAll(
       leaders.map((address) => ({ address, args: ["RAFT.INTRODUCE"] })),
       (answers) => {
         const confirmed = answers.flatMap((answer) => {
           const sibling = introductionIn(answer);
-          return sibling?.isNewcomer === true ? [sibling.news.id] : [];
+          return sibling?.isNewcomer === true ? [sibling.gossip.id] : [];
         });
         // This one has given up its slots if the first sibling had keys, and it had none.
         if (this.#shard?.isNewcomer === true) confirmed.unshift(this.#shard.id);
@@ -216,7 +216,7 @@ export class SiblingShards {
     const shard = this.#shard;
     if (shard === null) return [];
     const others = [...shard.neighbours].map(([id, { nodes }]) => ({ id, nodes }));
-    return [newsOfMember(shard, this.#options.member), ...others];
+    return [gossipOfMember(shard, this.#options.member), ...others];
   }
 
   /** Asks them all at once; null stands for no answer. */

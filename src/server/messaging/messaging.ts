@@ -9,7 +9,7 @@ import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
-import { SentinelNews } from "./sentinel-news.ts";
+import { SentinelEvents } from "./sentinel-events.ts";
 import { ShardChannels } from "./shard-channels.ts";
 import { SubscriberReports } from "./subscriber-reports.ts";
 import { Subscriptions } from "./subscriptions.ts";
@@ -37,7 +37,7 @@ export class Messaging {
   readonly monitors: Monitors;
   readonly #options: MessagingOptions;
   readonly #keyWatch: KeyWatch;
-  readonly #sentinelNews: SentinelNews;
+  readonly #sentinelEvents: SentinelEvents;
   readonly #shardChannels: ShardChannels;
   #hasLeader = false;
 
@@ -60,7 +60,7 @@ export class Messaging {
       eventClasses: config.watch("notify-keyspace-events"),
       publish: (channel, message) => void this.publish(channel, message, false),
     });
-    this.#sentinelNews = new SentinelNews({
+    this.#sentinelEvents = new SentinelEvents({
       ...options,
       // Not by way of the log, where messages of clients come from.
       publish: (channel, messageFor) => this.subscriptions.publishToEach(channel, messageFor),
@@ -108,12 +108,12 @@ export class Messaging {
 
   /** A client has asked for the master by this name. */
   masterAskedFor(name: string): void {
-    this.#sentinelNews.addName(name);
+    this.#sentinelEvents.addName(name);
   }
 
   /** Tells those who listen to a Sentinel what is new of the nodes; to be called between replies. */
   tellOfNodes(): void {
-    this.#sentinelNews.look();
+    this.#sentinelEvents.look();
     this.#outbox.send();
   }
 

@@ -22,7 +22,7 @@ function party(
     isNewcomer: false,
     isAlone: true,
     founder: nodes,
-    news: { id, asOf: 1, nodes, slots: first > last ? [] : [{ first, last, epoch: 1 }] },
+    gossip: { id, asOf: 1, nodes, slots: first > last ? [] : [{ first, last, epoch: 1 }] },
     write: ([word = "", ...args], done) => {
       said.push(`${id} ${word} ${args.slice(0, 3).join(" ")}`);
       done(answers[word] ?? { kind: "simple", text: "OK" });

@@ -17,13 +17,13 @@ export const unions: readonly Mutant[] = [
   },
   {
     name: "admitted-by-hearsay",
-    summary: "news of a union are taken for its word that the slots are there for the joiner",
+    summary: "gossip of a union is taken for its word that the slots are there for the joiner",
     histories: "unions",
     edits: [
       {
         file: "shard-state/shard.ts",
-        find: "if (!isPledged(this)) this.meet(news);",
-        replace: "this.meet(news);",
+        find: "if (!isPledged(this)) this.meet(gossip);",
+        replace: "this.meet(gossip);",
       },
     ],
   },

@@ -1,8 +1,8 @@
 // Whoever rebalances shards all the time: moves slots from any of them to any other, and now and then thinks better of it.
 
 import type { SeededRandom } from "../../../src/base/random.ts";
-import { newsArgs } from "../../../src/commands/shard-entries/shard-entries.ts";
-import { newsOfMember } from "../../../src/node/shard-coordination/shard-news.ts";
+import { gossipArgs } from "../../../src/commands/shard-entries/shard-entries.ts";
+import { gossipOfMember } from "../../../src/node/shard-coordination/shard-gossip.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import type { Shard } from "../../../src/shard-state/shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange } from "../../../src/shard-state/slots.ts";
@@ -88,8 +88,8 @@ export class MoveMaker {
         const member = leaderOf(other)?.node.member ?? null;
         const shard = shardOf(other);
         if (other === world || member === null || shard === null) continue;
-        const news = newsOfMember(shard, member);
-        this.#write(world, ["raft.shard", "hear", ...newsArgs(news)]);
+        const gossip = gossipOfMember(shard, member);
+        this.#write(world, ["raft.shard", "hear", ...gossipArgs(gossip)]);
       }
     }
   }

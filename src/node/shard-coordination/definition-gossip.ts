@@ -10,7 +10,7 @@ import type { ClusterMemberOptions } from "../member-options.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts";
 import { callNeighbour } from "./neighbour-calls.ts";
 
-export interface DefinitionNewsOptions extends Pick<
+export interface DefinitionGossipOptions extends Pick<
   ClusterMemberOptions,
   "clock" | "commands" | "config" | "logger" | "network"
 > {
@@ -37,13 +37,13 @@ const olderRetryMs = 10_000;
 /** After so long somebody should know that a shard goes by old users. */
 const warningMs = 10_000;
 
-export class DefinitionNews {
-  readonly #options: DefinitionNewsOptions;
+export class DefinitionGossip {
+  readonly #options: DefinitionGossipOptions;
   readonly #told = new Map<ShardId, Told>();
   #term = 0;
   #isBeginning = false;
 
-  constructor(options: DefinitionNewsOptions) {
+  constructor(options: DefinitionGossipOptions) {
     this.#options = options;
   }
 

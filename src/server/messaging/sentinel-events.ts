@@ -19,7 +19,7 @@ import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { type ClientLink, formatAnnounced } from "../../shard-state/client-address.ts";
 
-export interface SentinelNewsOptions {
+export interface SentinelEventsOptions {
   readonly config: Config;
   readonly cluster: ClusterPort;
   /** The message has the addresses for each subscriber's connection. */
@@ -31,13 +31,13 @@ type Role = "slave" | "sentinel";
 /** A cluster without a name is known by as many, those asked for last. */
 const namesMax = 16;
 
-export class SentinelNews {
-  readonly #options: SentinelNewsOptions;
+export class SentinelEvents {
+  readonly #options: SentinelEventsOptions;
   readonly #names = new Set<string>();
   /** What was told last. */
   #told: WatchedMaster | null = null;
 
-  constructor(options: SentinelNewsOptions) {
+  constructor(options: SentinelEventsOptions) {
     this.#options = options;
     this.#names.add(masterName(options.config));
   }
@@ -61,7 +61,7 @@ export class SentinelNews {
     const before = this.#told;
     this.#told = seen;
     const hasMoved = before === null || addressesOf(before.master) !== addressesOf(seen.master);
-    // Somebody may lead since before this process began, when clients had another leader: it is news to them.
+    // Somebody may lead since before this process began, when clients had another leader: they have not been told yet.
     if (hasMoved) this.#tellOfSwitch(before?.master ?? seen.master, seen);
     const isLostNow = seen.isLost || isDown(seen.master);
     const wasLost = before !== null && !hasMoved && (before.isLost || isDown(before.master));

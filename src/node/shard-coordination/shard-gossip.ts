@@ -2,11 +2,11 @@
 // node leads. They send clients by it, and moves. Who has not heard sends a client to an old owner, which sends it on.
 
 import { settingsArgs } from "../../commands/server/settings.ts";
-import { newsArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
+import { gossipArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
 import { unionCommand } from "../../commands/shard-entries/union-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../../shard-state/client-address.ts";
-import type { ShardNews } from "../../shard-state/neighbour.ts";
+import type { ShardGossip } from "../../shard-state/neighbour.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { noUnion } from "../../shard-state/union.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
@@ -16,7 +16,7 @@ import { callNeighbour, type NeighbourCallOptions } from "./neighbour-calls.ts";
 /** The member that tells. */
 export type DescribedMember = Pick<ClusterMember, "id" | "lastLeaderId" | "members" | "raft" | "tlsPortOf">;
 
-export interface ShardNewsOptions extends NeighbourCallOptions {
+export interface ShardGossipOptions extends NeighbourCallOptions {
   readonly member: DescribedMember & Pick<ClusterMember, "disposition" | "replica">;
 }
 
@@ -37,19 +37,19 @@ interface Told {
   /** The whole up to which it knows everything; "" while it does not. */
   state: string;
   /** The content of the last word about each shard. */
-  readonly news: Map<ShardId, string>;
+  readonly gossip: Map<ShardId, string>;
   isBusy: boolean;
   retryMs: number;
 }
 
 /** Keeps the other shards informed, as long as this node leads. */
-export class ShardNewsTeller {
-  readonly #options: ShardNewsOptions;
+export class ShardGossiper {
+  readonly #options: ShardGossipOptions;
   /** Of this term alone, as another leader may have told them something since. */
   readonly #told = new Map<ShardId, Told>();
   #term = 0;
 
-  constructor(options: ShardNewsOptions) {
+  constructor(options: ShardGossipOptions) {
     this.#options = options;
   }
 
@@ -66,21 +66,23 @@ export class ShardNewsTeller {
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
     const state = `${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.neighbours.keys()) {
-      const told = this.#told.get(id) ?? { state: "", news: new Map(), isBusy: false, retryMs: retryMsMin };
+      const told = this.#told.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
       this.#told.set(id, told);
       if (told.state === state || told.isBusy) continue;
       told.isBusy = true;
-      const news = [newsOfMember(shard, member), ...newsOfOthers(shard, id)].map((one) => wordOf(shard, one));
+      const gossip = [gossipOfMember(shard, member), ...gossipOfOthers(shard, id)].map((one) =>
+        wordOf(shard, one),
+      );
       for (const departed of shard.departed)
-        news.push({ about: departed, content: "", args: [unionCommand.name, "part", id, departed] });
+        gossip.push({ about: departed, content: "", args: [unionCommand.name, "part", id, departed] });
       // Last, as a shard of an older build refuses it.
       if (announced.length > 0)
-        news.push({
+        gossip.push({
           about: announcementPrefix(shard.id),
           content: announced.join(" "),
           args: settingsArgs(announced),
         });
-      const unheard = news.filter(({ about, content }) => told.news.get(about) !== content);
+      const unheard = gossip.filter(({ about, content }) => told.gossip.get(about) !== content);
       this.#tell(id, told, unheard, (isTold) => {
         told.state = isTold ? state : "";
         told.retryMs = isTold ? retryMsMin : Math.min(2 * told.retryMs, retryMsMax);
@@ -99,7 +101,7 @@ export class ShardNewsTeller {
     const call = { shard: id, nodes: shard?.neighbours.get(id)?.nodes ?? [], args: first.args };
     callNeighbour(this.#options, call, (answer) => {
       if (answer === null) return done(false);
-      told.news.set(first.about, first.content);
+      told.gossip.set(first.about, first.content);
       this.#tell(id, told, rest, done);
     });
   }
@@ -112,16 +114,16 @@ function announcementsOf(id: ShardId, settings: ReadonlyMap<string, string>): re
   return [...settings].filter(([name]) => name.startsWith(prefix)).flat();
 }
 
-function wordOf({ unionId }: Shard, news: ShardNews): Word {
+function wordOf({ unionId }: Shard, gossip: ShardGossip): Word {
   return {
-    about: news.id,
-    content: newsArgs({ ...news, asOf: 0 }).join(" "),
-    args: [shardCommand.name, "hear", ...newsArgs(news), unionId],
+    about: gossip.id,
+    content: gossipArgs({ ...gossip, asOf: 0 }).join(" "),
+    args: [shardCommand.name, "hear", ...gossipArgs(gossip), unionId],
   };
 }
 
 /** What a member knows of its own shard. */
-export function newsOfMember(shard: Shard, member: DescribedMember): ShardNews {
+export function gossipOfMember(shard: Shard, member: DescribedMember): ShardGossip {
   const { members, lastLeaderId, raft } = member;
   const leaderFirst = [...members].sort(
     (a, b) => Number(b.id === lastLeaderId) - Number(a.id === lastLeaderId),
@@ -139,13 +141,13 @@ export function newsOfMember(shard: Shard, member: DescribedMember): ShardNews {
 }
 
 /** What a shard has heard of those other than `id`. */
-function newsOfOthers(shard: Shard, id: ShardId): readonly ShardNews[] {
-  const news: ShardNews[] = [];
+function gossipOfOthers(shard: Shard, id: ShardId): readonly ShardGossip[] {
+  const gossip: ShardGossip[] = [];
   for (const [other, { asOf, nodes }] of shard.neighbours)
-    if (other !== id) news.push({ id: other, asOf, nodes, slots: slotsOwnedBy(shard, other) });
-  return news;
+    if (other !== id) gossip.push({ id: other, asOf, nodes, slots: slotsOwnedBy(shard, other) });
+  return gossip;
 }
 
-function slotsOwnedBy({ table }: Shard, id: ShardId): ShardNews["slots"] {
+function slotsOwnedBy({ table }: Shard, id: ShardId): ShardGossip["slots"] {
   return table.runs().filter(({ owner }) => owner === id);
 }

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { Config } from "../../src/config/config.ts";
-import { SentinelNews } from "../../src/server/messaging/sentinel-news.ts";
+import { SentinelEvents } from "../../src/server/messaging/sentinel-events.ts";
 import { FakeCluster, viewOf } from "./fake-cluster.ts";
 
-function watching(): { cluster: FakeCluster; news: SentinelNews; heard: () => string[] } {
+function watching(): { cluster: FakeCluster; news: SentinelEvents; heard: () => string[] } {
   const cluster = new FakeCluster();
   const messages: string[] = [];
-  const news = new SentinelNews({
+  const news = new SentinelEvents({
     config: new Config(),
     cluster,
     publish: (channel, messageFor) => void messages.push(`${channel} ${messageFor({})}`),

@@ -72,7 +72,7 @@ import { shardGroupCommands } from "./raft/shard-group.ts";
 import { relayCommands } from "./shard-entries/relay.ts";
 import { definitionEntryCommands } from "./shard-entries/definition-entries.ts";
 import { shardEntryCommands } from "./shard-entries/shard-entries.ts";
-import { unionEntryCommands } from "./shard-entries/union-entries.ts";
+import { shardedClusterEntryCommands } from "./shard-entries/sharded-cluster-entries.ts";
 import { functionCallCommands } from "./scripting/calling.ts";
 import { evaluationCommands } from "./scripting/evaluation.ts";
 import { functionCommands } from "./scripting/functions.ts";
@@ -199,7 +199,7 @@ export const allCommands: readonly Command[] = [
   ...moveEntryCommands,
   ...definitionEntryCommands,
   ...shardEntryCommands,
-  ...unionEntryCommands,
+  ...shardedClusterEntryCommands,
   ...relayCommands,
   ...shardGroupCommands,
   ...spreadingCommands,

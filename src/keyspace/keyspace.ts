@@ -106,7 +106,7 @@ export class Keyspace {
 
   set shard(shard: Shard | null) {
     // Others have other definitions.
-    if (shard?.unionId !== this.shard?.unionId) this.editions = null;
+    if (shard?.shardedClusterId !== this.shard?.shardedClusterId) this.editions = null;
     this.#timeline.shard = shard;
   }
 

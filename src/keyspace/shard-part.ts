@@ -20,7 +20,7 @@ const arrivalStages: readonly ArrivalStage[] = ["staging", "accepted", "refused"
 export function* writeShard({ shard }: Keyspace, writer: PartWriter): Generator<void, void, void> {
   if (shard === null) return;
   writer.text(shard.id);
-  writer.text(shard.unionId);
+  writer.text(shard.shardedClusterId);
   const runs = shard.table.runs();
   writer.number(runs.length);
   for (const { last, owner, epoch, settledEpoch } of runs) {

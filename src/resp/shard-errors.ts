@@ -18,10 +18,10 @@ export const shardErrors = {
   noMigrations: "ERR No migrations ongoing",
   slotStays: "ERR the move of the slot was given up",
   setSlotInvalid: "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP",
-  bothAreUnions: "ERR both clusters have slots, and share the others already: empty one of them first",
+  bothAreSharded: "ERR both clusters have slots, and share the others already: empty one of them first",
   otherTooOld: "ERR the other cluster has to be upgraded before others with slots of their own can join it",
-  /** Of the other cluster or the shard that has founded its union; passes. */
-  unionInTheMaking: "TRYAGAIN this cluster is about to become part of another one",
+  /** Of the other cluster or the shard that has founded its sharded cluster; passes. */
+  shardedClusterForming: "TRYAGAIN this cluster is about to become part of another one",
   introductionOld: "TRYAGAIN a node has yet to hear what its cluster owns now",
   founderUnknown: "TRYAGAIN this node has yet to hear of the shard that hands out slots",
   hasLeft: "ERR this node has left its cluster: CLUSTER RESET makes it a new one",
@@ -52,7 +52,7 @@ export const shardErrors = {
   importDuringMigration:
     "ERR a live import cannot begin while slots migrate: wait until the migration has ended",
   migrationDuringImport: "ERR slots cannot migrate during a live import: promote the cluster first",
-  otherUnion: "ERR this shard does not belong to that cluster",
+  otherShardedCluster: "ERR this shard does not belong to that cluster",
   otherShard: "ERR this node belongs to another shard",
   shardNotEmpty: "ERR only a cluster without keys can join others as a shard",
   swapBetweenShards: "ERR SWAPDB is not allowed in cluster mode",

@@ -11,7 +11,7 @@ import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
 import { formatNodes, type Neighbour, type ShardGossip, type ShardNode } from "./neighbour.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
 import { slotCount, type SlotRange, slotsOf } from "./slots.ts";
-import { claim, isPledged } from "./union.ts";
+import { claim, isPledged } from "./sharded-cluster.ts";
 
 /** Whether a shard answers for a slot: not while it is fenced, and not when it is another's. */
 export type SlotStanding = "served" | "fenced" | "elsewhere";
@@ -23,11 +23,11 @@ const pastMovesMax = 1000;
 
 export class Shard {
   readonly id: ShardId;
-  /** Shards of one union hand slots to each other: the id of that which has founded it. */
-  unionId: ShardId;
+  /** Shards of one sharded cluster hand slots to each other: the id of that which has founded it. */
+  shardedClusterId: ShardId;
   readonly table: SlotTable;
   readonly neighbours = new Map<ShardId, Neighbour>();
-  /** Shards that have left the union, and do not come back under that name: whatever is said of them is old. */
+  /** Shards that have left the sharded cluster, and do not come back under that name: whatever is said of them is old. */
   readonly departed = new Set<ShardId>();
   readonly departures = new Map<string, Departure>();
   readonly arrivals = new Map<string, Arrival>();
@@ -44,13 +44,13 @@ export class Shard {
   /** The move that a slot leaves with, until it is cancelled or its keys are freed here. */
   readonly #departing = new Map<number, Departure>();
 
-  constructor(id: ShardId, unionId: ShardId) {
+  constructor(id: ShardId, shardedClusterId: ShardId) {
     this.id = id;
-    this.unionId = unionId;
+    this.shardedClusterId = shardedClusterId;
     this.table = new SlotTable(id);
   }
 
-  /** The first shard of a union, which owns all slots. */
+  /** The first shard of a sharded cluster, which owns all slots. */
   static first(id: ShardId): Shard {
     const shard = new Shard(id, id);
     shard.table.setRun({ first: 0, last: slotCount - 1, owner: id, epoch: 1, settledEpoch: 0 });
@@ -71,7 +71,7 @@ export class Shard {
 
   /** It has joined others and has no slots, never had any, and none are on their way to it. */
   get isNewcomer(): boolean {
-    if (this.id === this.unionId || this.arrivals.size > 0) return false;
+    if (this.id === this.shardedClusterId || this.arrivals.size > 0) return false;
     return this.table.runs().every(({ owner, settledEpoch }) => owner !== this.id && settledEpoch === 0);
   }
 
@@ -264,11 +264,11 @@ export class Shard {
 
   /** Notes what another shard says of itself. Nothing that is said changes which slots are this shard's own. */
   hear(gossip: ShardGossip): void {
-    // Who has yet to enter a union takes nobody's word but the founder's.
+    // Who has yet to enter a sharded cluster takes nobody's word but the founder's.
     if (!isPledged(this)) this.meet(gossip);
   }
 
-  /** As `hear`, from whoever says that this shard belongs to the union. */
+  /** As `hear`, from whoever says that this shard belongs to the sharded cluster. */
   meet(gossip: ShardGossip): void {
     if (!this.isNew(gossip)) return;
     const { id, asOf, nodes, slots } = gossip;

@@ -99,7 +99,7 @@ test("only a cluster without keys gives up its slots to join others", () => {
   expect(harness.run("GET a")).toBe("(error) CLUSTERDOWN Hash slot not served");
 });
 
-test("words of unions that are not meant for what has become of a shard are void", () => {
+test("words of sharded clusters that are not meant for what has become of a shard are void", () => {
   const harness = new CommandHarness();
   const run = (...args: string[]): string => harness.runArgs(["RAFT.UNION", ...args]);
   const gossip = ["one", "1", "1/0/one:1", ""];
@@ -108,7 +108,7 @@ test("words of unions that are not meant for what has become of a shard are void
   expect(run("grant", "two", "5", ...gossip)).toBe("(error) ERR Slot 5 is already busy");
   expect(run("pledge", "two", "one")).toBe('"5"');
   expect(run("grant", "two", "7", ...gossip)).toContain("TRYAGAIN");
-  // CLUSTER MEET goes on with that, as the other union may take it in the end.
+  // CLUSTER MEET goes on with that, as the other sharded cluster may take it in the end.
   expect(run("pledge", "two", "three")).toContain("TRYAGAIN");
   expect(run("enter", "two", "one", "5-6", ...gossip)).toContain("another shard");
   expect(harness.keyspace.shard.neighbours.size).toBe(0);

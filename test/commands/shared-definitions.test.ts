@@ -112,7 +112,7 @@ test(`shards that hear anything in any order end up the same (SEED=${seed})`, ()
   }
 });
 
-test("who goes to another union begins anew there", () => {
+test("who goes to another sharded cluster begins anew there", () => {
   const one = shardNamed("one", "ACL SETUSER frank on ~*");
   expect(one.run("RAFT.UNION pledge one two")).not.toContain("ERR");
   expect(one.keyspace.editions).toBeNull();

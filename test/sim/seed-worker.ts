@@ -4,7 +4,7 @@
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { messageOf } from "../../src/base/message-of.ts";
 import { runRandomMoves } from "../shard-state/random-moves.ts";
-import { runRandomUnions } from "../shard-state/random-unions.ts";
+import { runRandomMerges } from "../shard-state/random-merges.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
 import { runShardedSeed } from "./shards/sharded-history.ts";
 
@@ -12,13 +12,13 @@ import { runShardedSeed } from "./shards/sharded-history.ts";
  * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/shard-state/random-moves.ts), and how they come
  * together (random-unions.ts there).
  */
-export type HistoryKind = "cluster" | "shards" | "logs" | "unions";
+export type HistoryKind = "cluster" | "shards" | "logs" | "shardedClusters";
 
 const runs: Readonly<Record<HistoryKind, typeof runSeed>> = {
   cluster: runSeed,
   shards: runShardedSeed,
   logs: (seed) => runBare(seed, runRandomMoves),
-  unions: (seed) => runBare(seed, runRandomUnions),
+  shardedClusters: (seed) => runBare(seed, runRandomMerges),
 };
 
 export interface SeedOrder {

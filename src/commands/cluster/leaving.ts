@@ -5,11 +5,11 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts, type Neighbour } from "../../shard-state/neighbour.ts";
 import type { Shard } from "../../shard-state/shard.ts";
-import { isAlone, mayLeave, noUnion } from "../../shard-state/union.ts";
+import { isAlone, mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { LocalCommand } from "../command.ts";
 import type { ClusterPort, LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { unionCommand } from "../shard-entries/union-entries.ts";
+import { shardedClusterCommand } from "../shard-entries/sharded-cluster-entries.ts";
 import { memberNamed, nameIn, nodeIdArgument, nodeName, shardIdOf, steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;
@@ -91,17 +91,21 @@ function forgetStranger(cluster: ClusterPort, { shardId, shard, nodeId }: Strang
       // It may have left a moment ago.
       else done(answer.kind === "error" && answer.text !== errors.nodeIdUnknown ? answer.text : null);
     });
-  cluster.askOther(address, ["RAFT.RELAY", shardId, unionCommand.name, "leave", shardId], (answer) => {
-    const isRefused = answer?.kind === "error" && answer.text === shardErrors.shardNeeded;
-    // Nobody there, or somebody else: as in Redis that is reason enough, unless the shard has slots as far as this one knows.
-    if (isRefused) done(answer.text);
-    else noteDeparture(cluster, shardId, done);
-  });
+  cluster.askOther(
+    address,
+    ["RAFT.RELAY", shardId, shardedClusterCommand.name, "leave", shardId],
+    (answer) => {
+      const isRefused = answer?.kind === "error" && answer.text === shardErrors.shardNeeded;
+      // Nobody there, or somebody else: as in Redis that is reason enough, unless the shard has slots as far as this one knows.
+      if (isRefused) done(answer.text);
+      else noteDeparture(cluster, shardId, done);
+    },
+  );
 }
 
 /** The others hear of it from this shard. */
 function noteDeparture(cluster: ClusterPort, shardId: string, done: Done): void {
-  const args = [unionCommand.name, "part", shardIdOf(cluster), shardId];
+  const args = [shardedClusterCommand.name, "part", shardIdOf(cluster), shardId];
   cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
 }
 
@@ -147,7 +151,7 @@ function replicateIn(context: LocalContext, target: Neighbour, done: Done): void
 /** Has this shard, whose last node goes, take leave of all others: by one of them, which tells the rest. */
 function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
   const { id, neighbours } = shard;
-  cluster.ask({ args: [unionCommand.name, "leave", id], dbIndex: 0 }, (answer) => {
+  cluster.ask({ args: [shardedClusterCommand.name, "leave", id], dbIndex: 0 }, (answer) => {
     if (answer.kind === "error") return done(answer.text);
     tell([...neighbours]);
   });
@@ -155,7 +159,7 @@ function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
     const [other = "", neighbour] = first ?? [];
     const [node] = neighbour?.nodes ?? [];
     if (node === undefined) return done(null);
-    const call = ["RAFT.RELAY", other, unionCommand.name, "part", other, id];
+    const call = ["RAFT.RELAY", other, shardedClusterCommand.name, "part", other, id];
     cluster.askOther(addressParts(node.address), call, (answer) => {
       if (answer === null || answer.kind === "error") tell(rest);
       else done(null);
@@ -193,7 +197,7 @@ const reset: LocalCommand = {
     if (cluster.slots().length > 1) return cluster.leave(done);
     if (keyspace.databases.some(({ size }) => size > 0)) return done(shardErrors.resetWithKeys);
     const { shard } = keyspace;
-    const isByItself = shard === null || isAlone(shard) || shard.unionId === noUnion;
+    const isByItself = shard === null || isAlone(shard) || shard.shardedClusterId === noShardedCluster;
     if (isByItself) return cluster.leave(done);
     if (!mayLeave(shard)) return done(shardErrors.shardNeeded);
     leaveOthers(cluster, shard, (failure) => (failure === null ? cluster.leave(done) : done(failure)));

@@ -11,7 +11,7 @@ import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { introductionEntry, introductionIn, introductionOf } from "../shard-entries/introduction.ts";
 import { shardIdOf, steeringFacts } from "./members.ts";
-import { type Done, unite } from "./uniting.ts";
+import { type Done, unite } from "./merging.ts";
 
 const portMax = 65_535;
 /** How often, and how long, something is tried again that passes. */

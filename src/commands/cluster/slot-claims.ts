@@ -6,12 +6,12 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts } from "../../shard-state/neighbour.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
-import { isFounder, isPledged } from "../../shard-state/union.ts";
+import { isFounder, isPledged } from "../../shard-state/sharded-cluster.ts";
 import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { gossipArgs } from "../shard-entries/shard-entries.ts";
-import { unionCommand } from "../shard-entries/union-entries.ts";
+import { shardedClusterCommand } from "../shard-entries/sharded-cluster-entries.ts";
 import { steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;
@@ -94,19 +94,24 @@ export function slotsIn(words: readonly string[]): readonly SlotRange[] | string
   return rangesOf((slot) => own.has(slot));
 }
 
-/** Asks the founder of the union for them, if that is another shard, and takes them. */
+/** Asks the founder of the sharded cluster for them, if that is another shard, and takes them. */
 function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Done): void {
   const shard = cluster.keyspace?.shard ?? null;
   if (shard === null) return done(errors.noCluster);
-  const args = [unionCommand.name, "claim", shard.id, formatSlots(slots), shard.unionId];
+  const args = [shardedClusterCommand.name, "claim", shard.id, formatSlots(slots), shard.shardedClusterId];
   const take = (): void =>
     cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
   if (isFounder(shard)) return take();
-  const founder = shard.neighbours.get(shard.unionId)?.nodes[0];
+  const founder = shard.neighbours.get(shard.shardedClusterId)?.nodes[0];
   const { shardGossip } = cluster;
   if (isPledged(shard) || founder === undefined || shardGossip === null)
     return done(shardErrors.founderUnknown);
-  const grant = ["grant", shard.unionId, formatSlots(slots), ...gossipArgs({ ...shardGossip, slots: [] })];
+  const grant = [
+    "grant",
+    shard.shardedClusterId,
+    formatSlots(slots),
+    ...gossipArgs({ ...shardGossip, slots: [] }),
+  ];
   cluster.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
     if (answer === null) done(errors.timeoutNoReply);
     else if (answer.kind === "error") done(answer.text);

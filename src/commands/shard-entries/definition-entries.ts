@@ -9,7 +9,7 @@ import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { isFounder } from "../../shard-state/union.ts";
+import { isFounder } from "../../shard-state/sharded-cluster.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { compiledLibrary } from "../scripting/programs.ts";
 import { shardEntryFacts } from "./facts.ts";
@@ -51,7 +51,7 @@ export const defineCommand: DataCommand = {
   },
 };
 
-/** What was there before counts as old, but where the union began: a cluster that joins takes over what has the same name there. */
+/** What was there before counts as old, but where the sharded cluster began: a cluster that joins takes over what has the same name there. */
 function firstEditions({ clockMs, definitions, shard }: Keyspace): Editions {
   const editions = new Editions();
   if (shard === null) return editions;

@@ -2,7 +2,7 @@
 
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { formatNodes, parseNodes, type ShardGossip, type ShardNode } from "../../shard-state/neighbour.ts";
-import { isAlone, noUnion } from "../../shard-state/union.ts";
+import { isAlone, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { LocalCommand } from "../command.ts";
@@ -10,20 +10,20 @@ import type { ClusterPort } from "../context.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
 import { mayJoin, gossipArgs, gossipOf, shardCommand } from "./shard-entries.ts";
-import { unionCommand } from "./union-entries.ts";
+import { shardedClusterCommand } from "./sharded-cluster-entries.ts";
 
 /** What a cluster says of itself to another one. */
 export interface Introduction {
   /** Of the shards that it belongs to; "" while it is alone. */
-  readonly unionId: string;
+  readonly shardedClusterId: string;
   /** It has no keys and would give up its slots, if it owns any. */
   readonly isFree: boolean;
   /** As `Shard.isNewcomer`. */
   readonly isNewcomer: boolean;
   readonly gossip: ShardGossip;
-  /** No other shard depends on it: it would become part of another union with its slots. Not said by builds of level 7. */
+  /** No other shard depends on it: it would become part of another sharded cluster with its slots. Not said by builds of level 7. */
   readonly isAlone: boolean;
-  /** Of the shard that has founded its union; none while it is about to enter one. */
+  /** Of the shard that has founded its sharded cluster; none while it is about to enter one. */
   readonly founder: readonly ShardNode[];
 }
 
@@ -31,10 +31,10 @@ export interface Introduction {
 const entryOf: Readonly<Record<string, string>> = {
   found: shardCommand.name,
   join: shardCommand.name,
-  pledge: unionCommand.name,
-  grant: unionCommand.name,
-  enter: unionCommand.name,
-  withdraw: unionCommand.name,
+  pledge: shardedClusterCommand.name,
+  grant: shardedClusterCommand.name,
+  enter: shardedClusterCommand.name,
+  withdraw: shardedClusterCommand.name,
 };
 
 /**
@@ -46,7 +46,7 @@ export function introductionEntry(
   [word = "", ...rest]: readonly string[],
 ): readonly string[] | null {
   const name = Object.hasOwn(entryOf, word) ? entryOf[word] : undefined;
-  if (name === unionCommand.name) return rest[0] === shardId ? [name, word, ...rest] : null;
+  if (name === shardedClusterCommand.name) return rest[0] === shardId ? [name, word, ...rest] : null;
   return name === undefined ? null : [name, word, shardId, ...rest];
 }
 
@@ -80,10 +80,10 @@ const introduce: LocalCommand = {
     }
     const own = introductionOf(cluster);
     if (own === null) return reply.error(cluster.stateError() ?? errors.noCluster);
-    if (own.unionId === noUnion) return reply.error(shardErrors.hasLeft);
+    if (own.shardedClusterId === noShardedCluster) return reply.error(shardErrors.hasLeft);
     if (args.length > 1) return reply.error(shardErrors.otherShard);
     const texts = [
-      own.unionId,
+      own.shardedClusterId,
       own.isFree ? "1" : "0",
       ...gossipArgs(own.gossip),
       own.isAlone ? "1" : "0",
@@ -99,12 +99,15 @@ const introduce: LocalCommand = {
 export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort): Introduction | null {
   if (keyspace === null || isLoading || shardGossip === null) return null;
   const { shard } = keyspace;
-  const unionId = shard?.unionId ?? "";
+  const shardedClusterId = shard?.shardedClusterId ?? "";
   // With the founder the last slots that were nobody's are gone: anybody can say so.
-  const isUpToThis = unionId === "" || unionId === shard?.id || shard?.departed.has(unionId) === true;
-  const founder = isUpToThis ? shardGossip : shard?.neighbours.get(unionId);
+  const isUpToThis =
+    shardedClusterId === "" ||
+    shardedClusterId === shard?.id ||
+    shard?.departed.has(shardedClusterId) === true;
+  const founder = isUpToThis ? shardGossip : shard?.neighbours.get(shardedClusterId);
   return {
-    unionId,
+    shardedClusterId,
     isFree: mayJoin(keyspace, ""),
     isNewcomer: shard?.isNewcomer === true,
     gossip: shardGossip,
@@ -116,16 +119,18 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
 /** The introduction that another cluster has answered with; null for anything else. */
 export function introductionIn(answer: ReplyValue | null): Introduction | null {
   if (answer?.kind !== "array") return null;
-  const [unionId = "", isFree, ...rest] = answer.items.map((item) => (item.kind === "bulk" ? item.text : ""));
+  const [shardedClusterId = "", isFree, ...rest] = answer.items.map((item) =>
+    item.kind === "bulk" ? item.text : "",
+  );
   const gossip = gossipOf(rest);
   if (gossip === null) return null;
   const [, , , , alone, founder = "", newcomer] = rest;
   return {
-    unionId,
+    shardedClusterId,
     isFree: isFree === "1",
     isNewcomer: newcomer === "1",
     gossip,
-    isAlone: alone === undefined ? unionId === "" : alone === "1",
+    isAlone: alone === undefined ? shardedClusterId === "" : alone === "1",
     founder: alone === undefined ? gossip.nodes : (parseNodes(founder) ?? []),
   };
 }

@@ -3,7 +3,7 @@
 //   source   RAFT.MOVE begin { id target slots } … , all or none · fence id · release id · lift id · cancel id · end id     answer 1, or 0 when void
 //            RAFT.MOVE free id database key …        keys that are the target's now
 //            RAFT.MOVE copied id revision            the target knows all changes up to that one
-//   target   RAFT.MOVE prepare id source slots epoch union · piece id count progress text … · accept id count digest clock
+//   target   RAFT.MOVE prepare id source slots epoch cluster · piece id count progress text … · accept id count digest clock
 //            RAFT.MOVE refuse id source slots epoch · forget id     answer how the move stands: stage, count of pieces, progress
 //
 // Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
@@ -103,10 +103,10 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
 };
 
 const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
-  prepare(keyspace, shard, id, [source = "", text = "", epochText = "", unionId = ""]) {
+  prepare(keyspace, shard, id, [source = "", text = "", epochText = "", shardedClusterId = ""]) {
     const slots = parseSlots(text);
     const epoch = parseSafeInteger(epochText);
-    if (slots === null || epoch === null || unionId !== shard.unionId) return false;
+    if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
     if (keyspace.following === null) shard.prepare({ id, source, slots, epoch });
     return true;
   },

@@ -5,7 +5,7 @@ import { databaseCount } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Shard } from "../../shard-state/shard.ts";
-import { isPledged } from "../../shard-state/union.ts";
+import { isPledged } from "../../shard-state/sharded-cluster.ts";
 import type { Forwarded, LocalCommand } from "../command.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
@@ -14,7 +14,7 @@ import { isTargetWord, moveCommand } from "./move-entries.ts";
 import { giveBackCommand } from "../waiting/give-back.ts";
 import { gossipOf, shardCommand } from "./shard-entries.ts";
 import { spreadCommand } from "./spreading.ts";
-import { unionCommand } from "./union-entries.ts";
+import { shardedClusterCommand } from "./sharded-cluster-entries.ts";
 import { isAnnouncement } from "../../shard-state/client-address.ts";
 import { settingsCommand } from "../server/settings.ts";
 
@@ -38,20 +38,22 @@ const relay: LocalCommand = {
     if (keyspace === null || shard === null || shard.id !== id) return null;
     if (!mayBeNode(client, config) || !isForOthers(call)) return null;
     // What is known would only fill the log.
-    if (call[0] === unionCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? "")) return null;
+    if (call[0] === shardedClusterCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? ""))
+      return null;
     if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
     if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
     if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
     const gossip = gossipOf(call.slice(2));
-    if (gossip === null || !isOfUnion(shard, call) || !shard.isNew(gossip)) return null;
-    return { args: call.slice(0, unionAt), answer: passOn };
+    if (gossip === null || !isOfShardedCluster(shard, call) || !shard.isNew(gossip)) return null;
+    return { args: call.slice(0, shardedClusterIdAt), answer: passOn };
   },
   run({ reply, cluster, client, config }, [, id, ...words]) {
     const { call } = callIn(words);
     const shard = cluster.keyspace?.shard ?? null;
     if (!mayBeNode(client, config)) reply.error(errors.linkNotEncrypted);
     else if (shard?.id !== id) reply.error(shardErrors.otherShard);
-    else if (call[0] === shardCommand.name && !isOfUnion(shard, call)) reply.error(shardErrors.otherUnion);
+    else if (call[0] === shardCommand.name && !isOfShardedCluster(shard, call))
+      reply.error(shardErrors.otherShardedCluster);
     else if (isForOthers(call)) reply.ok();
     else reply.error(errors.syntax);
   },
@@ -75,7 +77,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
   if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   // What was taken here before the slot went.
   if (name === spreadCommand.name || name === giveBackCommand.name) return true;
-  if (name === unionCommand.name) return word === "part" || word === "leave";
+  if (name === shardedClusterCommand.name) return word === "part" || word === "leave";
   return (name === shardCommand.name || name === defineCommand.name) && word === "hear";
 }
 
@@ -84,12 +86,16 @@ function isSet(settings: ReadonlyMap<string, string>, pairs: readonly string[]):
   return pairs.every((name, at) => at % 2 === 1 || settings.get(name) === pairs[at + 1]);
 }
 
-/** Where gossip has its sender's union, after all other arguments; builds of level 7 do not say it. */
-const unionAt = 6;
+/** Where gossip has its sender's sharded cluster, after all other arguments; builds of level 7 do not say it. */
+const shardedClusterIdAt = 6;
 
-/** Whether the gossip comes from the union to which this shard belongs for certain. */
-function isOfUnion(shard: Shard | null, call: readonly string[]): boolean {
-  return shard !== null && !isPledged(shard) && (call[unionAt] ?? shard.unionId) === shard.unionId;
+/** Whether the gossip comes from the sharded cluster to which this shard belongs for certain. */
+function isOfShardedCluster(shard: Shard | null, call: readonly string[]): boolean {
+  return (
+    shard !== null &&
+    !isPledged(shard) &&
+    (call[shardedClusterIdAt] ?? shard.shardedClusterId) === shard.shardedClusterId
+  );
 }
 
 const passOn: Forwarded["answer"] = (context, encoded) => context.client.pass(encoded);

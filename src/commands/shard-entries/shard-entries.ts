@@ -1,7 +1,7 @@
 // The entries by which a cluster becomes one of several shards, and by which shards hear of each other.
 //
-//   RAFT.SHARD found id [gossip]             this cluster is the first shard of a union, and owns all slots
-//   RAFT.SHARD join id union [gossip]        it is a further one, and owns none: only a cluster without keys can be that
+//   RAFT.SHARD found id [gossip]             this cluster is the first shard of a sharded cluster, and owns all slots
+//   RAFT.SHARD join id cluster [gossip]        it is a further one, and owns none: only a cluster without keys can be that
 //   RAFT.SHARD hear gossip                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
 
 import { keySlot } from "../../base/key-slot.ts";
@@ -12,7 +12,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/neighbour.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
-import { mayLeave, noUnion } from "../../shard-state/union.ts";
+import { mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { shardEntryFacts } from "./facts.ts";
 
@@ -22,7 +22,7 @@ export const shardCommand: DataCommand = {
   summary: "Makes this cluster one of several shards, or tells it of another.",
   complexity: "O(N) where N is the number of slots.",
   run({ keyspace, reply }, args) {
-    const [, word = "", id = "", unionId = ""] = args;
+    const [, word = "", id = "", shardedClusterId = ""] = args;
     const told = args.slice({ found: 3, join: 4, hear: 2 }[word] ?? args.length);
     const gossip = told.length === 0 ? null : gossipOf(told);
     if (gossip === null && (told.length > 0 || word === "hear")) return reply.error(errors.syntax);
@@ -30,8 +30,9 @@ export const shardCommand: DataCommand = {
     if (keyspace.following !== null && !isGossip) return reply.error(errors.following);
     if (word === "found") keyspace.shard ??= Shard.first(id);
     else if (word === "join") {
-      if (!mayJoin(keyspace, unionId)) return reply.error(shardErrors.shardNotEmpty);
-      if (keyspace.shard?.unionId !== unionId) keyspace.shard = new Shard(id, unionId);
+      if (!mayJoin(keyspace, shardedClusterId)) return reply.error(shardErrors.shardNotEmpty);
+      if (keyspace.shard?.shardedClusterId !== shardedClusterId)
+        keyspace.shard = new Shard(id, shardedClusterId);
     } else if (word !== "hear") return reply.error(errors.syntax);
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (gossip !== null) keyspace.shard.hear(gossip);
@@ -39,10 +40,10 @@ export const shardCommand: DataCommand = {
   },
 };
 
-/** Whether the cluster can be a shard of that union, or is one: it must have nothing that it would have to give up. */
-export function mayJoin({ shard, databases }: Keyspace, unionId: string): boolean {
-  if (shard?.unionId === unionId) return true;
-  const isFree = shard === null || (mayLeave(shard) && shard.unionId !== noUnion);
+/** Whether the cluster can be a shard of that sharded cluster, or is one: it must have nothing that it would have to give up. */
+export function mayJoin({ shard, databases }: Keyspace, shardedClusterId: string): boolean {
+  if (shard?.shardedClusterId === shardedClusterId) return true;
+  const isFree = shard === null || (mayLeave(shard) && shard.shardedClusterId !== noShardedCluster);
   return isFree && databases.every(({ size }) => size === 0);
 }
 

@@ -175,7 +175,7 @@ export class DepartureDriver {
     const keyspace = this.#options.keyspace();
     switch (word) {
       case "prepare":
-        return [shard.id, formatSlots(slots), String(epoch), shard.unionId];
+        return [shard.id, formatSlots(slots), String(epoch), shard.shardedClusterId];
       case "refuse":
         return [shard.id, formatSlots(slots), String(epoch)];
       case "forget":

@@ -3,12 +3,12 @@
 
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { gossipArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
-import { unionCommand } from "../../commands/shard-entries/union-entries.ts";
+import { shardedClusterCommand } from "../../commands/shard-entries/sharded-cluster-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../../shard-state/client-address.ts";
 import type { ShardGossip } from "../../shard-state/neighbour.ts";
 import type { Shard } from "../../shard-state/shard.ts";
-import { noUnion } from "../../shard-state/union.ts";
+import { noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { callNeighbour, type NeighbourCallOptions } from "./neighbour-calls.ts";
@@ -20,7 +20,7 @@ export interface ShardGossipOptions extends NeighbourCallOptions {
   readonly member: DescribedMember & Pick<ClusterMember, "disposition" | "replica">;
 }
 
-/** Whoever has yet to enter the union, or to get up again, is told later: soon at first. */
+/** Whoever has yet to enter the sharded cluster, or to get up again, is told later: soon at first. */
 const retryMsMin = 20;
 const retryMsMax = 500;
 
@@ -57,7 +57,7 @@ export class ShardGossiper {
   look(): void {
     const { member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    if (shard === null || shard.neighbours.size === 0 || shard.unionId === noUnion) return;
+    if (shard === null || shard.neighbours.size === 0 || shard.shardedClusterId === noShardedCluster) return;
     const { currentTerm, membershipIndex } = member.raft;
     if (member.disposition !== "serve" || currentTerm !== this.#term) this.#told.clear();
     this.#term = currentTerm;
@@ -74,7 +74,11 @@ export class ShardGossiper {
         wordOf(shard, one),
       );
       for (const departed of shard.departed)
-        gossip.push({ about: departed, content: "", args: [unionCommand.name, "part", id, departed] });
+        gossip.push({
+          about: departed,
+          content: "",
+          args: [shardedClusterCommand.name, "part", id, departed],
+        });
       // Last, as a shard of an older build refuses it.
       if (announced.length > 0)
         gossip.push({
@@ -114,11 +118,11 @@ function announcementsOf(id: ShardId, settings: ReadonlyMap<string, string>): re
   return [...settings].filter(([name]) => name.startsWith(prefix)).flat();
 }
 
-function wordOf({ unionId }: Shard, gossip: ShardGossip): Word {
+function wordOf({ shardedClusterId }: Shard, gossip: ShardGossip): Word {
   return {
     about: gossip.id,
     content: gossipArgs({ ...gossip, asOf: 0 }).join(" "),
-    args: [shardCommand.name, "hear", ...gossipArgs(gossip), unionId],
+    args: [shardCommand.name, "hear", ...gossipArgs(gossip), shardedClusterId],
   };
 }
 

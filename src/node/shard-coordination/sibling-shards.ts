@@ -106,15 +106,17 @@ export class SiblingShards {
 
   /** Has those meet this shard that belong to others, or to none. */
   #unite(own: Address, addresses: readonly Address[], answers: readonly (Introduction | null)[]): void {
-    const unionId = this.#shard?.unionId ?? "";
+    const shardedClusterId = this.#shard?.shardedClusterId ?? "";
     const siblings = answers.filter((sibling) => sibling !== null);
-    const united = siblings.filter((sibling) => unionId !== "" && sibling.unionId === unionId);
+    const united = siblings.filter(
+      (sibling) => shardedClusterId !== "" && sibling.shardedClusterId === shardedClusterId,
+    );
     const strangers = addresses.filter((_, at) => {
       const sibling = answers[at] ?? null;
       return sibling !== null && !united.includes(sibling);
     });
     // The first of them makes this one a shard of several, which it has to be before it meets more.
-    const meeting = strangers.slice(0, unionId === "" ? 1 : strangers.length);
+    const meeting = strangers.slice(0, shardedClusterId === "" ? 1 : strangers.length);
     const args = ["CLUSTER", "MEET", own.host, String(own.port)];
     this.#askAll(
       meeting.map((address) => ({ address, args })),

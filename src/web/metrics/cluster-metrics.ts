@@ -19,7 +19,11 @@ export function addClusterMetrics(text: MetricText, cluster: ClusterPort): void 
   const { clusterId, keyspace, nodeId } = cluster;
   if (clusterId !== "") {
     const help = "Always 1; the labels name the cluster, the shard and the node, to join other metrics with.";
-    const labels = { cluster_id: keyspace?.shard?.unionId || clusterId, shard: clusterId, node: nodeId };
+    const labels = {
+      cluster_id: keyspace?.shard?.shardedClusterId || clusterId,
+      shard: clusterId,
+      node: nodeId,
+    };
     text.single({ name: "vlot_raft_info", kind: "gauge", help }, 1, labels);
   }
   for (const [field, value] of clusterFields(cluster)) {

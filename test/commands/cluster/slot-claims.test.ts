@@ -41,7 +41,7 @@ test.each([
   expect(cluster.asked).toEqual([]);
 });
 
-test("slots that are nobody's are taken by an entry, from the shard that has founded the union", async () => {
+test("slots that are nobody's are taken by an entry, from the shard that has founded the sharded cluster", async () => {
   expect(await ask("CLUSTER", "ADDSLOTS", "12", "10", "11")).toBe("OK");
   expect(cluster.asked).toEqual([`ask 0: raft.union claim ${clusterId} 10-12 ${clusterId}`]);
   cluster.asked.length = 0;

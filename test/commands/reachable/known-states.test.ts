@@ -163,10 +163,10 @@ describe("waiters", () => {
 test("whatever numbers the entries of shards bring are loaded", () => {
   const max = Number.MAX_SAFE_INTEGER;
   const h = harnessAfter(9, [
-    "RAFT.SHARD join one union",
+    "RAFT.SHARD join one shardedCluster",
     `RAFT.SHARD hear two -5 ${"9".repeat(30)}/0/host:1 0-9:${max}`,
     `RAFT.SHARD hear three ${max} 3/0/host:3 ""`,
-    `RAFT.MOVE prepare m two 20 ${max} union`,
+    `RAFT.MOVE prepare m two 20 ${max} shardedCluster`,
     `RAFT.MOVE accept m 0 "0 0" 0`,
     "RAFT.MOVE begin n two 20",
     "RAFT.DEFINE begin",

@@ -22,14 +22,14 @@ const pauseMs = 10;
 /** Slots from here on are the second shard's. */
 const secondFrom = 8192;
 
-interface Union {
+interface ShardedCluster {
   readonly first: Cluster;
   readonly second: Cluster;
   readonly nodes: readonly VlotProcess[];
 }
 
 /** Two shards of half the slots each. */
-async function halves(place: Place, nodesOfFirst = 1): Promise<Union> {
+async function halves(place: Place, nodesOfFirst = 1): Promise<ShardedCluster> {
   const [first, second] = await Promise.all([
     Cluster.form(place, nodesOfFirst, { flags, password }),
     Cluster.form(place, 1, { flags, password, prefix: "b" }),
@@ -68,11 +68,11 @@ scenario(
   `plain clients see one big server, whichever node they talk to (SEED=${seed})`,
   120,
   async (place) => {
-    const union = await halves(place, 3);
-    const { first, second } = union;
+    const shardedCluster = await halves(place, 3);
+    const { first, second } = shardedCluster;
     const [one, two] = [await first.leader(), await second.leader()];
     const [near, far] = [keyOf("first"), keyOf("second")];
-    await checkKeys(union);
+    await checkKeys(shardedCluster);
     const client = await one.connect();
     await checkRefusals(client, { near, far });
     await checkTransactions(client, two, { near, far });
@@ -85,8 +85,8 @@ scenario(
     }
     await checkWaiting(one, two, far);
     await checkDefinitions(client, two, far);
-    await checkMoves(union);
-    await checkDeath(union);
+    await checkMoves(shardedCluster);
+    await checkDeath(shardedCluster);
   },
 );
 
@@ -105,7 +105,7 @@ scenario("links to other shards are encrypted where all links are", 30, async (p
 });
 
 /** Any node answers for any key, in a pipeline for all shards. */
-async function checkKeys({ nodes, first, second }: Union): Promise<void> {
+async function checkKeys({ nodes, first, second }: ShardedCluster): Promise<void> {
   for (const node of nodes) {
     const client = await node.connect();
     const written = await client.askAll(keys.map((key, at) => ["SET", key, `${node.port}:${at}`]));
@@ -139,7 +139,7 @@ async function checkRefusals(client: RespClient, { near, far }: Keys): Promise<v
 }
 
 /** Slots move there and back, and no client notices. */
-async function checkMoves({ first, second, nodes }: Union): Promise<void> {
+async function checkMoves({ first, second, nodes }: ShardedCluster): Promise<void> {
   const random = new SeededRandom(seed);
   let isOver = false;
   const work = nodes.map(async (node, at) => {
@@ -172,7 +172,7 @@ async function moveBackAndForth(one: VlotProcess, two: VlotProcess): Promise<voi
 }
 
 /** When the leader of another shard dies, nothing is done twice, or lost after its answer. */
-async function checkDeath({ first, second }: Union): Promise<void> {
+async function checkDeath({ first, second }: ShardedCluster): Promise<void> {
   const [node] = second.nodes;
   const lists = Array.from({ length: 6 }, (_, at) => `{${keyOf("first")}}${at}`);
   let isOver = false;

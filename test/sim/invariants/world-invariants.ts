@@ -271,7 +271,8 @@ export class WorldInvariants implements StepObserver {
   }
 
   #referencesBeside(own: ClusterRecord): readonly ReferenceState[] {
-    const unionOf = ({ reference }: ClusterRecord): string => reference.machine.keyspace.shard?.unionId ?? "";
+    const unionOf = ({ reference }: ClusterRecord): string =>
+      reference.machine.keyspace.shard?.shardedClusterId ?? "";
     const union = unionOf(own);
     const others = [...this.#clusters.values()].filter((cluster) => cluster !== own && union !== "");
     return others.filter((cluster) => unionOf(cluster) === union).map(({ reference }) => reference);

@@ -6,7 +6,7 @@ import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
 import { slowDisks } from "./slow-disks.ts";
-import { unions } from "./unions.ts";
+import { shardedClusters } from "./sharded-clusters.ts";
 
 const nothing = "";
 
@@ -572,5 +572,5 @@ export const mutants: readonly Mutant[] = [
   ...snapshots,
   ...counters,
   ...moves,
-  ...unions,
+  ...shardedClusters,
 ];

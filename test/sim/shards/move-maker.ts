@@ -11,7 +11,7 @@ import { textOf } from "../world/virtual-client.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 
 const tryMs = 20;
-const unionLimitMs = 20_000;
+const shardedClusterLimitMs = 20_000;
 
 export class MoveMaker {
   begun = 0;
@@ -25,7 +25,7 @@ export class MoveMaker {
     this.#slots = slots;
   }
 
-  /** Makes the clusters shards of one union: the first one has all slots, or each some. */
+  /** Makes the clusters shards of one sharded cluster: the first one has all slots, or each some. */
   unite(): void {
     if (this.#random.below(2) === 0) this.#uniteWithSlots();
     else this.uniteWithFirst();
@@ -59,20 +59,20 @@ export class MoveMaker {
           else if (text !== "OK") throw new Error(`CLUSTER MEET: ${text}`);
         });
       }
-      return new Set(shards.map((world) => shardOf(world)?.unionId)).size === 1;
+      return new Set(shards.map((world) => shardOf(world)?.shardedClusterId)).size === 1;
     };
-    first.runUntil("all shards are one cluster", isOne, unionLimitMs);
+    first.runUntil("all shards are one cluster", isOne, shardedClusterLimitMs);
     // One may have pledged itself and not entered yet.
     for (const world of others) {
       const hasMet = (): boolean => textOf(world.call(world.machines[0]?.name ?? "", meet)) === "OK";
-      first.runUntil("each shard has entered it", hasMet, unionLimitMs);
+      first.runUntil("each shard has entered it", hasMet, shardedClusterLimitMs);
     }
     const last = shards.at(-1) as VirtualWorld;
     const add = ["CLUSTER", "ADDSLOTSRANGE", ...rangeOf(shards.length).split("-")];
     const isAdded = (): boolean => textOf(last.call(last.machines[0]?.name ?? "", add)) === "OK";
-    first.runUntil("the last slots are somebody's", isAdded, unionLimitMs);
+    first.runUntil("the last slots are somebody's", isAdded, shardedClusterLimitMs);
     // Once faults strike, the node that is to be met may be gone.
-    first.runUntil("each MEET is answered", () => unanswered === 0, unionLimitMs);
+    first.runUntil("each MEET is answered", () => unanswered === 0, shardedClusterLimitMs);
   }
 
   /** The first cluster keeps all slots. */
@@ -178,7 +178,7 @@ export class MoveMaker {
       world.time.after(tryMs, attempt);
     };
     attempt();
-    world.runUntil(args.slice(0, 2).join(" "), () => isDone, unionLimitMs);
+    world.runUntil(args.slice(0, 2).join(" "), () => isDone, shardedClusterLimitMs);
   }
 
   #pick<Item>(items: readonly Item[]): Item {

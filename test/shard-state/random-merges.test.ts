@@ -2,7 +2,7 @@
 
 import { test } from "bun:test";
 import { messageOf } from "../../src/base/message-of.ts";
-import { runRandomUnions } from "./random-unions.ts";
+import { runRandomMerges } from "./random-merges.ts";
 
 const only = process.env["SEED"];
 const count = Number(process.env["SEEDS"] ?? 60);
@@ -11,7 +11,7 @@ test("clusters that meet have no slot twice, whoever meets whom and whatever bec
   const first = only === undefined ? 1 : Number(only);
   for (let seed = first; seed < first + (only === undefined ? count : 1); seed++) {
     try {
-      runRandomUnions(seed);
+      runRandomMerges(seed);
     } catch (error) {
       throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
     }

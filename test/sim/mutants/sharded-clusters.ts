@@ -1,15 +1,15 @@
-// Planted bugs of clusters that become one: each a protection without which two shards of a union would own one slot.
+// Planted bugs of clusters that become one: each a protection without which two shards of a sharded cluster would own one slot.
 
 import type { Mutant } from "./mutant.ts";
 
-export const unions: readonly Mutant[] = [
+export const shardedClusters: readonly Mutant[] = [
   {
     name: "slot-granted-twice",
-    summary: "the founder of a union gives slots away that have an owner",
-    histories: "unions",
+    summary: "the founder of a sharded cluster gives slots away that have an owner",
+    histories: "shardedClusters",
     edits: [
       {
-        file: "shard-state/union.ts",
+        file: "shard-state/sharded-cluster.ts",
         find: 'if (owner !== "" && owner !== to) return slot;',
         replace: 'if (owner === "?") return slot;',
       },
@@ -17,8 +17,8 @@ export const unions: readonly Mutant[] = [
   },
   {
     name: "admitted-by-hearsay",
-    summary: "gossip of a union is taken for its word that the slots are there for the joiner",
-    histories: "unions",
+    summary: "gossip of a sharded cluster is taken for its word that the slots are there for the joiner",
+    histories: "shardedClusters",
     edits: [
       {
         file: "shard-state/shard.ts",
@@ -30,10 +30,10 @@ export const unions: readonly Mutant[] = [
   {
     name: "admitted-by-departure",
     summary: "a joiner that hears of a shard which has left takes itself for admitted",
-    histories: "unions",
+    histories: "shardedClusters",
     edits: [
       {
-        file: "shard-state/union.ts",
+        file: "shard-state/sharded-cluster.ts",
         find: "if (shard.departed.has(id) || isPledged(shard)) return true;",
         replace: "if (shard.departed.has(id)) return true;",
       },

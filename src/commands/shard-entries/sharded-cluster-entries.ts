@@ -1,11 +1,11 @@
-// The entries by which slots that are nobody's get an owner, and clusters that own different slots become one (shard-state/union.ts).
+// The entries by which slots that are nobody's get an owner, and clusters that own different slots become one (shard-state/sharded-cluster.ts).
 //
-//   RAFT.UNION claim id slots union              this shard takes slots that are nobody's; one that has not founded the union does after `grant`
+//   RAFT.UNION claim id slots cluster              this shard takes slots that are nobody's; one that has not founded the sharded cluster does after `grant`
 //   RAFT.UNION grant id slots gossip               the founder gives them to another shard, and hears from it
-//   RAFT.UNION pledge id union                   this cluster belongs to another union, if that has its slots for it; answers which they are
-//   RAFT.UNION enter id union slots gossip         it has, for exactly these slots
+//   RAFT.UNION pledge id cluster                   this cluster belongs to another sharded cluster, if that has its slots for it; answers which they are
+//   RAFT.UNION enter id cluster slots gossip         it has, for exactly these slots
 //   RAFT.UNION withdraw id                       it has not, and never will
-//   RAFT.UNION leave id                          this shard, which owns nothing, belongs to no union any more: its nodes begin anew
+//   RAFT.UNION leave id                          this shard, which owns nothing, belongs to no sharded cluster any more: its nodes begin anew
 //   RAFT.UNION part id shard                     another one has left
 //
 // `id` is that of the cluster in whose log this is.
@@ -27,23 +27,23 @@ import {
   mayLeave,
   pledge,
   withdraw,
-} from "../../shard-state/union.ts";
+} from "../../shard-state/sharded-cluster.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { gossipOf } from "./shard-entries.ts";
 
-export type UnionWord = "claim" | "grant" | "pledge" | "enter" | "withdraw" | "leave" | "part";
+export type ShardedClusterWord = "claim" | "grant" | "pledge" | "enter" | "withdraw" | "leave" | "part";
 
 /** Answers an entry, given what follows the cluster's id; false when it is none. */
-type UnionEntry = (shard: Shard, rest: readonly string[], reply: Reply) => boolean;
+type ShardedClusterEntry = (shard: Shard, rest: readonly string[], reply: Reply) => boolean;
 
-const entries: Readonly<Record<UnionWord, UnionEntry>> = {
-  claim(shard, [text = "", unionId], reply) {
+const entries: Readonly<Record<ShardedClusterWord, ShardedClusterEntry>> = {
+  claim(shard, [text = "", shardedClusterId], reply) {
     const slots = parseSlots(text);
     if (slots === null) return false;
-    const busy = shard.unionId === unionId ? claim(shard, slots) : null;
+    const busy = shard.shardedClusterId === shardedClusterId ? claim(shard, slots) : null;
     // What another founder has granted says nothing here.
-    if (shard.unionId !== unionId) reply.error(shardErrors.otherUnion);
+    if (shard.shardedClusterId !== shardedClusterId) reply.error(shardErrors.otherShardedCluster);
     else if (busy === null) reply.ok();
     else reply.error(shardErrors.slotBusy(busy));
     return true;
@@ -53,7 +53,7 @@ const entries: Readonly<Record<UnionWord, UnionEntry>> = {
     const gossip = gossipOf(rest);
     if (slots === null || gossip === null) return false;
     if (!isFounder(shard)) {
-      reply.error(isPledged(shard) ? shardErrors.unionInTheMaking : shardErrors.notTheFounder);
+      reply.error(isPledged(shard) ? shardErrors.shardedClusterForming : shardErrors.notTheFounder);
       return true;
     }
     const busy = grant(shard, gossip.id, slots);
@@ -64,18 +64,18 @@ const entries: Readonly<Record<UnionWord, UnionEntry>> = {
     }
     return true;
   },
-  pledge(shard, [unionId = ""], reply) {
-    if (unionId === "") return false;
-    if (pledge(shard, unionId)) reply.bulk(ownSlots(shard));
+  pledge(shard, [shardedClusterId = ""], reply) {
+    if (shardedClusterId === "") return false;
+    if (pledge(shard, shardedClusterId)) reply.bulk(ownSlots(shard));
     // It was by itself a moment ago, or would not have been asked: whoever asks looks again.
-    else reply.error(shardErrors.unionInTheMaking);
+    else reply.error(shardErrors.shardedClusterForming);
     return true;
   },
-  enter(shard, [unionId, slots, ...rest], reply) {
+  enter(shard, [shardedClusterId, slots, ...rest], reply) {
     const gossip = gossipOf(rest);
     if (gossip === null) return false;
     // What was granted to an earlier pledge says nothing of slots that have come since.
-    if (shard.unionId === unionId && ownSlots(shard) === slots) {
+    if (shard.shardedClusterId === shardedClusterId && ownSlots(shard) === slots) {
       enter(shard, gossip);
       reply.ok();
     } else reply.error(shardErrors.otherShard);
@@ -106,26 +106,26 @@ function ownSlots({ id, table }: Shard): string {
   return formatSlots(rangesOf((slot) => table.ownerOf(slot) === id));
 }
 
-export const unionCommand: DataCommand = {
+export const shardedClusterCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.union",
   summary: "Gives slots that are nobody's an owner, or makes clusters with different slots one.",
   complexity: "O(N) where N is the number of slots.",
   level: vacantSlotsLevel,
   run({ keyspace, reply }, [, word = "", id = "", ...rest]) {
-    if (!isUnionWord(word)) return reply.error(errors.syntax);
+    if (!isShardedClusterWord(word)) return reply.error(errors.syntax);
     if (keyspace.following !== null) return reply.error(errors.following);
     const shard = keyspace.shard ?? Shard.first(id);
-    const { unionId } = shard;
+    const { shardedClusterId } = shard;
     if (!entries[word](shard, rest, reply)) return reply.error(errors.syntax);
-    if (shard.unionId !== unionId) keyspace.editions = null;
+    if (shard.shardedClusterId !== shardedClusterId) keyspace.editions = null;
     // A cluster by itself remains one when this has changed nothing.
     if (isPledged(shard)) keyspace.shard = shard;
   },
 };
 
-export function isUnionWord(word: string): word is UnionWord {
+export function isShardedClusterWord(word: string): word is ShardedClusterWord {
   return Object.hasOwn(entries, word);
 }
 
-export const unionEntryCommands: readonly Command[] = [unionCommand];
+export const shardedClusterEntryCommands: readonly Command[] = [shardedClusterCommand];

@@ -1,7 +1,7 @@
-// Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/shard-state/random-unions.test.ts.
+// Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/shard-state/random-merges.test.ts.
 
 import { expect, test } from "bun:test";
-import { type Party, unite } from "../../../src/commands/cluster/uniting.ts";
+import { type Party, unite } from "../../../src/commands/cluster/merging.ts";
 import { errors } from "../../../src/resp/errors.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { shardErrors } from "../../../src/resp/shard-errors.ts";
@@ -17,7 +17,7 @@ function party(
   const { answers = {}, ...rest } = traits;
   const nodes = [{ id: 1, address: `${id}:1`, tlsPort: 0 }];
   return {
-    unionId: id,
+    shardedClusterId: id,
     isFree: false,
     isNewcomer: false,
     isAlone: true,
@@ -66,7 +66,7 @@ test("a slot with two owners, or others that depend on both, keep clusters apart
   expect(outcomeOf(party("a", [0, 9]), party("b", [9, 20]))).toBe(shardErrors.slotOfBoth(9));
   const several = { isAlone: false } as const;
   expect(outcomeOf(party("a", [0, 9], several), party("b", [10, 20], several))).toBe(
-    shardErrors.bothAreUnions,
+    shardErrors.bothAreSharded,
   );
   expect(said).toEqual([]);
 });

@@ -1,9 +1,9 @@
-// How clusters that own different slots become one union, and how a slot that is nobody's gets its first owner.
+// How clusters that own different slots become one sharded cluster, and how a slot that is nobody's gets its first owner.
 //
-// Who founds a union has the right to every slot: some are its own, the others are nobody's until it hands them out, each once. So
-// only the founder's log can say that a slot is nobody's. A cluster with slots that wants to belong to another union gives up its own:
+// Who founds a sharded cluster has the right to every slot: some are its own, the others are nobody's until it hands them out, each once. So
+// only the founder's log can say that a slot is nobody's. A cluster with slots that wants to belong to another sharded cluster gives up its own:
 //
-//   joiner    PLEDGE     it belongs to that union from here on, with the slots that it has; it goes on serving them, and gets no others
+//   joiner    PLEDGE     it belongs to that sharded cluster from here on, with the slots that it has; it goes on serving them, and gets no others
 //   founder   GRANT      these slots are the joiner's: the one moment that decides, and void when one of them has an owner
 //   joiner    ENTER      it has heard of that; or WITHDRAW, when the founder has said that it cannot be
 //
@@ -21,13 +21,13 @@ import { type SlotRange, slotsOf } from "./slots.ts";
 /** That of a slot's first owner. */
 const firstEpoch = 1;
 
-/** In the place of a union's id, for a shard that has left its own. It has nothing and gets nothing: its nodes begin anew. */
-export const noUnion = "-";
+/** In the place of a sharded cluster's id, for a shard that has left its own. It has nothing and gets nothing: its nodes begin anew. */
+export const noShardedCluster = "-";
 const departedMax = 1000;
 
-/** It has founded the union that it belongs to. */
-export function isFounder({ id, unionId }: Shard): boolean {
-  return id === unionId;
+/** It has founded the sharded cluster that it belongs to. */
+export function isFounder({ id, shardedClusterId }: Shard): boolean {
+  return id === shardedClusterId;
 }
 
 /** It owns slots. */
@@ -35,12 +35,12 @@ export function ownsSlots({ id, table }: Shard): boolean {
   return table.runs().some(({ owner }) => owner === id);
 }
 
-/** Its founder has yet to say whether it may belong to the union with its slots. Whoever has entered one knows somebody there. */
+/** Its founder has yet to say whether it may belong to the sharded cluster with its slots. Whoever has entered one knows somebody there. */
 export function isPledged(shard: Shard): boolean {
   return !isFounder(shard) && shard.neighbours.size + shard.departed.size === 0 && ownsSlots(shard);
 }
 
-/** Nobody depends on its union: no other shard has ever been in it. */
+/** Nobody depends on its sharded cluster: no other shard has ever been in it. */
 export function isAlone(shard: Shard): boolean {
   return (
     isFounder(shard) &&
@@ -75,23 +75,23 @@ export function grant(shard: Shard, to: ShardId, slots: readonly SlotRange[]): n
   return null;
 }
 
-/** False when others depend on the union that it would leave. */
-export function pledge(shard: Shard, unionId: ShardId): boolean {
-  if (isPledged(shard)) return shard.unionId === unionId;
-  if (!isAlone(shard) || !ownsSlots(shard) || unionId === shard.id) return false;
-  shard.unionId = unionId;
+/** False when others depend on the sharded cluster that it would leave. */
+export function pledge(shard: Shard, shardedClusterId: ShardId): boolean {
+  if (isPledged(shard)) return shard.shardedClusterId === shardedClusterId;
+  if (!isAlone(shard) || !ownsSlots(shard) || shardedClusterId === shard.id) return false;
+  shard.shardedClusterId = shardedClusterId;
   shard.departed.clear();
   return true;
 }
 
-/** The founder has granted the slots; `gossip` is that of any shard of the union. */
+/** The founder has granted the slots; `gossip` is that of any shard of the sharded cluster. */
 export function enter(shard: Shard, gossip: ShardGossip): void {
   if (isPledged(shard)) shard.meet(gossip);
 }
 
 /** The founder has refused, for good. */
 export function withdraw(shard: Shard): void {
-  if (isPledged(shard)) shard.unionId = shard.id;
+  if (isPledged(shard)) shard.shardedClusterId = shard.id;
 }
 
 /** Whether it owns nothing, awaits nothing, and nobody needs it. */
@@ -103,12 +103,12 @@ export function mayLeave(shard: Shard): boolean {
 /** From here on no slot can come to it. */
 export function leave(shard: Shard): void {
   assert(mayLeave(shard), "a shard that nothing depends on");
-  shard.unionId = noUnion;
+  shard.shardedClusterId = noShardedCluster;
 }
 
 /** Another shard has left. False while it has slots as far as this one knows, or may get some from here: gossip about that is on its way. */
 export function forget(shard: Shard, id: ShardId): boolean {
-  // Whoever is about to enter a union knows nobody: that is how it is told from those who have.
+  // Whoever is about to enter a sharded cluster knows nobody: that is how it is told from those who have.
   if (shard.departed.has(id) || isPledged(shard)) return true;
   const isAwaited = [...shard.departures.values()].some(
     ({ target, stage }) => target === id && stage === "fenced",

@@ -2,7 +2,7 @@
 // meet at the same time. Slots move between them meanwhile, and who has none left leaves and begins anew at the same address.
 
 import { SeededRandom } from "../../src/base/random.ts";
-import { type Party, unite } from "../../src/commands/cluster/uniting.ts";
+import { type Party, unite } from "../../src/commands/cluster/merging.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
 import { introductionEntry } from "../../src/commands/shard-entries/introduction.ts";
 import { mayJoin, gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
@@ -14,11 +14,11 @@ import { shardErrors } from "../../src/resp/shard-errors.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { formatSlots, rangesOf, type SlotRange, slotsOf } from "../../src/shard-state/slots.ts";
-import { isAlone, isFounder, isPledged } from "../../src/shard-state/union.ts";
+import { isAlone, isFounder, isPledged } from "../../src/shard-state/sharded-cluster.ts";
 import { ReplyRecorder } from "../commands/reply-recorder.ts";
 
 const table = new CommandTable(allCommands);
-/** Slots that clusters begin with, may claim later, and must never both own in one union. */
+/** Slots that clusters begin with, may claim later, and must never both own in one sharded cluster. */
 const slotsInPlay = 8;
 
 /** One cluster, as its log has it. */
@@ -62,11 +62,18 @@ class Log {
   /** As RAFT.INTRODUCE answers, and does what it is asked for. */
   party(write: Party["write"]): Party {
     const { shard } = this;
-    const { id, unionId, neighbours, table: slots } = shard;
+    const { id, shardedClusterId, neighbours, table: slots } = shard;
     const own = slots.runs().filter(({ owner }) => owner === id);
     const gossip = { id, asOf: this.#index, nodes: nodesOf(this.host), slots: own };
-    const founder = isFounder(shard) ? gossip.nodes : (neighbours.get(unionId)?.nodes ?? []);
-    return { unionId, isFree: mayJoin(this.#keyspace, ""), gossip, isAlone: isAlone(shard), founder, write };
+    const founder = isFounder(shard) ? gossip.nodes : (neighbours.get(shardedClusterId)?.nodes ?? []);
+    return {
+      shardedClusterId,
+      isFree: mayJoin(this.#keyspace, ""),
+      gossip,
+      isAlone: isAlone(shard),
+      founder,
+      write,
+    };
   }
 }
 
@@ -100,7 +107,7 @@ class History {
     });
   }
 
-  /** How many unions there are in the end. */
+  /** How many sharded clusters there are in the end. */
   run(): number {
     for (let step = 0; step < 100; step++) this.#step();
     this.#isCalm = true;
@@ -108,7 +115,7 @@ class History {
       for (const log of this.#logs) if (log !== this.#logs[0]) this.#meet(log, this.#logs[0] as Log);
       while (this.#pending.length > 0) this.#happen();
     }
-    return new Set(this.#logs.map(({ shard }) => shard.unionId)).size;
+    return new Set(this.#logs.map(({ shard }) => shard.shardedClusterId)).size;
   }
 
   get hasSlotTwice(): boolean {
@@ -143,9 +150,9 @@ class History {
 
   /** What shards tell each other by themselves. */
   #tell(log: Log): void {
-    const { gossip, unionId } = log.party(() => undefined);
+    const { gossip, shardedClusterId } = log.party(() => undefined);
     for (const other of this.#logs)
-      if (log.shard.neighbours.has(other.id) && other.shard.unionId === unionId)
+      if (log.shard.neighbours.has(other.id) && other.shard.shardedClusterId === shardedClusterId)
         other.write(["raft.shard", "hear", ...gossipArgs(gossip)]);
   }
 
@@ -155,12 +162,17 @@ class History {
     const free = rangesOf(
       (slot) => slot < slotsInPlay && shard.table.ownerOf(slot) === "" && this.#random.below(3) === 0,
     );
-    const founder = this.#logs.find(({ id }) => id === shard.unionId);
+    const founder = this.#logs.find(({ id }) => id === shard.shardedClusterId);
     if (free.length === 0 || founder === undefined) return;
-    const take = ["raft.union", "claim", log.id, formatSlots(free), shard.unionId];
+    const take = ["raft.union", "claim", log.id, formatSlots(free), shard.shardedClusterId];
     if (founder === log) return void log.write(take);
     const { gossip } = log.party(() => undefined);
-    const grant = ["grant", shard.unionId, formatSlots(free), ...gossipArgs({ ...gossip, slots: [] })];
+    const grant = [
+      "grant",
+      shard.shardedClusterId,
+      formatSlots(free),
+      ...gossipArgs({ ...gossip, slots: [] }),
+    ];
     this.#send(founder.host, grant, (answer) => {
       if (answer?.kind === "simple") log.write(take);
     });
@@ -177,7 +189,7 @@ class History {
     const { epoch } = from.shard.departures.get(id) ?? {};
     if (epoch === undefined) return;
     const steps: readonly (readonly [Log, ...string[]])[] = [
-      [to, "prepare", id, from.id, String(slot), String(epoch), from.shard.unionId],
+      [to, "prepare", id, from.id, String(slot), String(epoch), from.shard.shardedClusterId],
       [from, "fence", id],
       [to, "accept", id, "0", "0 0", "1"],
       [from, "release", id],
@@ -220,11 +232,11 @@ class History {
   #check(): void {
     const owners = new Map<string, string>();
     for (const { id, shard } of this.#logs) {
-      // Whether its slots belong to the union is not decided for it yet.
+      // Whether its slots belong to the sharded cluster is not decided for it yet.
       if (isPledged(shard)) continue;
       for (const slot of slotsOwnedBy(shard)) {
         if (shard.standingOf(slot) !== "served") continue;
-        const name = `slot ${slot} of union ${shard.unionId}`;
+        const name = `slot ${slot} of shardedCluster ${shard.shardedClusterId}`;
         if (owners.has(name)) throw new Error(`${name} has owners ${owners.get(name)} and ${id}`);
         owners.set(name, id);
       }
@@ -242,10 +254,12 @@ function slotsOwnedBy(shard: Shard): readonly number[] {
   return [...slotsOf(shard.table.runs().filter(({ owner }) => owner === shard.id))];
 }
 
-/** Runs the history of `seed`; throws when a union has a slot twice, or clusters that could be one are not in the end. */
-export function runRandomUnions(seed: number): void {
+/** Runs the history of `seed`; throws when a sharded cluster has a slot twice, or clusters that could be one are not in the end. */
+export function runRandomMerges(seed: number): void {
   const history = new History(seed);
-  const unions = history.run();
-  if (history.hasHub && unions > 1 && !history.hasSlotTwice) throw new Error(`there are ${unions} unions`);
-  if (history.hasHub && unions === 1 && history.hasSlotTwice) throw new Error("a union has a slot twice");
+  const shardedClusters = history.run();
+  if (history.hasHub && shardedClusters > 1 && !history.hasSlotTwice)
+    throw new Error(`there are ${shardedClusters} shardedClusters`);
+  if (history.hasHub && shardedClusters === 1 && history.hasSlotTwice)
+    throw new Error("a shardedCluster has a slot twice");
 }

@@ -1,7 +1,7 @@
-// Makes two clusters that know each other shards of one union, whichever of the two was asked. One of them joins the other's union:
+// Makes two clusters that know each other shards of one sharded cluster, whichever of the two was asked. One of them joins the other's sharded cluster:
 //
 //   one without keys that owns no slots, or gives up those that it has      FOUND there, JOIN here
-//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the union's founder, ENTER here (shard-state/union.ts)
+//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the sharded cluster's founder, ENTER here (shard-state/sharded-cluster.ts)
 //
 // Each step may be given again: whoever is left half way goes on from there at the next CLUSTER MEET.
 
@@ -37,15 +37,15 @@ export interface Uniting {
 
 /** `done` is called once; an error that begins with TRYAGAIN passes. */
 export function unite({ asked, other, askNode }: Uniting, done: United): void {
-  const isOne = asked.unionId !== "" && asked.unionId === other.unionId;
+  const isOne = asked.shardedClusterId !== "" && asked.shardedClusterId === other.shardedClusterId;
   const isPending = [asked, other].some(({ founder }) => founder.length === 0);
   if (asked.gossip.id === other.gossip.id || (isOne && !isPending)) return done(null);
   const [joiner, keeper] = joinerFirst(asked, other);
   if (isForsaken(joiner, keeper))
-    return joiner.write(["withdraw", joiner.gossip.id], () => done(shardErrors.unionInTheMaking));
+    return joiner.write(["withdraw", joiner.gossip.id], () => done(shardErrors.shardedClusterForming));
   if (joiner.isFree) return joinWithNothing(joiner, keeper, done);
   if (!joiner.isAlone && !isOne)
-    return done(isPending ? shardErrors.unionInTheMaking : shardErrors.bothAreUnions, true);
+    return done(isPending ? shardErrors.shardedClusterForming : shardErrors.bothAreSharded, true);
   const common = slotOfBoth(joiner.gossip, keeper.gossip);
   if (common !== null) return done(shardErrors.slotOfBoth(common), true);
   joinWithSlots({ joiner, keeper, askNode }, done);
@@ -64,13 +64,13 @@ function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
   return order < 0 ? [asked, other] : [other, asked];
 }
 
-/** The founder of whom it waits for a word has become part of another union itself, and will hand out nothing any more. */
+/** The founder of whom it waits for a word has become part of another sharded cluster itself, and will hand out nothing any more. */
 function isForsaken(joiner: Party, keeper: Party): boolean {
-  const isWaiting = joiner.founder.length === 0 && joiner.unionId === keeper.gossip.id;
-  return isWaiting && keeper.founder.length > 0 && unionOf(keeper) !== keeper.gossip.id;
+  const isWaiting = joiner.founder.length === 0 && joiner.shardedClusterId === keeper.gossip.id;
+  return isWaiting && keeper.founder.length > 0 && shardedClusterOf(keeper) !== keeper.gossip.id;
 }
 
-/** What it would take for a cluster to join another union; the last cannot. */
+/** What it would take for a cluster to join another sharded cluster; the last cannot. */
 function effortOf({ founder, isAlone, isFree }: Party): number {
   // It is about to already.
   if (founder.length === 0) return 0;
@@ -94,14 +94,14 @@ function joinWithNothing(joiner: Party, keeper: Party, done: Done): void {
       then(errorIn(answer)),
     );
   const join = (then: Done): void =>
-    joiner.write(["join", unionOf(keeper), ...gossipArgs(keeper.gossip)], (answer) => {
+    joiner.write(["join", shardedClusterOf(keeper), ...gossipArgs(keeper.gossip)], (answer) => {
       const error = errorIn(answer);
       // It has got keys or slots of which the node that introduced it had yet to hear.
       then(error === shardErrors.shardNotEmpty ? shardErrors.introductionOld : error);
     });
   // Should the second fail, the command can be given again. A shard that waits for one which has gone elsewhere could not join others
   // any more; a cluster that has all slots has no need to, so there the other one keeps its slots until it is expected.
-  const [first, second] = keeper.unionId === "" ? [find, join] : [join, find];
+  const [first, second] = keeper.shardedClusterId === "" ? [find, join] : [join, find];
   first((error) => (error === null ? second(done) : done(error)));
 }
 
@@ -111,15 +111,15 @@ interface Joining extends Pick<Uniting, "askNode"> {
 }
 
 function joinWithSlots({ joiner, keeper, askNode }: Joining, done: Done): void {
-  const unionId = unionOf(keeper);
+  const shardedClusterId = shardedClusterOf(keeper);
   const { id } = joiner.gossip;
-  joiner.write(["pledge", id, unionId], (pledged) => {
+  joiner.write(["pledge", id, shardedClusterId], (pledged) => {
     if (pledged?.kind !== "bulk") return done(errorIn(pledged));
-    const grant = ["grant", unionId, pledged.text, ...gossipArgs({ ...joiner.gossip, slots: [] })];
+    const grant = ["grant", shardedClusterId, pledged.text, ...gossipArgs({ ...joiner.gossip, slots: [] })];
     askFounder({ joiner, keeper, askNode }, grant, (granted) => {
       const error = errorIn(granted);
       if (error === null)
-        joiner.write(["enter", id, unionId, pledged.text, ...gossipArgs(keeper.gossip)], (entered) =>
+        joiner.write(["enter", id, shardedClusterId, pledged.text, ...gossipArgs(keeper.gossip)], (entered) =>
           done(errorIn(entered)),
         );
       // Without its word the slots may be the joiner's there.
@@ -130,9 +130,10 @@ function joinWithSlots({ joiner, keeper, askNode }: Joining, done: Done): void {
   });
 }
 
-/** The founder of the union may be the keeper itself, or another shard. */
+/** The founder of the sharded cluster may be the keeper itself, or another shard. */
 function askFounder({ keeper, askNode }: Joining, call: readonly string[], done: Answered): void {
-  if (keeper.unionId === "" || keeper.unionId === keeper.gossip.id) return keeper.write(call, done);
+  if (keeper.shardedClusterId === "" || keeper.shardedClusterId === keeper.gossip.id)
+    return keeper.write(call, done);
   const askFrom = ([node, ...others]: readonly ShardNode[]): void => {
     if (node === undefined) return done(null);
     askNode(addressParts(node.address), call, (answer) => {
@@ -148,7 +149,7 @@ function errorIn(answer: ReplyValue | null): string | null {
   return answer.kind === "error" ? answer.text : null;
 }
 
-/** A cluster by itself would found a union under its own name. */
-function unionOf({ unionId, gossip }: Party): string {
-  return unionId || gossip.id;
+/** A cluster by itself would found a sharded cluster under its own name. */
+function shardedClusterOf({ shardedClusterId, gossip }: Party): string {
+  return shardedClusterId || gossip.id;
 }

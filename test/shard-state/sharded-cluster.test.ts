@@ -1,4 +1,4 @@
-// What a shard may do with slots that are nobody's, case by case. Histories of whole unions are in random-unions.test.ts.
+// What a shard may do with slots that are nobody's, case by case. Histories of whole sharded clusters are in random-unions.test.ts.
 
 import { expect, test } from "bun:test";
 import { Shard } from "../../src/shard-state/shard.ts";
@@ -13,7 +13,7 @@ import {
   mayLeave,
   pledge,
   withdraw,
-} from "../../src/shard-state/union.ts";
+} from "../../src/shard-state/sharded-cluster.ts";
 
 const slots = (first: number, last = first): { first: number; last: number }[] => [{ first, last }];
 const gossipOf = (id: string): Parameters<Shard["hear"]>[0] => ({
@@ -47,7 +47,7 @@ test("a slot that has been here and has gone is not taken again by a late word",
   expect(claim(two, slots(5))).toBe(5);
 });
 
-test("who is about to enter a union keeps its slots, gets no others, and believes the founder alone", () => {
+test("who is about to enter a sharded cluster keeps its slots, gets no others, and believes the founder alone", () => {
   const two = Shard.founder("two", slots(5));
   expect(pledge(two, "one")).toBe(true);
   expect(pledge(two, "one")).toBe(true);
@@ -63,10 +63,10 @@ test("who is about to enter a union keeps its slots, gets no others, and believe
   enter(two, gossipOf("one"));
   expect(isPledged(two)).toBe(false);
   withdraw(two);
-  expect(two.unionId).toBe("one");
+  expect(two.shardedClusterId).toBe("one");
 });
 
-test("a shard on which others depend enters no other union", () => {
+test("a shard on which others depend enters no other sharded cluster", () => {
   const one = Shard.founder("one", slots(0));
   one.hear(gossipOf("two"));
   expect(pledge(one, "three")).toBe(false);
@@ -92,7 +92,7 @@ test("who has nothing and is not needed may leave, and gets no slot from then on
   expect(mayLeave(two)).toBe(false);
   const three = new Shard("three", "one");
   leave(three);
-  expect(three.unionId).not.toBe("one");
+  expect(three.shardedClusterId).not.toBe("one");
 });
 
 test("a shard that has left is not believed in again, and none is forgotten that may have slots", () => {

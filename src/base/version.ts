@@ -61,7 +61,7 @@ export const explainedWaitsLevel = 8;
 export const vacantSlotsLevel = 8;
 
 /** The first level at which nodes take commands of another shard's clients, and tell their followers which they should not have been sent. */
-export const neighbourLinksLevel = 8;
+export const remoteShardLinksLevel = 8;
 
 /** The first level at which a shard notes which of its users and functions are the newest, and hears of those of others. */
 export const sharedDefinitionsLevel = 8;

@@ -11,7 +11,7 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Caller, Claim, Wait } from "../keyspace/waiters.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Announced, ClientLink } from "../shard-state/client-address.ts";
-import type { ShardGossip } from "../shard-state/neighbour.ts";
+import type { ShardGossip } from "../shard-state/remote-shard.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { DeniedCall } from "./call-report.ts";

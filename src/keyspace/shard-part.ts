@@ -2,7 +2,7 @@
 
 import { ChangeRecord } from "../shard-state/change-record.ts";
 import type { ArrivalStage, DepartureStage } from "../shard-state/move.ts";
-import { formatNodes, type ShardNode } from "../shard-state/neighbour.ts";
+import { formatNodes, type ShardNode } from "../shard-state/remote-shard.ts";
 import { Shard } from "../shard-state/shard.ts";
 import { formatSlots, parseSlots, slotCount, type SlotRange } from "../shard-state/slots.ts";
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
@@ -30,14 +30,14 @@ export function* writeShard({ shard }: Keyspace, writer: PartWriter): Generator<
     writer.text(owner);
     yield;
   }
-  writer.number(shard.neighbours.size + shard.departed.size);
+  writer.number(shard.remoteShards.size + shard.departed.size);
   for (const id of shard.departed) {
     writer.number(departedAge);
     writer.text(id);
     writer.text(nowhere);
     yield;
   }
-  for (const [id, { asOf, nodes }] of shard.neighbours) {
+  for (const [id, { asOf, nodes }] of shard.remoteShards) {
     writer.number(asOf);
     writer.text(id);
     writer.text(formatNodes(nodes));
@@ -125,7 +125,7 @@ export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<voi
     const id = reader.text();
     const nodes = reader.text();
     if (asOf === departedAge && nodes === nowhere) shard.departed.add(id);
-    else shard.neighbours.set(id, { asOf, nodes: nodes.split(",").map((node) => nodeIn(node, reader)) });
+    else shard.remoteShards.set(id, { asOf, nodes: nodes.split(",").map((node) => nodeIn(node, reader)) });
   }
   reader = yield* readDepartures(yield* more(reader), shard);
   yield* readArrivals(yield* more(reader), shard);

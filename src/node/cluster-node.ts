@@ -20,7 +20,7 @@ import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
 import { addressFor, announcedIn, type ClientLink } from "../shard-state/client-address.ts";
-import type { ShardGossip } from "../shard-state/neighbour.ts";
+import type { ShardGossip } from "../shard-state/remote-shard.ts";
 import { Shard } from "../shard-state/shard.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
@@ -36,7 +36,7 @@ import { type CommandsElsewhere, sendElsewhere } from "./requests/commands-elsew
 import { askAs, writeAs } from "./requests/own-call.ts";
 import { executeOn } from "./own-data.ts";
 import { gossipOfMember } from "./shard-coordination/shard-gossip.ts";
-import type { NeighbourProxy } from "./shard-coordination/neighbour-proxy.ts";
+import type { RemoteShardProxy } from "./shard-coordination/remote-shard-proxy.ts";
 import { pushDefinitions } from "./shard-coordination/definition-push.ts";
 import { refusalAtDoor } from "./shard-coordination/door.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
@@ -173,7 +173,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   waitForCopies(who: object, wanted: number, patienceMs: number, done: (count: number) => void): void {
     // How many have a write of another shard only that could tell: it is the majority, at once.
-    const certain = this.neighbours?.certainCopiesOf(who) ?? Infinity;
+    const certain = this.remoteShards?.certainCopiesOf(who) ?? Infinity;
     this.#present().copyWaits.add(who, Math.min(wanted, certain), patienceMs, (count) =>
       done(Math.min(count, certain)),
     );
@@ -200,7 +200,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   /** Passes commands on to other shards; null while there are none. */
-  get neighbours(): NeighbourProxy | null {
+  get remoteShards(): RemoteShardProxy | null {
     const member = this.#member;
     return member === null || member.replica.stateMachine.keyspace.shard === null
       ? null

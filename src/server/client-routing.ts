@@ -67,7 +67,7 @@ export class ClientRouting {
 
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */
   refusalOfPart(client: Client, { fullName }: FoundCommand, args: readonly string[]): string | null {
-    if (this.#node.neighbours === null || client.followsRedirects) return null;
+    if (this.#node.remoteShards === null || client.followsRedirects) return null;
     if (!aboutOneShard.has(fullName) && !hasOptionOfOneShard(fullName, args)) return null;
     // All shards have the same functions.
     if (client.wantsFunctionsOnly && fullName.endsWith("sync")) return null;

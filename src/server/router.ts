@@ -137,7 +137,7 @@ export class Router {
         disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
       if (isRefused && !takesOldData(client, command))
         return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, client.link));
-      const isElsewhere = this.#routing.forwards(client) && this.#node.neighbours?.wayFor(request) != null;
+      const isElsewhere = this.#routing.forwards(client) && this.#node.remoteShards?.wayFor(request) != null;
       if (disposition === "serve" && !isElsewhere) {
         const foreign = this.#node.shardRefusal(request, client.link);
         const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
@@ -185,7 +185,7 @@ export class Router {
     const here = pendingHere(client);
     if (command.runsOthers === true) request.caller = callerOf(client.user, request);
     client.inbox.tracking?.prepare(request);
-    const isTaken = node.neighbours === null ? null : this.#takeAlongLanes(client, requester, request);
+    const isTaken = node.remoteShards === null ? null : this.#takeAlongLanes(client, requester, request);
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
       if (client.pendingProxied > 0) return false;
@@ -265,7 +265,7 @@ export class Router {
     const known = this.#lanes.size === 0 ? undefined : this.#lanes.get(client);
     if (known?.isActive !== true) {
       if (!this.#routing.forwards(client)) return null;
-      if (this.#node.neighbours?.wayFor(request) == null) return null;
+      if (this.#node.remoteShards?.wayFor(request) == null) return null;
       if (pendingCount(client) > 0) return false;
     }
     const lanes = known ?? this.#newLanes(client);

@@ -1,7 +1,7 @@
 // On which machines the leaders of the shards are: each leader does most of its shard's work, so no machine is to have many while another has
 // few.
 
-import { addressParts, type ShardNode } from "./neighbour.ts";
+import { addressParts, type ShardNode } from "./remote-shard.ts";
 import type { ShardId } from "./slot-table.ts";
 
 /** A shard with its nodes, the leader first. */

@@ -8,7 +8,7 @@ import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
 import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
-import { formatNodes, type Neighbour, type ShardGossip, type ShardNode } from "./neighbour.ts";
+import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
 import { slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./sharded-cluster.ts";
@@ -26,7 +26,7 @@ export class Shard {
   /** Shards of one sharded cluster hand slots to each other: the id of that which has founded it. */
   shardedClusterId: ShardId;
   readonly table: SlotTable;
-  readonly neighbours = new Map<ShardId, Neighbour>();
+  readonly remoteShards = new Map<ShardId, RemoteShard>();
   /** Shards that have left the sharded cluster, and do not come back under that name: whatever is said of them is old. */
   readonly departed = new Set<ShardId>();
   readonly departures = new Map<string, Departure>();
@@ -82,14 +82,14 @@ export class Shard {
 
   /** The leader of the slot's owner, another shard; undefined when nobody is known. */
   nodeFor(slot: number): ShardNode | undefined {
-    return this.neighbours.get(this.table.ownerOf(slot))?.nodes[0];
+    return this.remoteShards.get(this.table.ownerOf(slot))?.nodes[0];
   }
 
   // ── The source's log ────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Begins to move `slots` to `target`; false when that cannot be. */
   begin(id: string, target: ShardId, slots: readonly SlotRange[]): boolean {
-    if (this.departures.has(id) || !this.neighbours.has(target)) return false;
+    if (this.departures.has(id) || !this.remoteShards.has(target)) return false;
     let epoch = 0;
     for (const slot of slotsOf(slots)) {
       if (!this.table.isOwn(slot) || this.#departing.has(slot)) return false;
@@ -256,7 +256,7 @@ export class Shard {
 
   /** Whether `hear` would change anything. */
   isNew({ id, asOf, nodes, slots }: ShardGossip): boolean {
-    const known = this.neighbours.get(id);
+    const known = this.remoteShards.get(id);
     if (id === this.id || this.departed.has(id) || (known !== undefined && asOf <= known.asOf)) return false;
     if (known === undefined || formatNodes(known.nodes) !== formatNodes(nodes)) return true;
     return slots.some((run) => [...slotsOf([run])].some((slot) => this.#isNewOwner(slot, id, run.epoch)));
@@ -272,7 +272,7 @@ export class Shard {
   meet(gossip: ShardGossip): void {
     if (!this.isNew(gossip)) return;
     const { id, asOf, nodes, slots } = gossip;
-    this.neighbours.set(id, { asOf, nodes });
+    this.remoteShards.set(id, { asOf, nodes });
     this.revision++;
     for (const { first, last, epoch } of slots)
       for (let slot = first; slot <= last; slot++)

@@ -13,7 +13,7 @@
 // and its nodes begin anew under other names.
 
 import { assert } from "../base/assert.ts";
-import type { ShardGossip } from "./neighbour.ts";
+import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { type SlotRange, slotsOf } from "./slots.ts";
@@ -37,14 +37,14 @@ export function ownsSlots({ id, table }: Shard): boolean {
 
 /** Its founder has yet to say whether it may belong to the sharded cluster with its slots. Whoever has entered one knows somebody there. */
 export function isPledged(shard: Shard): boolean {
-  return !isFounder(shard) && shard.neighbours.size + shard.departed.size === 0 && ownsSlots(shard);
+  return !isFounder(shard) && shard.remoteShards.size + shard.departed.size === 0 && ownsSlots(shard);
 }
 
 /** Nobody depends on its sharded cluster: no other shard has ever been in it. */
 export function isAlone(shard: Shard): boolean {
   return (
     isFounder(shard) &&
-    shard.neighbours.size + shard.departures.size + shard.arrivals.size === 0 &&
+    shard.remoteShards.size + shard.departures.size + shard.arrivals.size === 0 &&
     shard.table.runs().every(({ owner }) => owner === shard.id || owner === "")
   );
 }
@@ -52,7 +52,7 @@ export function isAlone(shard: Shard): boolean {
 /** Others may yet ask it for slots that are nobody's. */
 export function isNeededByOthers(shard: Shard): boolean {
   return (
-    isFounder(shard) && shard.neighbours.size > 0 && shard.table.runs().some(({ owner }) => owner === "")
+    isFounder(shard) && shard.remoteShards.size > 0 && shard.table.runs().some(({ owner }) => owner === "")
   );
 }
 
@@ -115,7 +115,7 @@ export function forget(shard: Shard, id: ShardId): boolean {
   );
   if (isAwaited || shard.table.runs().some(({ owner }) => owner === id)) return false;
   shard.departed.add(id);
-  shard.neighbours.delete(id);
+  shard.remoteShards.delete(id);
   shard.revision++;
   // Word of the first has long reached everybody.
   const [oldest] = shard.departed;

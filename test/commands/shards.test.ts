@@ -111,9 +111,9 @@ test("words of sharded clusters that are not meant for what has become of a shar
   // CLUSTER MEET goes on with that, as the other sharded cluster may take it in the end.
   expect(run("pledge", "two", "three")).toContain("TRYAGAIN");
   expect(run("enter", "two", "one", "5-6", ...gossip)).toContain("another shard");
-  expect(harness.keyspace.shard.neighbours.size).toBe(0);
+  expect(harness.keyspace.shard.remoteShards.size).toBe(0);
   expect(run("enter", "two", "one", "5", ...gossip)).toBe("OK");
-  expect([...harness.keyspace.shard.neighbours.keys()]).toEqual(["one"]);
+  expect([...harness.keyspace.shard.remoteShards.keys()]).toEqual(["one"]);
   expect(run("grant", "two", "7", ...gossip)).toContain("part of another cluster");
   expect(run("leave", "two")).toContain("owns slots");
   expect(run("part", "two", "one")).toBe("OK");

@@ -31,7 +31,7 @@ class World {
       answeredByLeader: (request: Request, encoded: Uint8Array) =>
         this.answers.push(`${request.args[1]} ${textOf(encoded)}`),
     } as Client;
-    const neighbours = {
+    const remoteShards = {
       wayFor: (call: { args: readonly string[]; slot?: unknown }) => {
         call.slot ??= call.args[1]?.charCodeAt(0);
         return { shardId: call.args[1]?.[0] };
@@ -47,9 +47,9 @@ class World {
       redirected: () => true,
       unblock: () => this.sent.push("unblock"),
     };
-    Object.defineProperty(neighbours, "revision", { get: () => this.revision });
+    Object.defineProperty(remoteShards, "revision", { get: () => this.revision });
     this.lanes = new Lanes(client, {
-      node: { neighbours } as ClusterNode,
+      node: { remoteShards } as ClusterNode,
       monotonicMs: () => this.nowMs,
       patienceMs: () => 1000,
       hidesRedirects: () => false,

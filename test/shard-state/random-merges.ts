@@ -62,10 +62,10 @@ class Log {
   /** As RAFT.INTRODUCE answers, and does what it is asked for. */
   party(write: Party["write"]): Party {
     const { shard } = this;
-    const { id, shardedClusterId, neighbours, table: slots } = shard;
+    const { id, shardedClusterId, remoteShards, table: slots } = shard;
     const own = slots.runs().filter(({ owner }) => owner === id);
     const gossip = { id, asOf: this.#index, nodes: nodesOf(this.host), slots: own };
-    const founder = isFounder(shard) ? gossip.nodes : (neighbours.get(shardedClusterId)?.nodes ?? []);
+    const founder = isFounder(shard) ? gossip.nodes : (remoteShards.get(shardedClusterId)?.nodes ?? []);
     return {
       shardedClusterId,
       isFree: mayJoin(this.#keyspace, ""),
@@ -152,7 +152,7 @@ class History {
   #tell(log: Log): void {
     const { gossip, shardedClusterId } = log.party(() => undefined);
     for (const other of this.#logs)
-      if (log.shard.neighbours.has(other.id) && other.shard.shardedClusterId === shardedClusterId)
+      if (log.shard.remoteShards.has(other.id) && other.shard.shardedClusterId === shardedClusterId)
         other.write(["raft.shard", "hear", ...gossipArgs(gossip)]);
   }
 
@@ -181,7 +181,7 @@ class History {
   /** A whole move, which may end before any of its steps; nobody has keys. */
   #move(from: Log): void {
     const own = slotsOwnedBy(from.shard);
-    const to = this.#logs.find(({ id }) => from.shard.neighbours.has(id));
+    const to = this.#logs.find(({ id }) => from.shard.remoteShards.has(id));
     const slot = own[this.#random.below(Math.max(1, own.length))];
     if (to === undefined || slot === undefined) return;
     const id = `m${++this.#moves}`;

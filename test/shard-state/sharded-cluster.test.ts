@@ -107,5 +107,5 @@ test("a shard that has left is not believed in again, and none is forgotten that
   expect(forget(one, "three")).toBe(true);
   expect(forget(one, "three")).toBe(true);
   one.hear({ ...gossipOf("three"), asOf: 99 });
-  expect([...one.neighbours.keys()]).toEqual(["two"]);
+  expect([...one.remoteShards.keys()]).toEqual(["two"]);
 });

@@ -67,7 +67,7 @@ const setConfigEpoch: LocalCommand = {
   arguments: [{ name: "config-epoch", type: "integer" }],
   run({ reply, cluster }, args) {
     const epoch = parseSafeInteger(args[2] ?? "");
-    const others = cluster.keyspace?.shard?.neighbours.size ?? 0;
+    const others = cluster.keyspace?.shard?.remoteShards.size ?? 0;
     if (epoch === null) reply.error(errors.notAnInteger);
     else if (epoch < 0) reply.error(shardErrors.epochInvalid(epoch));
     else if (cluster.slots().length + others > 1) reply.error(shardErrors.epochTooLate);

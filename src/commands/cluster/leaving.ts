@@ -3,7 +3,7 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type Neighbour } from "../../shard-state/neighbour.ts";
+import { addressParts, type RemoteShard } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { isAlone, mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { LocalCommand } from "../command.ts";
@@ -20,7 +20,7 @@ const shardIdLength = 32;
 interface Stranger {
   readonly shardId: string;
   /** Null when the shard has left. */
-  readonly shard: Neighbour | null;
+  readonly shard: RemoteShard | null;
   /** Its number there; undefined when the shard has no such node any more. */
   readonly nodeId: number | undefined;
 }
@@ -29,11 +29,11 @@ interface Stranger {
 function strangerNamed({ keyspace }: ClusterPort, name: string): Stranger | null {
   const shard = keyspace?.shard ?? null;
   const wanted = name.toLowerCase();
-  const shardId = [...(shard?.neighbours.keys() ?? []), ...(shard?.departed ?? [])].find(
+  const shardId = [...(shard?.remoteShards.keys() ?? []), ...(shard?.departed ?? [])].find(
     (id) => id.toLowerCase() === wanted.slice(0, shardIdLength),
   );
   if (shardId === undefined) return null;
-  const found = shard?.neighbours.get(shardId) ?? null;
+  const found = shard?.remoteShards.get(shardId) ?? null;
   const node = found?.nodes.find(({ id }) => nameIn(shardId, id).toLowerCase() === wanted);
   return { shardId, shard: found, nodeId: node?.id };
 }
@@ -135,7 +135,7 @@ const replicate: LocalCommand = {
 };
 
 /** Leaves this shard, which others keep or nobody needs, for another one. */
-function replicateIn(context: LocalContext, target: Neighbour, done: Done): void {
+function replicateIn(context: LocalContext, target: RemoteShard, done: Done): void {
   const { cluster } = context;
   const addresses = target.nodes.map(({ address }) => addressParts(address));
   const go = (error: string | null): void => {
@@ -150,14 +150,14 @@ function replicateIn(context: LocalContext, target: Neighbour, done: Done): void
 
 /** Has this shard, whose last node goes, take leave of all others: by one of them, which tells the rest. */
 function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
-  const { id, neighbours } = shard;
+  const { id, remoteShards } = shard;
   cluster.ask({ args: [shardedClusterCommand.name, "leave", id], dbIndex: 0 }, (answer) => {
     if (answer.kind === "error") return done(answer.text);
-    tell([...neighbours]);
+    tell([...remoteShards]);
   });
-  function tell([first, ...rest]: readonly (readonly [string, Neighbour])[]): void {
-    const [other = "", neighbour] = first ?? [];
-    const [node] = neighbour?.nodes ?? [];
+  function tell([first, ...rest]: readonly (readonly [string, RemoteShard])[]): void {
+    const [other = "", remoteShard] = first ?? [];
+    const [node] = remoteShard?.nodes ?? [];
     if (node === undefined) return done(null);
     const call = ["RAFT.RELAY", other, shardedClusterCommand.name, "part", other, id];
     cluster.askOther(addressParts(node.address), call, (answer) => {

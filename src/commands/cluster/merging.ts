@@ -8,7 +8,7 @@
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type ShardGossip, type ShardNode } from "../../shard-state/neighbour.ts";
+import { addressParts, type ShardGossip, type ShardNode } from "../../shard-state/remote-shard.ts";
 import { slotCount, slotsOf } from "../../shard-state/slots.ts";
 import type { Introduction } from "../shard-entries/introduction.ts";
 import { gossipArgs } from "../shard-entries/shard-entries.ts";

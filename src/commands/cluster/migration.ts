@@ -3,7 +3,7 @@
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../shard-state/neighbour.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import type { LocalCommand } from "../command.ts";
@@ -121,7 +121,7 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
   if (typeof source === "string") return reply.error(source);
   const later = client.answerLater();
   const fail = (error: string): void => later.answer((out) => out.error(error));
-  const address = addressParts(shard.neighbours.get(source.id)?.nodes[0]?.address ?? "");
+  const address = addressParts(shard.remoteShards.get(source.id)?.nodes[0]?.address ?? "");
   cluster.askOther(address, ["INFO", "keyspace"], (info) => {
     if (info?.kind !== "bulk") return fail(info?.kind === "error" ? info.text : errors.timeoutNoReply);
     const keyCount = [...info.text.matchAll(/:keys=(\d+)/g)].reduce(
@@ -188,7 +188,7 @@ function cancel({ client, cluster }: LocalContext, tasks: readonly JobInView[]):
     if (--left === 0) end();
   };
   for (const { source, args } of calls) {
-    const node = shard?.neighbours.get(source)?.nodes[0];
+    const node = shard?.remoteShards.get(source)?.nodes[0];
     if (node === undefined)
       cluster.ask({ args, dbIndex: 0 }, (answer) => answered(answer.kind === "error" ? answer.text : null));
     else

@@ -2,7 +2,7 @@
 // they have said of themselves.
 
 import { announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
-import { addressParts } from "../../shard-state/neighbour.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
 import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
 import { membersOf, nameIn, viewFor } from "./members.ts";
@@ -33,7 +33,7 @@ export function shardsAround(
     return [{ id: cluster.clusterId, nodes: members, slots: [{ first: 0, last: slotCount - 1 }] }];
   const slotsOf = (id: string): readonly SlotRange[] =>
     joined(shard.table.runs().filter(({ owner }) => owner === id));
-  const others = [...shard.neighbours].map(([id, { nodes }]) => ({
+  const others = [...shard.remoteShards].map(([id, { nodes }]) => ({
     id,
     nodes: nodes.map((node, at): ClusterNodeView => {
       const { host, port } = addressParts(node.address);

@@ -4,7 +4,7 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../shard-state/neighbour.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import { isFounder, isPledged } from "../../shard-state/sharded-cluster.ts";
 import type { LocalCommand } from "../command.ts";
@@ -102,7 +102,7 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
   const take = (): void =>
     cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
   if (isFounder(shard)) return take();
-  const founder = shard.neighbours.get(shard.shardedClusterId)?.nodes[0];
+  const founder = shard.remoteShards.get(shard.shardedClusterId)?.nodes[0];
   const { shardGossip } = cluster;
   if (isPledged(shard) || founder === undefined || shardGossip === null)
     return done(shardErrors.founderUnknown);

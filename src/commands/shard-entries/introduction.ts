@@ -1,7 +1,7 @@
 // RAFT.INTRODUCE: how two clusters that are to become one get to know each other, before either is one of several shards.
 
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { formatNodes, parseNodes, type ShardGossip, type ShardNode } from "../../shard-state/neighbour.ts";
+import { formatNodes, parseNodes, type ShardGossip, type ShardNode } from "../../shard-state/remote-shard.ts";
 import { isAlone, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -105,7 +105,7 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
     shardedClusterId === "" ||
     shardedClusterId === shard?.id ||
     shard?.departed.has(shardedClusterId) === true;
-  const founder = isUpToThis ? shardGossip : shard?.neighbours.get(shardedClusterId);
+  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(shardedClusterId);
   return {
     shardedClusterId,
     isFree: mayJoin(keyspace, ""),

@@ -6,7 +6,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
-import { addressParts } from "../../shard-state/neighbour.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";

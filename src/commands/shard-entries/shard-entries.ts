@@ -9,7 +9,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/neighbour.ts";
+import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/remote-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
 import { mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";

@@ -8,7 +8,7 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts";
-import { callNeighbour } from "./neighbour-calls.ts";
+import { callRemoteShard } from "./remote-shard-calls.ts";
 
 export interface DefinitionGossipOptions extends Pick<
   ClusterMemberOptions,
@@ -56,7 +56,7 @@ export class DefinitionGossip {
     this.#term = member.raft.currentTerm;
     if (member.disposition !== "serve") return;
     if (editions === null) return this.#begin();
-    for (const id of shard.neighbours.keys()) {
+    for (const id of shard.remoteShards.keys()) {
       const told = this.#toldTo(id);
       if (told.revision !== editions.revision && !told.isBusy) this.#tell(id, told);
     }
@@ -76,7 +76,7 @@ export class DefinitionGossip {
     const { member } = this.#options;
     const { shard, editions } = member.replica.stateMachine.keyspace;
     if (shard === null || editions === null || member.disposition !== "serve") return null;
-    return [...shard.neighbours.keys()].filter((id) => this.#toldTo(id).revision !== editions.revision)
+    return [...shard.remoteShards.keys()].filter((id) => this.#toldTo(id).revision !== editions.revision)
       .length;
   }
 
@@ -105,12 +105,12 @@ export class DefinitionGossip {
     const { clock, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
     const { words, revision } = changesAfter(keyspace, told.revision);
-    const nodes = keyspace.shard?.neighbours.get(id)?.nodes ?? [];
+    const nodes = keyspace.shard?.remoteShards.get(id)?.nodes ?? [];
     const args = [defineCommand.name, "hear", ...words];
     told.isBusy = true;
     let isOlder = false;
     const refused = (text: string): void => void (isOlder ||= text === errors.syntax);
-    callNeighbour(this.#options, { shard: id, nodes, args, refused }, (answer) => {
+    callRemoteShard(this.#options, { shard: id, nodes, args, refused }, (answer) => {
       told.isOlder = isOlder && answer === null;
       if (answer !== null) Object.assign(told, { revision, behindMs: clock.monotonicMs(), hasWarned: false });
       else this.#warn(id, told);

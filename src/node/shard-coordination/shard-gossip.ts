@@ -6,17 +6,17 @@ import { gossipArgs, shardCommand } from "../../commands/shard-entries/shard-ent
 import { shardedClusterCommand } from "../../commands/shard-entries/sharded-cluster-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../../shard-state/client-address.ts";
-import type { ShardGossip } from "../../shard-state/neighbour.ts";
+import type { ShardGossip } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
-import { callNeighbour, type NeighbourCallOptions } from "./neighbour-calls.ts";
+import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
 /** The member that tells. */
 export type DescribedMember = Pick<ClusterMember, "id" | "lastLeaderId" | "members" | "raft" | "tlsPortOf">;
 
-export interface ShardGossipOptions extends NeighbourCallOptions {
+export interface ShardGossipOptions extends RemoteShardCallOptions {
   readonly member: DescribedMember & Pick<ClusterMember, "disposition" | "replica">;
 }
 
@@ -57,7 +57,8 @@ export class ShardGossiper {
   look(): void {
     const { member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    if (shard === null || shard.neighbours.size === 0 || shard.shardedClusterId === noShardedCluster) return;
+    if (shard === null || shard.remoteShards.size === 0 || shard.shardedClusterId === noShardedCluster)
+      return;
     const { currentTerm, membershipIndex } = member.raft;
     if (member.disposition !== "serve" || currentTerm !== this.#term) this.#told.clear();
     this.#term = currentTerm;
@@ -65,7 +66,7 @@ export class ShardGossiper {
     const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
     const state = `${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
-    for (const id of shard.neighbours.keys()) {
+    for (const id of shard.remoteShards.keys()) {
       const told = this.#told.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
       this.#told.set(id, told);
       if (told.state === state || told.isBusy) continue;
@@ -102,8 +103,8 @@ export class ShardGossiper {
   #tell(id: ShardId, told: Told, [first, ...rest]: readonly Word[], done: (isTold: boolean) => void): void {
     const { shard } = this.#options.member.replica.stateMachine.keyspace;
     if (first === undefined) return done(true);
-    const call = { shard: id, nodes: shard?.neighbours.get(id)?.nodes ?? [], args: first.args };
-    callNeighbour(this.#options, call, (answer) => {
+    const call = { shard: id, nodes: shard?.remoteShards.get(id)?.nodes ?? [], args: first.args };
+    callRemoteShard(this.#options, call, (answer) => {
       if (answer === null) return done(false);
       told.gossip.set(first.about, first.content);
       this.#tell(id, told, rest, done);
@@ -147,7 +148,7 @@ export function gossipOfMember(shard: Shard, member: DescribedMember): ShardGoss
 /** What a shard has heard of those other than `id`. */
 function gossipOfOthers(shard: Shard, id: ShardId): readonly ShardGossip[] {
   const gossip: ShardGossip[] = [];
-  for (const [other, { asOf, nodes }] of shard.neighbours)
+  for (const [other, { asOf, nodes }] of shard.remoteShards)
     if (other !== id) gossip.push({ id: other, asOf, nodes, slots: slotsOwnedBy(shard, other) });
   return gossip;
 }

@@ -4,9 +4,9 @@
 import { spreadCommand } from "../../commands/shard-entries/spreading.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
-import { callNeighbour, type NeighbourCallOptions } from "./neighbour-calls.ts";
+import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
-export interface ShardMessagesOptions extends NeighbourCallOptions {
+export interface ShardMessagesOptions extends RemoteShardCallOptions {
   readonly member: Pick<ClusterMember, "raft" | "replica">;
 }
 
@@ -31,7 +31,7 @@ export class ShardMessages {
     const { keyspace, appliedTerm } = replica.stateMachine;
     // What an earlier leader has written it has spread as well.
     if (keyspace.shard === null || raft.role !== "leader" || appliedTerm !== raft.currentTerm) return;
-    for (const id of keyspace.shard.neighbours.keys()) {
+    for (const id of keyspace.shard.remoteShards.keys()) {
       const waiting = this.#waiting.get(id) ?? [];
       this.#waiting.set(id, waiting);
       waiting.push(channel, message);
@@ -47,9 +47,9 @@ export class ShardMessages {
 
   #send(id: ShardId): void {
     const texts = this.#waiting.get(id)?.splice(0, 2 * messagesAtOnce) ?? [];
-    const nodes = this.#options.member.replica.stateMachine.keyspace.shard?.neighbours.get(id)?.nodes ?? [];
+    const nodes = this.#options.member.replica.stateMachine.keyspace.shard?.remoteShards.get(id)?.nodes ?? [];
     const call = { shard: id, nodes, args: [spreadCommand.name, ...texts], isOnce: true };
-    callNeighbour(this.#options, call, () => {
+    callRemoteShard(this.#options, call, () => {
       if ((this.#waiting.get(id)?.length ?? 0) > 0) return this.#sendLater(id);
       this.#waiting.delete(id);
       this.#busy.delete(id);

@@ -14,7 +14,7 @@ import type { Request } from "../requests/request.ts";
 import { DepartureDriver } from "./departure-driver.ts";
 import { IdleLines } from "./idle-lines.ts";
 import { type MoveWork, restMsAfter } from "./move-pace.ts";
-import { callNeighbour } from "./neighbour-calls.ts";
+import { callRemoteShard } from "./remote-shard-calls.ts";
 
 export interface ShardMovesOptions extends Pick<
   ClusterMemberOptions,
@@ -224,8 +224,8 @@ export class ShardMoves {
     assert(shard !== null, "one of several shards");
     // It has left, with everything decided and forgotten.
     if (shard.departed.has(target)) return done("gone 0 ");
-    const nodes = shard.neighbours.get(target)?.nodes ?? [];
-    callNeighbour({ ...this.#options, lines: this.#lines }, { shard: target, nodes, args }, (answer) => {
+    const nodes = shard.remoteShards.get(target)?.nodes ?? [];
+    callRemoteShard({ ...this.#options, lines: this.#lines }, { shard: target, nodes, args }, (answer) => {
       done(answer?.kind === "bulk" ? answer.text : null);
     });
   }

@@ -1,6 +1,6 @@
 // What a member does for its cluster to be one of several shards; nothing while it is the only one.
 
-import { neighbourLinksLevel } from "../../base/version.ts";
+import { remoteShardLinksLevel } from "../../base/version.ts";
 import {
   refusalByShard,
   type Sight,
@@ -9,7 +9,7 @@ import {
 } from "../../commands/shard-entries/ownership.ts";
 import { giveBackCommand } from "../../commands/waiting/give-back.ts";
 import type { GivenBack } from "../requests/unheard-answers.ts";
-import { callNeighbour } from "./neighbour-calls.ts";
+import { callRemoteShard } from "./remote-shard-calls.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { TransportOptions } from "../../peer/transport-options.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -17,7 +17,7 @@ import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request } from "../requests/request.ts";
 import { DefinitionGossip } from "./definition-gossip.ts";
-import { NeighbourProxy } from "./neighbour-proxy.ts";
+import { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import { ShardMoves, type ShardMovesOptions } from "./shard-moves.ts";
 import { ShardMessages } from "./shard-messages.ts";
 import { SiblingShards } from "./sibling-shards.ts";
@@ -39,7 +39,7 @@ const ownSight: Sight = {};
 
 /** The part of one member, from its start to its end. */
 export class Sharding {
-  readonly proxy: NeighbourProxy;
+  readonly proxy: RemoteShardProxy;
   readonly definitions: DefinitionGossip;
   readonly #options: ShardingOptions;
   readonly #moves: ShardMoves;
@@ -51,7 +51,7 @@ export class Sharding {
     const { events, files, linkOptions, member, random } = options;
     const { clusterId, nodeId } = files.identity;
     this.#options = options;
-    this.proxy = new NeighbourProxy({
+    this.proxy = new RemoteShardProxy({
       ...options,
       links: { ...options, clusterId, nodeId, options: linkOptions, clusterLevel: () => 0 },
       shard: () => member.replica.stateMachine.keyspace.shard,
@@ -98,9 +98,9 @@ export class Sharding {
     const slot = slotOfCall(commands, { command: giveBackCommand, args });
     if (shard === null || typeof slot !== "number" || shard.standingOf(slot) !== "elsewhere") return false;
     const owner = shard.table.ownerOf(slot);
-    const nodes = shard.neighbours.get(owner)?.nodes ?? [];
+    const nodes = shard.remoteShards.get(owner)?.nodes ?? [];
     const call = { shard: owner, nodes, args: [String(dbIndex), ...args], isOnce: true };
-    callNeighbour(this.#options, call, (_answer, isUndone) => done(isUndone));
+    callRemoteShard(this.#options, call, (_answer, isUndone) => done(isUndone));
     return true;
   }
 
@@ -120,7 +120,7 @@ export class Sharding {
   /** As `ProxyTargetOptions.redirection`. */
   redirectionOf(call: SlottedCall, isOfOtherShard: boolean): string | null {
     const { commands, member } = this.#options;
-    if (!isOfOtherShard && member.level < neighbourLinksLevel) return null;
+    if (!isOfOtherShard && member.level < remoteShardLinksLevel) return null;
     const refusal = this.refusalOf(call);
     if (refusal !== null) return refusal.startsWith("MOVED ") ? refusal : null;
     const { leader } = member;

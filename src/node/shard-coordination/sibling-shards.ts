@@ -15,15 +15,15 @@ import type { Address } from "../../config/option.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { firstShares, type SlotShare } from "../../shard-state/first-shares.ts";
 import { type Handover, type LedShard, nextHandover } from "../../shard-state/leader-places.ts";
-import { addressParts } from "../../shard-state/neighbour.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { Siblings } from "../member-options.ts";
 import { askNode } from "../requests/leader-call.ts";
-import type { NeighbourCallOptions } from "./neighbour-calls.ts";
+import type { RemoteShardCallOptions } from "./remote-shard-calls.ts";
 import { gossipOfMember, type ShardGossipOptions } from "./shard-gossip.ts";
 
-export interface SiblingShardsOptions extends NeighbourCallOptions {
+export interface SiblingShardsOptions extends RemoteShardCallOptions {
   readonly logger: Logger;
   readonly member: ShardGossipOptions["member"];
   readonly siblings: Siblings | null;
@@ -217,7 +217,7 @@ export class SiblingShards {
   get #ledShards(): readonly LedShard[] {
     const shard = this.#shard;
     if (shard === null) return [];
-    const others = [...shard.neighbours].map(([id, { nodes }]) => ({ id, nodes }));
+    const others = [...shard.remoteShards].map(([id, { nodes }]) => ({ id, nodes }));
     return [gossipOfMember(shard, this.#options.member), ...others];
   }
 

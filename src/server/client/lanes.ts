@@ -13,7 +13,7 @@ import type { ClusterNode } from "../../node/cluster-node.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
-import { isNoScript } from "../../node/shard-coordination/neighbour-proxy.ts";
+import { isNoScript } from "../../node/shard-coordination/remote-shard-proxy.ts";
 import { CallReport } from "../../commands/call-report.ts";
 import type { SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -96,7 +96,7 @@ export class Lanes {
 
   /** Takes a command; false when it may not go yet. */
   take(asker: Asker, request: Request): boolean {
-    const revision = this.#options.node.neighbours?.revision ?? 0;
+    const revision = this.#options.node.remoteShards?.revision ?? 0;
     if (!this.isActive) this.#revision = revision;
     if (this.#revision !== revision || this.isStalled || this.#places.length >= placesMax) return false;
     const place = placeOf(asker, request);
@@ -111,7 +111,7 @@ export class Lanes {
   /** Sends anew what has come back, as far as that is possible, and gives up what has waited for too long. */
   retry(): void {
     if (!this.isStalled || this.#placeOf.size > 0 || this.client.isClosed) return;
-    this.#revision = this.#options.node.neighbours?.revision ?? 0;
+    this.#revision = this.#options.node.remoteShards?.revision ?? 0;
     const dueMs = this.#options.monotonicMs() - this.#options.patienceMs();
     for (const place of this.#places) {
       if (place.sent !== null || place.answer !== null) continue;
@@ -133,7 +133,7 @@ export class Lanes {
     const [sent] = this.#placeOf.keys();
     if (!(sent?.requester instanceof Lane)) done(false);
     else if (sent.requester.isHere) node.unblock(sent.requester, how, done);
-    else node.neighbours?.unblock(sent.requester, how, done);
+    else node.remoteShards?.unblock(sent.requester, how, done);
   }
 
   /** The client has gone. What another shard takes for it until that hears of this goes back there. */
@@ -144,8 +144,8 @@ export class Lanes {
       if (command.giveBack !== undefined) taking.add(requester);
     for (const lane of this.#lanes.values()) {
       if (lane.isHere) node.forget(lane);
-      else if (taking.has(lane)) node.neighbours?.unblock(lane, "timeout", () => undefined);
-      else node.neighbours?.forget(lane);
+      else if (taking.has(lane)) node.remoteShards?.unblock(lane, "timeout", () => undefined);
+      else node.remoteShards?.forget(lane);
     }
   }
 
@@ -155,16 +155,16 @@ export class Lanes {
   answered(sent: Request, encoded: Uint8Array): void {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
-    const { neighbours } = this.#options.node;
+    const { remoteShards } = this.#options.node;
     if (this.client.isClosed) {
       this.#placeOf.delete(sent);
       if (this.#lanes.get("") === sent.requester) return;
-      neighbours?.giveBack(sent, encoded);
-      return neighbours?.forget(sent.requester);
+      remoteShards?.giveBack(sent, encoded);
+      return remoteShards?.forget(sent.requester);
     }
-    const isLast = encoded[0] !== errorMark || place.detours >= detoursMax || neighbours === null;
+    const isLast = encoded[0] !== errorMark || place.detours >= detoursMax || remoteShards === null;
     const moved = isLast ? null : movedTo(encoded);
-    const instead = isLast ? null : neighbours.insteadOf(place.call, encoded);
+    const instead = isLast ? null : remoteShards.insteadOf(place.call, encoded);
     if (!isLast && instead === null && this.#waitsForScript(place, sent, encoded)) return;
     if (moved === null && instead === null && (isLast || !isOnTheWay(encoded))) {
       this.#placeOf.delete(sent);
@@ -176,7 +176,7 @@ export class Lanes {
     place.detours++;
     place.refusal = new Uint8Array(encoded);
     place.call = instead ?? place.call;
-    const isWhereKnown = moved !== null && neighbours?.redirected(moved.slot, moved.address) === true;
+    const isWhereKnown = moved !== null && remoteShards?.redirected(moved.slot, moved.address) === true;
     this.#comeBack(place, isWhereKnown || instead !== null);
   }
 
@@ -192,7 +192,7 @@ export class Lanes {
     if (place === undefined) return;
     // The client had gone before the command began to wait, when there was nothing to unblock yet.
     if (this.client.isClosed && this.#lanes.get("") !== sent.requester)
-      this.#options.node.neighbours?.unblock(sent.requester, "timeout", () => undefined);
+      this.#options.node.remoteShards?.unblock(sent.requester, "timeout", () => undefined);
     else this.client.waits(place.request);
   }
 
@@ -227,10 +227,10 @@ export class Lanes {
 
   #send(place: Place): boolean {
     const { node } = this.#options;
-    const { neighbours } = node;
+    const { remoteShards } = node;
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
-    const way = neighbours?.wayFor(place.call) ?? null;
+    const way = remoteShards?.wayFor(place.call) ?? null;
     const lane = this.#laneTo(way?.shardId ?? "");
     const sent = new Request(lane, command, args, dbIndex, isWrite);
     sent.caller = caller;
@@ -241,9 +241,9 @@ export class Lanes {
     this.#placeOf.set(sent, place);
     if (way !== null && isWrite && !lane.hasWritten) {
       lane.hasWritten = true;
-      neighbours?.writesTo(this.client, way.shardId);
+      remoteShards?.writesTo(this.client, way.shardId);
     }
-    if (way === null ? this.#sendHere(sent) : neighbours?.submit(sent, way) === true) return true;
+    if (way === null ? this.#sendHere(sent) : remoteShards?.submit(sent, way) === true) return true;
     this.#placeOf.delete(sent);
     place.sent = null;
     return false;

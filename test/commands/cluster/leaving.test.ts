@@ -101,7 +101,7 @@ test("CLUSTER FORGET has the other shard take out a replica, or the shard itself
     "10.0.0.1:7000: RAFT.NODE REMOVE 2",
     `10.0.0.1:7000: RAFT.RELAY ${other} raft.union leave ${other}`,
   ]);
-  shard.neighbours.clear();
+  shard.remoteShards.clear();
   shard.departed.add(other);
   expect(await ask("CLUSTER", "FORGET", stranger(1))).toBe("OK");
 });

@@ -6,7 +6,7 @@
 // Whoever is connected to is chosen anew with every command, as shards change their leaders. So a link has no member behind it: it is
 // opened when it is wanted, and closed when nobody has wanted it for a while.
 
-import { neighbourLinksLevel } from "../base/version.ts";
+import { remoteShardLinksLevel } from "../base/version.ts";
 import type { Timer } from "../base/clock.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
@@ -34,14 +34,14 @@ import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
 
 /** A node of another shard. */
-export interface NeighbourNode extends PeerAddress {
+export interface RemoteShardNode extends PeerAddress {
   /** Of the cluster that is that shard. */
   readonly clusterId: string;
   readonly id: NodeId;
 }
 
 /** Nothing is called from inside a call into the links. */
-export interface NeighbourListener {
+export interface RemoteShardListener {
   /** A link is open, or may be tried again: what could not go may go now. */
   changed(): void;
   /** As `TransportListener.proxyResponses`, of the node behind link `from`. */
@@ -65,17 +65,17 @@ const looksPerTimeout = 2;
 const pauseMs = 100;
 
 /** All links of one node to and from other shards. */
-export class NeighbourLinks {
+export class RemoteShardLinks {
   readonly #environment: LinkEnvironment;
-  readonly #listener: NeighbourListener;
-  readonly #outgoing = new Map<string, OutgoingNeighbour>();
-  readonly #byNumber = new Map<number, OutgoingNeighbour>();
-  readonly #sessions = new Set<NeighbourSession>();
+  readonly #listener: RemoteShardListener;
+  readonly #outgoing = new Map<string, OutgoingRemoteShard>();
+  readonly #byNumber = new Map<number, OutgoingRemoteShard>();
+  readonly #sessions = new Set<RemoteShardSession>();
   #nextNumber = 1;
   #lookTimer: Timer | null = null;
   #nextLookMs = 0;
 
-  constructor(environment: LinkEnvironment, listener: NeighbourListener) {
+  constructor(environment: LinkEnvironment, listener: RemoteShardListener) {
     this.#environment = environment;
     this.#listener = listener;
   }
@@ -91,11 +91,11 @@ export class NeighbourLinks {
   }
 
   /** The number of the link to `node`, which need not be open. */
-  numberOf(node: NeighbourNode): number {
+  numberOf(node: RemoteShardNode): number {
     const key = `${node.clusterId} ${node.id} ${node.host}:${node.port}`;
     let outgoing = this.#outgoing.get(key);
     if (outgoing === undefined) {
-      outgoing = new OutgoingNeighbour(this.#nextNumber++, node, this.#environment, this.#listener);
+      outgoing = new OutgoingRemoteShard(this.#nextNumber++, node, this.#environment, this.#listener);
       this.#outgoing.set(key, outgoing);
       this.#byNumber.set(outgoing.number, outgoing);
       this.#lookLater();
@@ -131,7 +131,7 @@ export class NeighbourLinks {
   refusal({ version, clusterId, to }: Hello): string | null {
     const { clusterId: ownId, nodeId, featureLevel } = this.#environment;
     const newest = peerVersionOf(featureLevel);
-    if (version < peerVersionOf(neighbourLinksLevel) || version > newest) return refusals.version(newest);
+    if (version < peerVersionOf(remoteShardLinksLevel) || version > newest) return refusals.version(newest);
     if (clusterId !== ownId) return refusals.cluster;
     return to === nodeId ? null : refusals.target;
   }
@@ -139,7 +139,7 @@ export class NeighbourLinks {
   /** As `Transport.accept`. */
   accept(connection: Connection, hello: Hello): ConnectionHandlers | null {
     if (this.refusal(hello) !== null) return null;
-    const session = new NeighbourSession(connection, hello, this.#environment, {
+    const session = new RemoteShardSession(connection, hello, this.#environment, {
       requests: (items) => this.#listener.requests(session, items),
       closed: () => {
         this.#sessions.delete(session);
@@ -187,16 +187,16 @@ export class NeighbourLinks {
 }
 
 /** Our link to one node, while it is wanted. */
-class OutgoingNeighbour implements HandshakeOwner, LinkOwner {
+class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   readonly number: number;
   sender: ProxySender | null = null;
   link: Link | null = null;
   isTooOld = false;
   /** When somebody wanted to send something last. */
   usedMs: number;
-  readonly #node: NeighbourNode;
+  readonly #node: RemoteShardNode;
   readonly #environment: LinkEnvironment;
-  readonly #listener: NeighbourListener;
+  readonly #listener: RemoteShardListener;
   #handshake: Handshake | null = null;
   #version: number;
   #retry: Timer | null = null;
@@ -204,9 +204,9 @@ class OutgoingNeighbour implements HandshakeOwner, LinkOwner {
 
   constructor(
     number: number,
-    node: NeighbourNode,
+    node: RemoteShardNode,
     environment: LinkEnvironment,
-    listener: NeighbourListener,
+    listener: RemoteShardListener,
   ) {
     this.number = number;
     this.#node = node;
@@ -271,7 +271,7 @@ class OutgoingNeighbour implements HandshakeOwner, LinkOwner {
     const { clock, logger } = this.#environment;
     this.#handshake = null;
     const spoken = versionSpoken(reason) ?? this.#version;
-    this.isTooOld = spoken < peerVersionOf(neighbourLinksLevel);
+    this.isTooOld = spoken < peerVersionOf(remoteShardLinksLevel);
     this.#version = this.isTooOld ? peerVersionOf(this.#environment.featureLevel) : spoken;
     if (reason !== this.#lastFailure) logger.notice(`${this.#name} cannot connect: ${reason}`);
     this.#lastFailure = reason;
@@ -310,7 +310,7 @@ class OutgoingNeighbour implements HandshakeOwner, LinkOwner {
 }
 
 /** A link that a node of another shard has opened. */
-export class NeighbourSession implements ProxySession, LinkOwner {
+export class RemoteShardSession implements ProxySession, LinkOwner {
   readonly from: NodeId;
   readonly link: Link;
   readonly #sender: ProxySender;

@@ -10,10 +10,10 @@ import { slotOfCall, type SlottedCall } from "../../commands/shard-entries/owner
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
-import { NeighbourLinks, type NeighbourListener } from "../../peer/neighbour-links.ts";
+import { RemoteShardLinks, type RemoteShardListener } from "../../peer/remote-shard-links.ts";
 import type { LinkEnvironment } from "../../peer/transport-options.ts";
 import { errors } from "../../resp/errors.ts";
-import { addressParts, type ShardNode } from "../../shard-state/neighbour.ts";
+import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
@@ -21,7 +21,7 @@ import { ProxyOrigin, type ProxyOriginOptions } from "../followers/proxy-origin.
 import type { Request, Requester } from "../requests/request.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
 
-export interface NeighbourProxyOptions extends Pick<ClusterMemberOptions, "clock" | "commands" | "config"> {
+export interface RemoteShardProxyOptions extends Pick<ClusterMemberOptions, "clock" | "commands" | "config"> {
   readonly links: LinkEnvironment;
   /** Null while the cluster is the only shard. */
   readonly shard: () => Shard | null;
@@ -30,7 +30,7 @@ export interface NeighbourProxyOptions extends Pick<ClusterMemberOptions, "clock
   /** Of the first request: another one for each life of the node. */
   readonly firstId: number;
   /** Takes what nodes of other shards pass on. */
-  readonly target: Pick<NeighbourListener, "requests" | "sessionClosed">;
+  readonly target: Pick<RemoteShardListener, "requests" | "sessionClosed">;
   /** Gives back what was taken for clients that have gone, to whichever shard. */
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
   /** Commands that could not go may go now. */
@@ -61,9 +61,9 @@ const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
 };
 
 /** Both sides of it, for one member. */
-export class NeighbourProxy {
-  readonly links: NeighbourLinks;
-  readonly #options: NeighbourProxyOptions;
+export class RemoteShardProxy {
+  readonly links: RemoteShardLinks;
+  readonly #options: RemoteShardProxyOptions;
   readonly #origin: ProxyOrigin;
   /** Where commands were sent by those who did not answer them: by slot, and the leaders of whole shards. */
   readonly #slotHints = new Map<number, ShardWay>();
@@ -74,9 +74,9 @@ export class NeighbourProxy {
   /** Of the log's table, when the hints came. */
   #hintedRevision = 0;
 
-  constructor(options: NeighbourProxyOptions) {
+  constructor(options: RemoteShardProxyOptions) {
     this.#options = options;
-    this.links = new NeighbourLinks(options.links, {
+    this.links = new RemoteShardLinks(options.links, {
       ...options.target,
       changed: options.changed,
       responses: (from, responses) => {
@@ -144,7 +144,7 @@ export class NeighbourProxy {
     if (shard === null) return false;
     this.#dropOldHints(shard);
     const told = addressParts(address);
-    for (const [shardId, { nodes }] of shard.neighbours) {
+    for (const [shardId, { nodes }] of shard.remoteShards) {
       const node = nodes.find((each) => {
         const { host, port } = addressParts(each.address);
         return port === told.port && host === told.host;
@@ -184,10 +184,10 @@ export class NeighbourProxy {
    * when there is none.
    */
   certainCopiesOf(client: object): number {
-    const { neighbours } = this.#options.shard() ?? { neighbours: null };
+    const { remoteShards } = this.#options.shard() ?? { remoteShards: null };
     let copies = Infinity;
     for (const id of this.#writtenTo.get(client) ?? [])
-      copies = Math.min(copies, Math.floor((neighbours?.get(id)?.nodes.length ?? 0) / 2));
+      copies = Math.min(copies, Math.floor((remoteShards?.get(id)?.nodes.length ?? 0) / 2));
     return copies;
   }
 
@@ -211,7 +211,7 @@ export class NeighbourProxy {
     const hint = this.#slotHints.get(slot);
     if (hint !== undefined) return this.#wayBy(hint.shardId, hint.node);
     const shardId = shard.table.ownerOf(slot);
-    const node = this.#leaderHints.get(shardId) ?? shard.neighbours.get(shardId)?.nodes[0];
+    const node = this.#leaderHints.get(shardId) ?? shard.remoteShards.get(shardId)?.nodes[0];
     return node === undefined ? null : this.#wayBy(shardId, node);
   }
 

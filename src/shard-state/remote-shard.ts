@@ -13,7 +13,7 @@ export interface ShardNode {
   readonly tlsPort: number;
 }
 
-export interface Neighbour {
+export interface RemoteShard {
   /** How old this is: index of the last entry in its log at that time. */
   readonly asOf: number;
   /** The leader first; at least one. */
@@ -21,7 +21,7 @@ export interface Neighbour {
 }
 
 /** What a shard tells the others of itself. */
-export interface ShardGossip extends Neighbour {
+export interface ShardGossip extends RemoteShard {
   readonly id: ShardId;
   /** Its own slots. */
   readonly slots: readonly (SlotRange & { readonly epoch: number })[];

@@ -5,14 +5,14 @@ import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { addressParts, type ShardNode } from "../../shard-state/neighbour.ts";
+import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { credentialsOf } from "../configured.ts";
 import { callRemote } from "../requests/remote-call.ts";
 import type { RemoteAnswer } from "../requests/remote-line.ts";
 import type { IdleLines } from "./idle-lines.ts";
 
-export interface NeighbourCallOptions {
+export interface RemoteShardCallOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly network: Network;
@@ -20,7 +20,7 @@ export interface NeighbourCallOptions {
   readonly lines?: IdleLines;
 }
 
-export interface NeighbourCall {
+export interface RemoteShardCall {
   readonly shard: ShardId;
   /** The likely leader first. */
   readonly nodes: readonly ShardNode[];
@@ -35,9 +35,9 @@ export interface NeighbourCall {
  * `done` is called once, with null when nobody has answered; the entry may have been written all the same, unless the call was to be made
  * once and is `isUndone`.
  */
-export function callNeighbour(
-  options: NeighbourCallOptions,
-  call: NeighbourCall,
+export function callRemoteShard(
+  options: RemoteShardCallOptions,
+  call: RemoteShardCall,
   done: (answer: ReplyValue | null, isUndone: boolean) => void,
 ): void {
   const { shard, nodes, args, isOnce = false } = call;
@@ -60,7 +60,7 @@ export function callNeighbour(
     if (error !== null) call.refused?.(error);
     if (answer.kind === "reply" && error === null) done(answer.value, false);
     else if (isOnce && isUnknown) done(null, false);
-    else callNeighbour(options, { ...call, nodes: others }, done);
+    else callRemoteShard(options, { ...call, nodes: others }, done);
   };
   if (options.lines === undefined) callRemote(remote, heard);
   else options.lines.call(remote, heard);

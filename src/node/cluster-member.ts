@@ -124,8 +124,8 @@ export class ClusterMember {
     this.#limits = new LeaderLimits({ ...options, member: this });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
-    const doorOpened = (): void => this.#doorOpened();
-    this.sharding = new Sharding({ ...options, member: this, linkOptions, doorOpened });
+    const slotsReopened = (): void => this.#slotsReopened();
+    this.sharding = new Sharding({ ...options, member: this, linkOptions, slotsReopened });
     this.#roleAnnouncer = new RoleAnnouncer(this, logger);
     this.#reactions = new MemberReactions(this, {
       ...options,
@@ -359,7 +359,7 @@ export class ClusterMember {
   }
 
   /** Commands that were held may go on. */
-  #doorOpened(): void {
+  #slotsReopened(): void {
     // Followers send on by what they have applied.
     this.raft.announceCommit();
     this.proxyTarget.standingChanged();

@@ -38,7 +38,7 @@ import { executeOn } from "./own-data.ts";
 import { gossipOfMember } from "./shard-coordination/shard-gossip.ts";
 import type { RemoteShardProxy } from "./shard-coordination/remote-shard-proxy.ts";
 import { pushDefinitions } from "./shard-coordination/definition-push.ts";
-import { refusalAtDoor } from "./shard-coordination/door.ts";
+import { slotRefusal } from "./shard-coordination/slot-admission.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
 import type { Done, Request, Requester } from "./requests/request.ts";
@@ -196,7 +196,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   /** The error reply to a command for another shard; null for others. */
   shardRefusal(request: SlottedCall, link: ClientLink): string | null {
     const { keyspace } = this;
-    return keyspace === null ? null : refusalAtDoor(keyspace, request, this.#options, link);
+    return keyspace === null ? null : slotRefusal(keyspace, request, this.#options, link);
   }
 
   /** Passes commands on to other shards; null while there are none. */

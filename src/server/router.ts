@@ -22,7 +22,7 @@ import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
 import { CatchUpWaits } from "./client/catch-up-waits.ts";
 import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
-import { Lanes } from "./client/lanes.ts";
+import { ShardQueues } from "./client/shard-queues.ts";
 import { LeftBehind } from "./client/left-behind.ts";
 import { Pause } from "./client/pause.ts";
 import { execArgs } from "./client/pipelined-transactions.ts";
@@ -63,8 +63,8 @@ export class Router {
   readonly #held = new Map<Client, number>();
   #heldTimer: Timer | null = null;
   /** Clients that have asked for keys of other shards. */
-  readonly #lanes = new Map<Client, Lanes>();
-  readonly #stalledLanes = new Set<Lanes>();
+  readonly #queues = new Map<Client, ShardQueues>();
+  readonly #stalledQueues = new Set<ShardQueues>();
 
   constructor(options: RouterOptions) {
     this.#commands = options.commands;
@@ -185,7 +185,7 @@ export class Router {
     const here = pendingHere(client);
     if (command.runsOthers === true) request.caller = callerOf(client.user, request);
     client.inbox.tracking?.prepare(request);
-    const isTaken = node.remoteShards === null ? null : this.#takeAlongLanes(client, requester, request);
+    const isTaken = node.remoteShards === null ? null : this.#takeIntoQueues(client, requester, request);
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
       if (client.pendingProxied > 0) return false;
@@ -261,35 +261,35 @@ export class Router {
   }
 
   /** What becomes of a command for another shard, or behind one; null when it goes the way of all others. */
-  #takeAlongLanes(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
-    const known = this.#lanes.size === 0 ? undefined : this.#lanes.get(client);
+  #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
+    const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
       if (!this.#routing.forwards(client)) return null;
       if (this.#node.remoteShards?.wayFor(request) == null) return null;
       if (pendingCount(client) > 0) return false;
     }
-    const lanes = known ?? this.#newLanes(client);
-    if (lanes.take(requester, request)) {
+    const queues = known ?? this.#newQueues(client);
+    if (queues.take(requester, request)) {
       this.#released(client);
       return true;
     }
     return this.#hold(client, sentArgs(requester, request), shardErrors.slotNotServed);
   }
 
-  #newLanes(client: Client): Lanes {
-    const lanes = new Lanes(client, {
+  #newQueues(client: Client): ShardQueues {
+    const queues = new ShardQueues(client, {
       node: this.#node,
       monotonicMs: () => this.#clock.monotonicMs(),
       patienceMs: () => this.#config.get("leader-wait-timeout"),
       hidesRedirects: () => this.#routing.isStandalone,
       stalled: (stalled, soon) => {
-        this.#stalledLanes.add(stalled);
+        this.#stalledQueues.add(stalled);
         this.#heldTimer ??= this.#clock.after(heldCheckIntervalMs, this.#checkHeld);
         if (soon) this.#clock.endOfTurn(() => stalled.retry());
       },
     });
-    this.#lanes.set(client, lanes);
-    return lanes;
+    this.#queues.set(client, queues);
+    return queues;
   }
 
   /** Answers a read from what this node has, though it does not lead. */
@@ -348,16 +348,16 @@ export class Router {
 
   /** Ends the waiting of the client's command; `done` is told whether it has waited. */
   unblock(client: Client, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
-    const lanes = this.#lanes.get(client);
-    if (lanes?.isActive === true) lanes.unblock(how, done);
+    const queues = this.#queues.get(client);
+    if (queues?.isActive === true) queues.unblock(how, done);
     else this.#node.unblock(client, how, done);
   }
 
   /** The client is gone. */
   forget(client: Client): void {
     this.#held.delete(client);
-    this.#lanes.get(client)?.close();
-    this.#lanes.delete(client);
+    this.#queues.get(client)?.close();
+    this.#queues.delete(client);
     this.pause.forget(client);
   }
 
@@ -390,14 +390,14 @@ export class Router {
       // Nothing more of it is waiting: its next command gets the full time again.
       if (!client.connection.isStalled) this.#held.delete(client);
     }
-    if (this.#held.size + this.#stalledLanes.size > 0)
+    if (this.#held.size + this.#stalledQueues.size > 0)
       this.#heldTimer ??= this.#clock.after(heldCheckIntervalMs, this.#checkHeld);
   };
 
   #retryStalled(): void {
-    for (const lanes of [...this.#stalledLanes]) {
-      lanes.retry();
-      if (!lanes.isStalled || lanes.client.isClosed) this.#stalledLanes.delete(lanes);
+    for (const queues of [...this.#stalledQueues]) {
+      queues.retry();
+      if (!queues.isStalled || queues.client.isClosed) this.#stalledQueues.delete(queues);
     }
   }
 }

@@ -227,7 +227,7 @@ class RandomMoves {
           later(() => done(isLost ? null : answer));
         });
       },
-      closeDoor: (_departure, done) => later(done),
+      holdSlots: (_departure, done) => later(done),
       awaitTurn: (_work, callback) => later(callback),
       after: (_delayMs, callback) => later(callback),
     });

@@ -33,7 +33,7 @@ export interface DriverOptions {
     done: (answer: string | null) => void,
   ) => void;
   /** Lets no more commands on the slots in, and calls `done` when those that are in have been answered. */
-  readonly closeDoor: (departure: Departure, done: () => void) => void;
+  readonly holdSlots: (departure: Departure, done: () => void) => void;
   /** Calls back when there is time for what can wait: to copy keys while their clients are served, or else to free them. */
   readonly awaitTurn: (work: MoveWork, callback: () => void) => void;
   /** Calls back later, unless the driver has been dropped. */
@@ -108,7 +108,7 @@ export class DepartureDriver {
     switch (step.kind) {
       case "log":
         if (step.word !== "fence") return this.#write([step.word, this.id]);
-        return this.#options.closeDoor(departure, () => this.#write([step.word, this.id]));
+        return this.#options.holdSlots(departure, () => this.#write([step.word, this.id]));
       case "tell":
         return this.#tell(step.word, shard, departure);
       case "free":

@@ -1,4 +1,4 @@
-// The moves of slots away from this shard, while this node leads it: a driver for each, and the door that is closed before a slot is
+// The moves of slots away from this shard, while this node leads it: a driver for each, and the hold on commands before a slot is
 // fenced, so that nobody is in the middle of a command then.
 
 import { assert } from "../../base/assert.ts";
@@ -24,7 +24,7 @@ export interface ShardMovesOptions extends Pick<
   /** A shard has what it needs for its first slots: users and functions. */
   readonly isInformed: (id: ShardId) => boolean;
   /** Commands that were held may go on. */
-  readonly doorOpened: () => void;
+  readonly slotsReopened: () => void;
 }
 
 /** Moves whose keys are copied at the same time. */
@@ -74,7 +74,7 @@ export class ShardMoves {
       this.#isWaiting = false;
       this.#seenRevision = shard.departuresRevision;
       if (this.#term !== 0) this.#chooseDrivers(shard);
-      this.#lookAtDoor(shard);
+      this.#updateHeldSlots(shard);
     }
     for (const driver of this.#drivers.values()) driver.go();
   }
@@ -110,7 +110,7 @@ export class ShardMoves {
     return this.#options.member.replica.stateMachine.keyspace.shard;
   }
 
-  #lookAtDoor({ departures }: Shard): void {
+  #updateHeldSlots({ departures }: Shard): void {
     const closed = new Set<string>();
     for (const { id, stage } of departures.values()) {
       if (stage !== "copying") this.#closing.delete(id);
@@ -118,7 +118,7 @@ export class ShardMoves {
     }
     const hasOpened = [...this.#closed].some((id) => !closed.has(id));
     this.#closed = closed;
-    if (hasOpened) this.#options.doorOpened();
+    if (hasOpened) this.#options.slotsReopened();
   }
 
   /** A leader of late may have yet to apply what the one before it did, and has told the target. */
@@ -165,10 +165,10 @@ export class ShardMoves {
         });
       },
       tell: (departure, args, done) => this.#tell(departure, args, later(done)),
-      closeDoor: (departure, done) => {
+      holdSlots: (departure, done) => {
         this.#closing.add(departure.id);
         const shard = this.#shard;
-        if (shard !== null) this.#lookAtDoor(shard);
+        if (shard !== null) this.#updateHeldSlots(shard);
         confirmState(
           member.replica,
           commands,

@@ -85,7 +85,7 @@ export const moves: readonly Mutant[] = [
     ],
   },
   {
-    name: "answer-by-the-door",
+    name: "answer-by-slot-admission",
     summary: "reads are answered for slots that went while they waited",
     histories: "shards",
     edits: [
@@ -139,7 +139,7 @@ export const moves: readonly Mutant[] = [
     ],
   },
   {
-    name: "late-news-of-users",
+    name: "late-gossip-of-users",
     summary: "a shard takes over what another one says of users and functions, however old",
     histories: "shards",
     edits: [

@@ -7,7 +7,7 @@ import { CommandTable } from "../../src/commands/table.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { Request } from "../../src/node/requests/request.ts";
 import type { Client } from "../../src/server/client/client.ts";
-import { Lanes } from "../../src/server/client/lanes.ts";
+import { ShardQueues } from "../../src/server/client/shard-queues.ts";
 
 const get = new CommandTable(allCommands).find("get") as DataCommand;
 
@@ -19,7 +19,7 @@ class World {
   revision = 1;
   nowMs = 0;
   isReachable = true;
-  readonly lanes: Lanes;
+  readonly queues: ShardQueues;
   readonly #requests = new Map<string, Request>();
 
   constructor() {
@@ -48,7 +48,7 @@ class World {
       unblock: () => this.sent.push("unblock"),
     };
     Object.defineProperty(remoteShards, "revision", { get: () => this.revision });
-    this.lanes = new Lanes(client, {
+    this.queues = new ShardQueues(client, {
       node: { remoteShards } as ClusterNode,
       monotonicMs: () => this.nowMs,
       patienceMs: () => 1000,
@@ -64,8 +64,8 @@ class World {
   }
 
   ask(key: string): boolean {
-    const { client } = this.lanes;
-    return this.lanes.take(client, new Request(client, get, ["GET", key], 0, false));
+    const { client } = this.queues;
+    return this.queues.take(client, new Request(client, get, ["GET", key], 0, false));
   }
 
   answer(name: string, text: string): void {
@@ -83,7 +83,7 @@ function textOf(encoded: Uint8Array): string {
   return Buffer.from(encoded).toString().trim();
 }
 
-describe("Lanes", () => {
+describe("ShardQueues", () => {
   test("has shards work side by side, and answers in the order of the commands", () => {
     const world = new World();
     for (const key of ["b1", "c1", "b2"]) expect(world.ask(key)).toBeTrue();
@@ -101,10 +101,10 @@ describe("Lanes", () => {
     world.takeBack("b b1");
     world.takeBack("b b2");
     expect(world.ask("b3")).toBeFalse();
-    world.lanes.retry();
+    world.queues.retry();
     expect(world.sent.length).toBe(3);
     world.answer("c c1", "+two");
-    world.lanes.retry();
+    world.queues.retry();
     expect(world.sent.slice(3)).toEqual(["b b1", "b b2"]);
     expect(world.ask("b3")).toBeTrue();
   });
@@ -115,12 +115,12 @@ describe("Lanes", () => {
     world.answer("b b1", "-MOVED 98 127.0.0.1:7001");
     world.answer("c c1", "-MOVED 99 127.0.0.1:7001");
     world.answer("b b2", "+three");
-    world.lanes.retry();
+    world.queues.retry();
     expect(world.sent.slice(3)).toEqual(["c c1"]);
     expect(world.answers).toEqual(["b1 -MOVED 98 127.0.0.1:7001"]);
     for (let detour = 0; detour < 4; detour++) {
       world.answer("c c1", "-MOVED 99 127.0.0.1:7001");
-      world.lanes.retry();
+      world.queues.retry();
     }
     world.answer("c c1", "-MOVED 99 127.0.0.1:7001");
     expect(world.answers.slice(1)).toEqual(["c1 -MOVED 99 127.0.0.1:7001", "b2 +three"]);
@@ -141,10 +141,10 @@ describe("Lanes", () => {
     world.ask("b1");
     world.takeBack("b b1");
     world.isReachable = false;
-    world.lanes.retry();
+    world.queues.retry();
     expect(world.answers).toEqual([]);
     world.nowMs = 1001;
-    world.lanes.retry();
+    world.queues.retry();
     expect(world.answers).toEqual(["b1 -CLUSTERDOWN Hash slot not served"]);
   });
 });
@@ -152,7 +152,7 @@ describe("Lanes", () => {
 test("a command that begins to wait on another shard after its client has gone is unblocked", () => {
   const world = new World();
   world.ask("b1");
-  Object.assign(world.lanes.client, { isClosed: true });
+  Object.assign(world.queues.client, { isClosed: true });
   world.waits("b b1");
   expect(world.sent).toEqual(["b b1", "unblock"]);
 });

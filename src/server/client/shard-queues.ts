@@ -1,13 +1,13 @@
-// Commands of one client that are for several shards. Each shard has a lane, which stands for the client there and keeps the order of what
-// goes to it. The lanes go side by side, and the answers leave in the order of the commands:
+// Commands of one client that are for several shards. Each shard has a queue, which stands for the client there and keeps the order of what
+// goes to it. The queues run in parallel, and the answers leave in the order of the commands:
 //
-//   SET a ─► lane of this shard  ─► +OK ┐
-//   GET b ─► lane of another one ─► "x" ┼─► in order ─► client
-//   GET c ─► lane of this shard  ─► nil ┘
+//   SET a ─► queue of this shard  ─► +OK ┐
+//   GET b ─► queue of another one ─► "x" ┼─► in order ─► client
+//   GET c ─► queue of this shard  ─► nil ┘
 //
 // A command that comes back unexecuted, or with MOVED, goes anew when nothing else of the client is under way, before anything newer. Should
 // a later one on its slot have been executed all the same, it is over with that answer. While answers are open, nothing goes by other owners
-// of slots than before: two commands on one key could be on two lanes then.
+// of slots than before: two commands on one key could be in two queues then.
 
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
@@ -22,7 +22,7 @@ import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { Client } from "./client.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 
-export interface LanesOptions {
+export interface ShardQueuesOptions {
   readonly node: ClusterNode;
   readonly monotonicMs: () => number;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
@@ -30,7 +30,7 @@ export interface LanesOptions {
   /** The client must not get MOVED: `follower-mode standalone`. */
   readonly hidesRedirects: () => boolean;
   /** Commands have to go anew: `retry` is to be called, at the end of the turn if it is `soon`, and then now and then. */
-  readonly stalled: (lanes: Lanes, soon: boolean) => void;
+  readonly stalled: (queues: ShardQueues, soon: boolean) => void;
 }
 
 /** The client, or what stands for it while one command takes the place of another. */
@@ -66,11 +66,11 @@ const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 const errorMark = 0x2d;
 
 /** Those of one client, from its first command for another shard on. */
-export class Lanes {
+export class ShardQueues {
   readonly client: Client;
-  readonly #options: LanesOptions;
+  readonly #options: ShardQueuesOptions;
   /** By name of the shard; "" for this one. */
-  readonly #lanes = new Map<string, Lane>();
+  readonly #queues = new Map<string, ShardQueue>();
   /** In the order of the commands. */
   readonly #places: Place[] = [];
   /** Those under way. */
@@ -80,7 +80,7 @@ export class Lanes {
   /** Of the slots' owners, by which the open commands have gone. */
   #revision = 0;
 
-  constructor(client: Client, options: LanesOptions) {
+  constructor(client: Client, options: ShardQueuesOptions) {
     this.client = client;
     this.#options = options;
   }
@@ -131,7 +131,7 @@ export class Lanes {
   unblock(how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
     const { node } = this.#options;
     const [sent] = this.#placeOf.keys();
-    if (!(sent?.requester instanceof Lane)) done(false);
+    if (!(sent?.requester instanceof ShardQueue)) done(false);
     else if (sent.requester.isHere) node.unblock(sent.requester, how, done);
     else node.remoteShards?.unblock(sent.requester, how, done);
   }
@@ -142,14 +142,14 @@ export class Lanes {
     const taking = new Set<Requester>();
     for (const { command, requester } of this.#placeOf.keys())
       if (command.giveBack !== undefined) taking.add(requester);
-    for (const lane of this.#lanes.values()) {
-      if (lane.isHere) node.forget(lane);
-      else if (taking.has(lane)) node.remoteShards?.unblock(lane, "timeout", () => undefined);
-      else node.remoteShards?.forget(lane);
+    for (const queue of this.#queues.values()) {
+      if (queue.isHere) node.forget(queue);
+      else if (taking.has(queue)) node.remoteShards?.unblock(queue, "timeout", () => undefined);
+      else node.remoteShards?.forget(queue);
     }
   }
 
-  // ── What the lanes hear ─────────────────────────────────────────────────────────────────────────────────────────
+  // ── What the queues hear ─────────────────────────────────────────────────────────────────────────────────────────
 
   /** The bytes are the caller's. */
   answered(sent: Request, encoded: Uint8Array): void {
@@ -158,7 +158,7 @@ export class Lanes {
     const { remoteShards } = this.#options.node;
     if (this.client.isClosed) {
       this.#placeOf.delete(sent);
-      if (this.#lanes.get("") === sent.requester) return;
+      if (this.#queues.get("") === sent.requester) return;
       remoteShards?.giveBack(sent, encoded);
       return remoteShards?.forget(sent.requester);
     }
@@ -170,7 +170,7 @@ export class Lanes {
       this.#placeOf.delete(sent);
       // One whose turn it is leaves before the bytes are used for something else.
       place.answer = this.#places[0] === place ? encoded : new Uint8Array(encoded);
-      place.isFromHere = this.#lanes.get("") === sent.requester;
+      place.isFromHere = this.#queues.get("") === sent.requester;
       return this.#deliver();
     }
     place.detours++;
@@ -191,7 +191,7 @@ export class Lanes {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
     // The client had gone before the command began to wait, when there was nothing to unblock yet.
-    if (this.client.isClosed && this.#lanes.get("") !== sent.requester)
+    if (this.client.isClosed && this.#queues.get("") !== sent.requester)
       this.#options.node.remoteShards?.unblock(sent.requester, "timeout", () => undefined);
     else this.client.waits(place.request);
   }
@@ -200,7 +200,7 @@ export class Lanes {
 
   /** A follower may not have applied the SCRIPT LOAD yet: true if it first catches up, and then handles the reply again. */
   #waitsForScript(place: Place, sent: Request, encoded: Uint8Array): boolean {
-    if (place.hasCaughtUp || this.#lanes.get("") === sent.requester || !isNoScript(encoded)) return false;
+    if (place.hasCaughtUp || this.#queues.get("") === sent.requester || !isNoScript(encoded)) return false;
     place.hasCaughtUp = true;
     const copy = new Uint8Array(encoded);
     return this.#options.node.catchUp(() => this.answered(sent, copy));
@@ -231,16 +231,16 @@ export class Lanes {
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
     const way = remoteShards?.wayFor(place.call) ?? null;
-    const lane = this.#laneTo(way?.shardId ?? "");
-    const sent = new Request(lane, command, args, dbIndex, isWrite);
+    const queue = this.#queueTo(way?.shardId ?? "");
+    const sent = new Request(queue, command, args, dbIndex, isWrite);
     sent.caller = caller;
     if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
     sent.slot = place.call.slot ?? null;
     // The answer may be there before this returns.
     place.sent = sent;
     this.#placeOf.set(sent, place);
-    if (way !== null && isWrite && !lane.hasWritten) {
-      lane.hasWritten = true;
+    if (way !== null && isWrite && !queue.hasWritten) {
+      queue.hasWritten = true;
       remoteShards?.writesTo(this.client, way.shardId);
     }
     if (way === null ? this.#sendHere(sent) : remoteShards?.submit(sent, way) === true) return true;
@@ -260,11 +260,11 @@ export class Lanes {
     return true;
   }
 
-  #laneTo(shard: string): Lane {
-    let lane = this.#lanes.get(shard);
-    if (lane === undefined) this.#lanes.set(shard, (lane = new Lane(this, shard === "")));
-    lane.reply.protocol = this.client.protocol;
-    return lane;
+  #queueTo(shard: string): ShardQueue {
+    let queue = this.#queues.get(shard);
+    if (queue === undefined) this.#queues.set(shard, (queue = new ShardQueue(this, shard === "")));
+    queue.reply.protocol = this.client.protocol;
+    return queue;
   }
 
   /** Hands on the answers whose turn it is. */
@@ -296,7 +296,7 @@ function placeOf(asker: Asker, request: Request): Place {
 }
 
 /** Stands for the client in one shard. */
-class Lane implements Requester {
+class ShardQueue implements Requester {
   readonly reply = new ReplyBuffer();
   pendingReads = 0;
   pendingWrites = 0;
@@ -306,43 +306,43 @@ class Lane implements Requester {
   hasWritten = false;
   /** It is this node's own shard. */
   readonly isHere: boolean;
-  readonly #lanes: Lanes;
+  readonly #queues: ShardQueues;
 
-  constructor(lanes: Lanes, isHere: boolean) {
-    this.#lanes = lanes;
+  constructor(queues: ShardQueues, isHere: boolean) {
+    this.#queues = queues;
     this.isHere = isHere;
   }
 
   get user(): string {
-    return this.#lanes.client.user;
+    return this.#queues.client.user;
   }
 
   get noTouch(): boolean {
-    return this.#lanes.client.noTouch;
+    return this.#queues.client.noTouch;
   }
 
   get isClosed(): boolean {
-    return this.#lanes.client.isClosed;
+    return this.#queues.client.isClosed;
   }
 
   hasGone(): boolean {
-    return this.#lanes.client.hasGone();
+    return this.#queues.client.hasGone();
   }
 
   answered(sent: Request): void {
-    this.#lanes.answered(sent, this.reply.takeAll());
+    this.#queues.answered(sent, this.reply.takeAll());
   }
 
   answeredByLeader(sent: Request, encoded: Uint8Array): void {
-    this.#lanes.answered(sent, encoded);
+    this.#queues.answered(sent, encoded);
   }
 
   waits(sent: Request): void {
-    this.#lanes.waits(sent);
+    this.#queues.waits(sent);
   }
 
   takeBack(sent: Request): void {
-    this.#lanes.returned(sent);
+    this.#queues.returned(sent);
   }
 }
 

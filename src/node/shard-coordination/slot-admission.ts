@@ -13,16 +13,16 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ClientLink } from "../../shard-state/client-address.ts";
 
 /** Of the node. */
-export interface DoorOptions {
+export interface SlotAdmissionOptions {
   readonly commands: CommandTable;
   readonly config: Config;
 }
 
 /** The error reply to a call with keys of another shard's slot, or of several slots; null for any other. */
-export function refusalAtDoor(
+export function slotRefusal(
   keyspace: SlotOwners,
   call: SlottedCall,
-  { commands, config }: DoorOptions,
+  { commands, config }: SlotAdmissionOptions,
   link: ClientLink,
 ): string | null {
   const { shard } = keyspace;

@@ -7,7 +7,7 @@
 //   reference, 32 bits   block: 12 | place: 20, in units of 16 bytes       64 GB in all
 //
 // Block 0 is none: reference 0 leads to zeros. The first block of a size begins small and grows by being copied, as most keyspaces hold
-// little; references stay good. Later ones have a quarter of what there is. Where many places have become free, `tidy` empties the sparsest block into the others and
+// little; references stay good. Later ones have a quarter of what there is. Where many places have become free, `defragment` empties the sparsest block into the others and
 // gives it back: a few records at a time, and never while somebody looks at one.
 
 import { assert } from "../base/assert.ts";
@@ -129,7 +129,7 @@ const nowhereDoubles = new Float64Array(nowhere.buffer, nowhere.byteOffset, nowh
 
 /** Gives out places for records and takes them back, which takes a few nanoseconds each. */
 export class Blocks {
-  /** By the upper half of a reference. Good until the next `allocate` or `tidy`. */
+  /** By the upper half of a reference. Good until the next `allocate` or `defragment`. */
   readonly bytes: Buffer[] = [nowhere];
   /** The same memory in words of 32 bits. */
   readonly words: Int32Array[] = [nowhereWords];
@@ -214,7 +214,7 @@ export class Blocks {
   }
 
   /** Goes on with emptying sparse blocks, looking at up to `countMax` places. False when there is nothing to do. */
-  tidy(countMax: number, residents: Residents): boolean {
+  defragment(countMax: number, residents: Residents): boolean {
     const block = this.#leaving ?? this.#startLeaving();
     if (block === null) return false;
     const { units } = block.size;

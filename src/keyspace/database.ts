@@ -464,11 +464,11 @@ export class Database {
     return found === 0 || this.#isExpired(found) ? undefined : this.#entryOf(found);
   }
 
-  /** See `Keyspace.tidy`. */
-  tidy(countMax: number, isIdle = false): boolean {
+  /** See `Keyspace.defragment`. */
+  defragment(countMax: number, isIdle = false): boolean {
     const [discarded] = this.#discarded;
     if (discarded !== undefined && !discarded.discard()) this.#discarded.shift();
-    return this.#keys.tidy(countMax, isIdle) || discarded !== undefined;
+    return this.#keys.defragment(countMax, isIdle) || discarded !== undefined;
   }
 
   /** See `KeyStore.isCrowded`. */
@@ -519,7 +519,7 @@ export class Database {
     return new KeyEntry(this.#keys, row, null, true);
   }
 
-  /** A hash with deadlines is no collection that rests. */
+  /** A hash with deadlines is never packed. */
   #fieldsOf({ row }: KeyEntry): FieldDeadlines | null {
     const object = this.#keys.records.heldObjectOf(row);
     return object instanceof HashValue ? object.deadlines : null;

@@ -38,7 +38,7 @@ export class KeyEntry implements WrittenKey {
   /** Null until somebody asks for it. */
   private name: string | null;
 
-  /** `name` is null when it is not at hand. `isSeenOnly`: whoever walks over many keys only looks at their values, so that collections at rest go on resting. */
+  /** `name` is null when it is not at hand. `isSeenOnly`: whoever walks over many keys only looks at their values, so that packed collections stay packed. */
   constructor(store: KeyStore, row: number, name: string | null, isSeenOnly = false) {
     this.name = name;
     this.row = row;

@@ -145,9 +145,9 @@ export class KeyOrder {
     }
   }
 
-  /** Goes on with giving back what is no longer needed, for as long as `countMax` records would take: see `Blocks.tidy`. */
-  tidy(countMax: number): boolean {
-    return this.#blocks.tidy(Math.ceil(countMax / recordsPerChunk), this.#residents);
+  /** Goes on with giving back what is no longer needed, for as long as `countMax` records would take: see `Blocks.defragment`. */
+  defragment(countMax: number): boolean {
+    return this.#blocks.defragment(Math.ceil(countMax / recordsPerChunk), this.#residents);
   }
 
   /** See `Blocks.discard`. */

@@ -3,8 +3,8 @@
 //   0 row: 4   4 kind: 4 bits, raw: 1, length of the name: 11, of the text: 16   8 name, text
 //   0 row: 4   4 as above                                                        8 number: 8   16 name
 //
-// A small collection is a text while nobody uses it: its bytes at rest. Whoever asks for it gets an object, and the same until the database
-// puts it to rest again, which happens between commands, oldest first.
+// A small collection is stored packed, as bytes, while it is not in use. Reading it unpacks it into an object, which stays the same until the
+// database packs it again. That happens between commands, oldest first.
 //
 // An integer is a double. The first half of it may be the place in `objects` of what is no text, or one too long for a block. A long name is kept apart as well,
 // and its length given as 2047. Kind 0 marks a free place. The record at reference 0 belongs to nobody.
@@ -12,13 +12,13 @@
 import { LargeMap } from "../base/large-map.ts";
 import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
 import {
-  awoken,
-  bytesAtRest,
-  rested,
-  restingFormOf,
-  restingForms,
-  typeAtRest,
-} from "./collections/collection-at-rest.ts";
+  unpacked,
+  packedSizeOf,
+  packedBytesOf,
+  packedFormOf,
+  packedForms,
+  typeOfPackedForm,
+} from "./collections/packed-collection.ts";
 import { integerBytes, keyBytes } from "./collections/data-size.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { KeyRows } from "./key-rows.ts";
@@ -32,11 +32,11 @@ import { dataBytesOf, type Value, type ValueType, valueType } from "./value.ts";
 /** A value that is no text or number. */
 export type ObjectValue = Exclude<Value, string | number>;
 
-/** Kinds up to `restingKinds` are collections at rest, by their form. */
-const restingKinds = restingForms.length;
-const textKind = restingKinds + 1;
-const integerKind = restingKinds + 2;
-const objectKind = restingKinds + 3;
+/** Kinds up to `packedKinds` are packed collections, by their form. */
+const packedKinds = packedForms.length;
+const textKind = packedKinds + 1;
+const integerKind = packedKinds + 2;
+const objectKind = packedKinds + 3;
 const kindMask = 15;
 const rawFlag = 16;
 const nameShift = 5;
@@ -44,7 +44,7 @@ const nameMask = 0x7ff;
 const textShift = 16;
 
 /** So many small collections are kept as objects: work that always uses the same is as quick as if there were no others. */
-const awakeMax = 130_000;
+const unpackedMax = 130_000;
 
 const headBytes = 8;
 const numberBytes = 8;
@@ -61,8 +61,8 @@ export class KeyRecords {
   readonly #objects = new Objects<Value>(dataBytesOf);
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
-  /** Rows of collections that may be able to rest. */
-  readonly #awake = new RowQueue(awakeMax);
+  /** Rows of collections that can perhaps be packed. */
+  readonly #unpacked = new RowQueue(unpackedMax);
   /** The part of `dataBytes` that is not the objects'. */
   #recordBytes = 0;
 
@@ -77,8 +77,8 @@ export class KeyRecords {
   }
 
   /** More of them are objects than shall be. */
-  get isRestless(): boolean {
-    return this.#awake.isLong;
+  get hasManyUnpacked(): boolean {
+    return this.#unpacked.isLong;
   }
 
   /** See `Blocks.isScarce`; of names, values and rows. */
@@ -91,17 +91,17 @@ export class KeyRecords {
     return this.#blocks.isFull || this.rows.isFull;
   }
 
-  /** How many collections are objects that could perhaps rest. */
-  get awakeCount(): number {
-    return this.#awake.length;
+  /** How many collections are objects that can perhaps be packed. */
+  get unpackedCount(): number {
+    return this.#unpacked.length;
   }
 
-  /** Gives a row without one its record. `mayRest`: nobody uses the value any more. */
-  create(row: number, name: string, value: Value, mayRest = false): void {
+  /** Gives a row without one its record. `mayPack`: nobody uses the value any more. */
+  create(row: number, name: string, value: Value, mayPack = false): void {
     const isLong = name.length > nameBytesMax;
     if (isLong) this.#longNames.set(row, name);
     this.#recordBytes += keyBytes + name.length;
-    const record = this.#write(row, isLong ? isApart : name.length, value, mayRest);
+    const record = this.#write(row, isLong ? isApart : name.length, value, mayPack);
     if (!isLong) writeText(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
   }
 
@@ -167,26 +167,26 @@ export class KeyRecords {
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
     // The key may be gone.
-    return kind === 0 ? "" : this.#wake(row, record, kind);
+    return kind === 0 ? "" : this.#unpack(row, record, kind);
   }
 
-  /** As {@link valueOf}, to be looked at and not to be changed: a collection at rest goes on resting. */
+  /** As {@link valueOf}, to be looked at and not to be changed: a packed collection stays packed. */
   seenValueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
-    return kind > 0 && kind <= restingKinds ? awoken(kind, this.#packOf(record)) : this.valueOf(row);
+    return kind > 0 && kind <= packedKinds ? unpacked(kind, this.#packOf(record)) : this.valueOf(row);
   }
 
   /** The value if it is an object, to be used and changed; null for any other. */
   objectOf(row: number): ObjectValue | null {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
-    if (kind > 0 && kind <= restingKinds) return this.#wake(row, record, kind);
+    if (kind > 0 && kind <= packedKinds) return this.#unpack(row, record, kind);
     return kind === objectKind ? this.#objectAt(record) : null;
   }
 
-  /** The value if it is an object now; null for any other, and for a collection at rest. */
+  /** The value if it is an object now; null for any other, and for a packed collection. */
   heldObjectOf(row: number): ObjectValue | null {
     const record = this.rows.recordOf(row);
     return (this.#headOf(record) & kindMask) === objectKind ? this.#objectAt(record) : null;
@@ -194,7 +194,7 @@ export class KeyRecords {
 
   typeOf(row: number): ValueType {
     const kind = this.#headOf(this.rows.recordOf(row)) & kindMask;
-    if (kind <= restingKinds) return typeAtRest(kind);
+    if (kind <= packedKinds) return typeOfPackedForm(kind);
     const object = this.heldObjectOf(row);
     return object === null ? "string" : valueType(object);
   }
@@ -265,26 +265,26 @@ export class KeyRecords {
     return words[at + 1]! | words[Math.min(at + 17, words.length - 1)]!;
   }
 
-  /** Puts up to `countMax` collections to rest, those that have been in use the longest. */
-  rest(countMax: number): void {
-    for (let left = Math.min(countMax, this.#awake.length); left > 0; left--) {
-      const row = this.#awake.shift();
+  /** Packs up to `countMax` collections, those that have been in use the longest. */
+  pack(countMax: number): void {
+    for (let left = Math.min(countMax, this.#unpacked.length); left > 0; left--) {
+      const row = this.#unpacked.shift();
       const object = this.heldObjectOf(row);
       // It may be another key's by now, and in the queue once more.
       if (object === null) continue;
       const nameLength = nameLengthOf(this.#headOf(this.rows.recordOf(row)));
-      if (restingBytesOf(nameLength, object) > 0) this.#rewrite(row, object, true);
+      if (packedRecordBytesOf(nameLength, object) > 0) this.#rewrite(row, object, true);
     }
   }
 
-  /** Goes on with giving back what is no longer needed: see `Blocks.tidy`. */
-  tidy(countMax: number): boolean {
-    return this.#blocks.tidy(countMax, this.#residents);
+  /** Goes on with giving back what is no longer needed: see `Blocks.defragment`. */
+  defragment(countMax: number): boolean {
+    return this.#blocks.defragment(countMax, this.#residents);
   }
 
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
-    this.#awake.clear();
+    this.#unpacked.clear();
     return this.#blocks.discard(countMax) || this.#objects.discard(leaveValue);
   }
 
@@ -297,7 +297,7 @@ export class KeyRecords {
       this.#longNames.delete(from);
       this.#longNames.set(to, longName);
     }
-    if ((this.#headOf(record) & kindMask) === objectKind) this.#awake.push(to);
+    if ((this.#headOf(record) & kindMask) === objectKind) this.#unpacked.push(to);
   }
 
   readonly #residents: Residents = {
@@ -309,17 +309,17 @@ export class KeyRecords {
   };
 
   /** Writes a record for `row`, in a new place and without its name. */
-  #write(row: number, nameLength: number, value: Value, mayRest = false): number {
+  #write(row: number, nameLength: number, value: Value, mayPack = false): number {
     const named = nameLength === isApart ? 0 : nameLength;
-    const pack = mayRest && restingBytesOf(named, value) > 0 ? rested(value) : null;
-    const textLength = pack === null ? textLengthOf(named, value) : bytesAtRest(value);
+    const pack = mayPack && packedRecordBytesOf(named, value) > 0 ? packedBytesOf(value) : null;
+    const textLength = pack === null ? textLengthOf(named, value) : packedSizeOf(value);
     const record = this.#blocks.allocate(headBytes + named + (textLength < 0 ? numberBytes : textLength));
     const words = this.#blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     const name = nameLength << nameShift;
     words[at] = row;
     if (textLength >= 0) {
-      words[at + 1] = (pack === null ? textKind : restingFormOf(value)) | name | (textLength << textShift);
+      words[at + 1] = (pack === null ? textKind : packedFormOf(value)) | name | (textLength << textShift);
       const bytes = this.#blocks.bytes[record >>> placeBits]!;
       const from = (at << 2) + headBytes + named;
       if (pack !== null) pack.copy(bytes, from, 0, textLength);
@@ -328,7 +328,7 @@ export class KeyRecords {
       words[at + 1] = (typeof value === "number" ? integerKind : objectKind) | name;
       if (typeof value === "number") this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
       else words[at + 2] = this.#objects.add(value);
-      if (typeof value === "object" && !(value instanceof StringBuffer)) this.#awake.push(row);
+      if (typeof value === "object" && !(value instanceof StringBuffer)) this.#unpacked.push(row);
     }
     this.#recordBytes += valueBytesIn(words[at + 1]!);
     this.rows.setRecord(row, record);
@@ -336,12 +336,12 @@ export class KeyRecords {
   }
 
   /** Writes the record of a row anew, with another value or the same in another form. */
-  #rewrite(row: number, value: Value, mayRest = false): void {
+  #rewrite(row: number, value: Value, mayPack = false): void {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
     this.#recordBytes -= valueBytesIn(head);
     if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(old)));
-    const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayRest);
+    const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayPack);
     const from = this.#nameFrom(old);
     this.#blocks.bytes[old >>> placeBits]!.copy(
       this.#blocks.bytes[record >>> placeBits]!,
@@ -371,8 +371,8 @@ export class KeyRecords {
     return typeof value === "object" ? value : null;
   }
 
-  #wake(row: number, record: number, kind: number): ObjectValue {
-    const value = awoken(kind, this.#packOf(record));
+  #unpack(row: number, record: number, kind: number): ObjectValue {
+    const value = unpacked(kind, this.#packOf(record));
     this.#rewrite(row, value);
     return value;
   }
@@ -389,7 +389,7 @@ export class KeyRecords {
     return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + (head >>> textShift));
   }
 
-  /** The bytes of a collection at rest, in a buffer of its own. */
+  /** The bytes of a packed collection, in a buffer of its own. */
   #packOf(record: number): Buffer {
     const head = this.#headOf(record);
     const from = ((record & placeMask) << 4) + headBytes + nameLengthOf(head);
@@ -419,10 +419,10 @@ function valueBytesIn(head: number): number {
   return (head & kindMask) === integerKind ? integerBytes : head >>> textShift;
 }
 
-/** How long a record is in which the value rests; 0 when it cannot. */
-function restingBytesOf(nameLength: number, value: Value): number {
-  if (typeof value !== "object" || restingFormOf(value) === 0) return 0;
-  const bytes = headBytes + nameLength + bytesAtRest(value);
+/** The size of a record with the packed value; 0 if it cannot be packed. */
+function packedRecordBytesOf(nameLength: number, value: Value): number {
+  if (typeof value !== "object" || packedFormOf(value) === 0) return 0;
+  const bytes = headBytes + nameLength + packedSizeOf(value);
   return bytes > placeBytesMax ? 0 : bytes;
 }
 

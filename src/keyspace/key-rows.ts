@@ -97,8 +97,8 @@ export class KeyRows {
     this.#blocks.words[row >>> placeBits]![((row & placeMask) << 2) + placeAt] = place + 1;
   }
 
-  /** Goes on with giving back what rows no longer need: see `Blocks.tidy`. `move` is told of each row that gets another number, after it has. */
-  tidy(countMax: number, move: (from: number, to: number) => void): boolean {
+  /** Goes on with giving back what rows no longer need: see `Blocks.defragment`. `move` is told of each row that gets another number, after it has. */
+  defragment(countMax: number, move: (from: number, to: number) => void): boolean {
     const residents: Residents = {
       isUsed: (row) => this.recordOf(row) !== 0,
       move: (from) => {
@@ -109,7 +109,7 @@ export class KeyRows {
         this.delete(from);
       },
     };
-    return this.#blocks.tidy(countMax, residents);
+    return this.#blocks.defragment(countMax, residents);
   }
 
   /** See `Blocks.discard`. */

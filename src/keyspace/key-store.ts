@@ -4,8 +4,8 @@
 //   creation ──────► order ─────┼──► row ──► record: name and value
 //   deadline ──────► deadlines ─┘
 //
-// What they no longer need is given back by `tidy`, which is to be called between commands, again and again: it moves records and rows, and
-// puts small collections to rest. Nobody may keep the number of a row meanwhile, but an entry of `FieldDeadlines`.
+// What they no longer need is given back by `defragment`, which is to be called between commands, again and again: it moves records and rows, and
+// packs small collections. Nobody may keep the number of a row meanwhile, but an entry of `FieldDeadlines`.
 
 import { expiryBytes } from "./collections/data-size.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
@@ -16,8 +16,8 @@ import { KeyRecords } from "./key-records.ts";
 import { KeyTable } from "./key-table.ts";
 import type { Value } from "./value.ts";
 
-/** Of the small collections that are objects, one in so many rests after each call. */
-const drowsiness = 256;
+/** Of the small collections that are objects, one in so many is packed after each call. */
+const packedShare = 256;
 
 /** In blocks, which take up to 0.1 ms each. */
 const discardedAtOnce = 16;
@@ -34,9 +34,9 @@ export class KeyStore {
     return this.records.dataBytes + this.deadlines.size * expiryBytes;
   }
 
-  /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayRest`: nobody uses the value any more. */
-  place(row: number, key: string, value: Value, mayRest = false): void {
-    this.records.create(row, key, value, mayRest);
+  /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */
+  place(row: number, key: string, value: Value, mayPack = false): void {
+    this.records.create(row, key, value, mayPack);
     this.table.add(key, row);
     this.order.append(row);
   }
@@ -49,9 +49,9 @@ export class KeyStore {
     this.rows.delete(row);
   }
 
-  /** More small collections are awake than shall be, or there is little room for more keys: `tidy` is urgent. */
+  /** More small collections are unpacked than shall be, or there is little room for more keys: `defragment` is urgent. */
   get isCrowded(): boolean {
-    return this.records.isRestless || this.records.isScarce;
+    return this.records.hasManyUnpacked || this.records.isScarce;
   }
 
   /** There is no room for more keys. */
@@ -60,20 +60,20 @@ export class KeyStore {
   }
 
   /** Looks at up to `countMax` records, rows and collections each. False when nothing is left to do for now. */
-  tidy(countMax: number, isIdle: boolean): boolean {
+  defragment(countMax: number, isIdle: boolean): boolean {
     const { records, rows } = this;
-    const drowsy = Math.ceil(records.awakeCount / drowsiness);
-    records.rest(isIdle || records.isRestless ? countMax : Math.min(countMax, drowsy));
+    const packCount = Math.ceil(records.unpackedCount / packedShare);
+    records.pack(isIdle || records.hasManyUnpacked ? countMax : Math.min(countMax, packCount));
     records.measure();
-    const hasMovedRecords = records.tidy(countMax);
-    const hasMovedRows = rows.tidy(countMax, (from, to) => this.#renumber(from, to));
-    const hasMovedChunks = this.order.tidy(countMax);
+    const hasMovedRecords = records.defragment(countMax);
+    const hasMovedRows = rows.defragment(countMax, (from, to) => this.#renumber(from, to));
+    const hasMovedChunks = this.order.defragment(countMax);
     return (
       hasMovedRecords ||
       hasMovedRows ||
       hasMovedChunks ||
-      records.isRestless ||
-      (isIdle && records.awakeCount > 0)
+      records.hasManyUnpacked ||
+      (isIdle && records.unpackedCount > 0)
     );
   }
 

@@ -33,8 +33,8 @@ import { isExpiryPaused } from "./expiry-pause.ts";
 const freedKeysPerEntryMax = 1000;
 const freedKeysPerCommandMax = 2;
 /** Records, rows and collections that change their place or form between two entries, and whenever there is time. */
-const tidiedPerEntryMax = 500;
-const tidiedAtOnceMax = 2000;
+const defragmentedPerEntryMax = 500;
+const defragmentedAtOnceMax = 2000;
 
 /** The same on all nodes, as whatever decides what a logged command does must be. */
 export const databaseCount = 16;
@@ -184,7 +184,7 @@ export class Keyspace {
   }
 
   /**
-   * Puts small collections to rest when too many are in use, and makes room when there is little. To be called between commands, or
+   * Packs small collections when too many are in use, and makes room when there is little. To be called between commands, or
    * whenever nobody uses what was found.
    */
   restCrowded(): void {
@@ -194,7 +194,7 @@ export class Keyspace {
     for (let index = 0; index < this.databases.length; index++) {
       const database = this.databases[index]!;
       if (!database.isCrowded) continue;
-      database.tidy(tidiedPerEntryMax);
+      database.defragment(defragmentedPerEntryMax);
       if (database.isFull) isFull = true;
     }
     this.#mayBeFull = isFull;
@@ -212,9 +212,10 @@ export class Keyspace {
    * Gives back memory that the data no longer need, about a millisecond's worth; false when nothing is left to do for now. To be called
    * between commands, again and again. `isIdle`: nobody uses the data for now.
    */
-  tidy(isIdle = false): boolean {
+  defragment(isIdle = false): boolean {
     let hasMore = false;
-    for (const database of this.databases) if (database.tidy(tidiedAtOnceMax, isIdle)) hasMore = true;
+    for (const database of this.databases)
+      if (database.defragment(defragmentedAtOnceMax, isIdle)) hasMore = true;
     return hasMore;
   }
 

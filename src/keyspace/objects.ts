@@ -95,7 +95,7 @@ export class Objects<Value> {
     this.#unmeasured.push(at);
   }
 
-  /** Nothing is left: once all collections rest, nobody needs the pages. */
+  /** Nothing is left: once all collections are packed, nobody needs the pages. */
   #giveBack(): void {
     this.#pages.length = 0;
     this.#sizes.length = 0;

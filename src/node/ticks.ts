@@ -15,7 +15,7 @@ import type { Config } from "../config/config.ts";
 import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
 import { noNode } from "../raft/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import { Tidying } from "./replica/tidying.ts";
+import { Defragmentation } from "./replica/defragmentation.ts";
 
 /** The member whose work is looked at. */
 export type TickingMember = Pick<
@@ -53,7 +53,7 @@ const wakingOptions = ["periodic-interval", "log-max-file-size"] as const;
 
 export class Ticks {
   readonly #options: TicksOptions;
-  readonly #tidying: Tidying;
+  readonly #defragmentation: Defragmentation;
   #timer: Timer | null = null;
   /** When the next tick should come. */
   #dueMs: number;
@@ -67,7 +67,10 @@ export class Ticks {
 
   constructor(options: TicksOptions) {
     this.#options = options;
-    this.#tidying = new Tidying(options.clock, () => options.member.replica.stateMachine.keyspace);
+    this.#defragmentation = new Defragmentation(
+      options.clock,
+      () => options.member.replica.stateMachine.keyspace,
+    );
     this.#dueMs = options.clock.monotonicMs();
     for (const name of wakingOptions) options.config.onChange(name, () => this.wake());
   }
@@ -75,7 +78,7 @@ export class Ticks {
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
-    this.#tidying.stop();
+    this.#defragmentation.stop();
   }
 
   /** Something is wanted of this node. Cheap, for every command passes here. */
@@ -119,7 +122,7 @@ export class Ticks {
     replica.tick();
     if (!this.#isAtRest || this.#isLookDue) {
       look();
-      this.#tidying.tick(this.#isAtRest);
+      this.#defragmentation.tick(this.#isAtRest);
       this.#restIfQuiet();
     }
     const periodMs = config.get("periodic-interval");

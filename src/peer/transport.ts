@@ -99,7 +99,7 @@ const signPart = 0.9;
 /** A look may come sooner by this part of the pause, with a message: the process is awake then, and so is who gets one. */
 const earlyPart = 0.35;
 
-/** Which frames may come in on which link. Nobody listens where the heartbeat thread speaks; links of other shards are in neighbour-links.ts. */
+/** Which frames may come in on which link. Nobody listens where the heartbeat thread speaks; links of other shards are in remote-shard-links.ts. */
 const allowedFrames: Readonly<Record<Direction, Readonly<Record<Channel, readonly number[]>>>> = {
   incoming: {
     control: [frameType.appendEntries, frameType.requestVote, frameType.timeoutNow, frameType.removed],

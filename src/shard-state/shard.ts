@@ -57,7 +57,7 @@ export class Shard {
     return shard;
   }
 
-  /** The same with some of the slots; the others are nobody's (union.ts). */
+  /** The same with some of the slots; the others are nobody's (sharded-cluster.ts). */
   static founder(id: ShardId, slots: readonly SlotRange[]): Shard {
     const shard = new Shard(id, id);
     claim(shard, slots);

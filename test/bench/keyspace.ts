@@ -77,13 +77,13 @@ measure("digest(), a key", db.size, () => {
   keyspace.digest();
 });
 /** Has `keyspace` give back what it can, and tells of the memory before and after. */
-function measureTidying(title: string): void {
+function measureDefragmentation(title: string): void {
   const before = process.memoryUsage.rss();
   let steps = 0;
   let longestNs = 0;
   for (let hasMore = true; hasMore; steps++) {
     const startedNs = processorNs();
-    hasMore = keyspace.tidy(true);
+    hasMore = keyspace.defragment(true);
     longestNs = Math.max(longestNs, processorNs() - startedNs);
   }
   const megabytes = [before, bytesInUse()].map((bytes) => Math.round(bytes / 1e6));
@@ -92,7 +92,7 @@ function measureTidying(title: string): void {
   );
 }
 
-measureTidying("memory given back by half of the keys");
+measureDefragmentation("memory given back by half of the keys");
 const collectedNs = processorNs();
 fullGC();
 console.log(`a full garbage collection: ${((processorNs() - collectedNs) / 1e6).toFixed(1)} ms`);
@@ -101,7 +101,7 @@ measure("beginEntry(), a key that expires", volatileCount, () => {
   while (keyspace.nextDeadlineMs < Infinity) keyspace.beginEntry(5_000_000);
 });
 
-measureTidying("memory given back by the others");
+measureDefragmentation("memory given back by the others");
 
 keyspace = new Keyspace(databaseCount);
 db = keyspace.db(0);

@@ -52,10 +52,10 @@ function measureVlot(type: string, size: number): [number, number] {
   // Compiled code and the like are not the data's.
   fill(target, type, size, elementCount / 50);
   target.run(["FLUSHALL"]);
-  target.tidy();
+  target.defragment();
   const before = settledBytes();
   fill(target, type, size, elementCount);
-  target.tidy();
+  target.defragment();
   const grown = settledBytes() - before;
   let told = 0;
   const keys = Math.ceil(elementCount / size);

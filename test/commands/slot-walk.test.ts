@@ -71,7 +71,7 @@ test("keys that have gone since are left out, and those that lie elsewhere are f
   for (let at = 0; at < 700; at++)
     if (at % 10 !== 0) for (const tag of ["a", "b", "c"]) database.remove(`{${tag}}${at}`);
   database.set("{a}1", "anew");
-  while (database.tidy(1000));
+  while (database.defragment(1000));
   const { found } = walk.step(keyspace, walkStart);
   expect(found.map(({ key }) => key)).toEqual(
     Array.from({ length: 70 }, (_, at) => 690 - 10 * at).flatMap((at) => [`{b}${at}`, `{a}${at}`]),

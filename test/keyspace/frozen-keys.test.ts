@@ -99,7 +99,7 @@ test("keys that were found and left as they are, or changed in any order, are re
       } else if (step === 0) db.remove(entry.key);
       else db.set(entry.key, "new");
     }
-    keyspace.tidy(true);
+    keyspace.defragment(true);
   });
   expect(digest).toBe(before);
 });
@@ -108,7 +108,7 @@ test("the memory of a database that was emptied while it was read is given back 
   const keyspace = filled();
   digestRead(keyspace, (step) => {
     if (step === 0) keyspace.db(1).clear();
-    expect(keyspace.tidy()).toBeFalse();
+    expect(keyspace.defragment()).toBeFalse();
   });
-  expect(keyspace.tidy()).toBeTrue();
+  expect(keyspace.defragment()).toBeTrue();
 });

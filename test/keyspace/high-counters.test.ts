@@ -70,7 +70,7 @@ test.each(boundaries)(
     }
     loader.finish();
     expect(copy.digest()).toBe(digest);
-    while (keyspace.tidy(true));
+    while (keyspace.defragment(true));
     const drawn = [keyspace, reloaded(keyspace)].map(
       (each) => each.db(0).randomEntry(new SeededRandom(3)).key,
     );

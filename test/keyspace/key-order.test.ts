@@ -99,8 +99,8 @@ describe("KeyOrder", () => {
     const fullBytes = order.totalBytes;
     const kept = all.filter((row, at) => at % 10 === 0 || void order.delete(row));
     const walked = [];
-    for (const row of order.ascendingAfter(0)) if (walked.push(row) % 100 === 0) order.tidy(20);
-    expect(order.tidy(20)).toBe(false);
+    for (const row of order.ascendingAfter(0)) if (walked.push(row) % 100 === 0) order.defragment(20);
+    expect(order.defragment(20)).toBe(false);
     expect(walked).toEqual(kept);
     expectSame(order, kept, 300_000);
     expect(order.totalBytes).toBeLessThanOrEqual(fullBytes / 3);

@@ -1,4 +1,4 @@
-// Keys in blocks against a plain model: random commands on names and values of all lengths, with `tidy` between them at any time.
+// Keys in blocks against a plain model: random commands on names and values of all lengths, with `defragment` between them at any time.
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
@@ -97,10 +97,10 @@ test(`keys hold what they were given, however they are moved (SEED=${seed})`, ()
         if (found.object !== null) expect(db.find(used)!.value).toBe(found.value);
         expect(contentOf(found.value)).toEqual(model.get(used));
       }
-      if (random.below(3) === 0) keyspace.tidy();
+      if (random.below(3) === 0) keyspace.defragment();
     }
     expectSame(db, model);
-    while (keyspace.tidy());
+    while (keyspace.defragment());
     expectSame(db, model);
   }
 });
@@ -112,7 +112,7 @@ test("a block that is half empty goes, though its records have no room in others
   for (let at = 0; at < 1000; at++) db.set(`key:${at}`, value);
   const full = db.storedBytes;
   for (let at = 0; at < 1000; at += 2) db.remove(`key:${at}`);
-  while (keyspace.tidy());
+  while (keyspace.defragment());
   expect(db.storedBytes).toBeLessThan(full * 0.6);
   for (let at = 1; at < 1000; at += 2) expect(db.peek(`key:${at}`)?.value).toBe(value);
 });
@@ -131,7 +131,7 @@ test("what is left of many keys moves together", () => {
   hash.set("field", "value");
   hash.setDeadline("field", 5000);
   db.set("hash", hash);
-  while (keyspace.tidy());
+  while (keyspace.defragment());
   expect(db.storedBytes).toBeLessThan(full / 4);
   const names = Array.from({ length: count / 10 }, (_, at) => `key:${at * 10}`);
   expect(Array.from(db.entries(), ({ key }) => key)).toEqual([...names, "hash"]);
@@ -145,14 +145,14 @@ test("what is left of many keys moves together", () => {
   }
 });
 
-test("collections that were changed while in use rest as they are then", () => {
+test("collections that were changed while in use are packed as they are then", () => {
   const keyspace = new Keyspace(1);
   const db = keyspace.db(0);
   const hash = new HashValue();
   hash.set("a", "1");
   db.set("h", hash);
   for (let at = 0; at < 100; at++) {
-    for (let round = 0; round < 3; round++) keyspace.tidy();
+    for (let round = 0; round < 3; round++) keyspace.defragment();
     const entry = db.find("h")!;
     if (!(entry.value instanceof HashValue)) throw new Error("a hash");
     expect(entry.value.size).toBe(at + 1);

@@ -21,7 +21,7 @@ test("collections rest rightly though keys before them have gone, whatever was i
         harness.replyTo(["DEL", key]);
         known.delete(key);
       }
-      while (harness.keyspace.tidy());
+      while (harness.keyspace.defragment());
     }
     for (const [key, field] of known) expect(harness.run(`HGET ${key} ${field}`)).toBe('"v"');
   } finally {

@@ -45,6 +45,6 @@ test.each(Object.keys(removals))("large values count as left behind when they ar
   db.set("text", "x".repeat(megabyte));
   for (const key of ["list", "text"]) removals[how]!(db, key);
   keyspace.beginEntry(2);
-  while (keyspace.tidy());
+  while (keyspace.defragment());
   expect((bytesLeftBehind() - before) / megabyte).toBeWithin(2, 2.5);
 });

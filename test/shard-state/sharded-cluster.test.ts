@@ -1,4 +1,4 @@
-// What a shard may do with slots that are nobody's, case by case. Histories of whole sharded clusters are in random-unions.test.ts.
+// What a shard may do with slots that are nobody's, case by case. Histories of whole sharded clusters are in random-merges.test.ts.
 
 import { expect, test } from "bun:test";
 import { Shard } from "../../src/shard-state/shard.ts";

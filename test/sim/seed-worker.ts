@@ -10,7 +10,7 @@ import { runShardedSeed } from "./shards/sharded-history.ts";
 
 /**
  * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/shard-state/random-moves.ts), and how they come
- * together (random-unions.ts there).
+ * together (random-merges.ts there).
  */
 export type HistoryKind = "cluster" | "shards" | "logs" | "shardedClusters";
 

@@ -1,4 +1,4 @@
-// Small sets of integers at rest: as wide as their widest member, and the same when they wake.
+// Small sets of integers when packed: as wide as their widest member, and the same when unpacked.
 
 import { expect, test } from "bun:test";
 import { int64Max, int64Min } from "../../src/base/numbers/parse-integer.ts";
@@ -27,7 +27,7 @@ test.each(rows)("a row of integers of %i bytes holds %p", (width, integers) => {
   expect(integersIn(row)).toEqual(integers);
 });
 
-test("sets of integers take little while they rest, and go on as they were", () => {
+test("sets of integers take little while packed, and are unchanged when unpacked", () => {
   const keyspace = new Keyspace(1);
   const db = keyspace.db(0);
   const setCount = 3000;
@@ -38,7 +38,7 @@ test("sets of integers take little while they rest, and go on as they were", () 
     db.set(`set:${at}`, set);
   }
   for (let round = 0; round < 2; round++) {
-    while (keyspace.tidy(true));
+    while (keyspace.defragment(true));
     // The key, its name and 1 + 10 * 3 bytes.
     expect(db.peek("set:7")?.recordBytes).toBe(72 + 5 + 31);
     for (let at = 0; at < setCount; at++) {

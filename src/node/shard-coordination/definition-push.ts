@@ -1,5 +1,5 @@
 // Sends a change of users to all other shards before the client that made it gets its reply, so that it counts on every node by then. The
-// leader sends it as well until all shards have it (definition-news.ts); a change that arrives twice has no effect.
+// leader sends it as well until all shards have it (definition-gossip.ts); a change that arrives twice has no effect.
 
 import { changesAfter, defineCommand } from "../../commands/shard-entries/definition-entries.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";

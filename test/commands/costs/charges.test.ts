@@ -81,7 +81,7 @@ test("a script is stopped in place of a call that it cannot afford", () => {
 test("a script that flushes in a loop does not keep what it has flushed", () => {
   const harness = new CommandHarness();
   harness.runArgs(["EVAL", "for i = 1, 50 do redis.call('SET', 'k', i) redis.call('FLUSHALL') end", "0"]);
-  expect(harness.keyspace.tidy()).toBe(false);
+  expect(harness.keyspace.defragment()).toBe(false);
 });
 
 describe("the default limit is enough for ten million calls of", () => {

@@ -29,8 +29,8 @@ export class InProcessTarget implements Target {
   }
 
   /** What a node does when nobody asks for anything. */
-  tidy(): void {
-    while (this.#keyspace.tidy(true));
+  defragment(): void {
+    while (this.#keyspace.defragment(true));
   }
 
   exchange(commands: readonly Args[]): Promise<readonly string[]> {

@@ -7,7 +7,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 /** As long as there is something to do, half of the time is left to others. */
 const pauseMs = 2;
 
-export class Tidying {
+export class Defragmentation {
   readonly #clock: Pick<Clock, "after">;
   readonly #keyspace: () => Keyspace;
   #timer: Timer | null = null;
@@ -20,7 +20,7 @@ export class Tidying {
 
   /** To be called now and then, between commands. `isIdle`: nobody has asked for anything for a while. */
   tick(isIdle: boolean): void {
-    if (this.#timer !== null || !this.#keyspace().tidy(isIdle)) return;
+    if (this.#timer !== null || !this.#keyspace().defragment(isIdle)) return;
     this.#timer = this.#clock.after(pauseMs, () => {
       this.#timer = null;
       this.tick(isIdle);

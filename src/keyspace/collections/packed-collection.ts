@@ -1,5 +1,5 @@
 // Small collections as mere bytes. Objects in use take hundreds of bytes, and the garbage collector looks at each of them: the many that
-// nobody uses rest as the listpack that they are inside, and sets of integers as a row of those.
+// nobody uses are packed as the listpack that they are inside, and sets of integers as a row of those.
 
 import { assert } from "../../base/assert.ts";
 import type { Value } from "../value.ts";
@@ -12,10 +12,10 @@ import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 
 /** By number, from 1 on. */
-export const restingForms = ["list", "set", "integers", "hash", "zset"] as const;
+export const packedForms = ["list", "set", "integers", "hash", "zset"] as const;
 
-/** The form in which a value can rest, as a number; 0 when it cannot, as it is more than one piece of bytes. */
-export function restingFormOf(value: Value): number {
+/** The form in which a value can be packed, as a number; 0 when it cannot, as it is more than one piece of bytes. */
+export function packedFormOf(value: Value): number {
   if (value instanceof SetValue && value.integers !== null) return 3;
   if (packOf(value) === null) return 0;
   if (value instanceof HashValue) return 4;
@@ -23,23 +23,23 @@ export function restingFormOf(value: Value): number {
   return value instanceof SortedSetValue ? 5 : 2;
 }
 
-/** The bytes of a collection that can rest, not to be changed; behind the first {@link bytesAtRest} there may be others. */
-export function rested(value: Value): Buffer {
+/** The bytes of a collection that can be packed, not to be changed; behind the first {@link packedSizeOf} there may be others. */
+export function packedBytesOf(value: Value): Buffer {
   if (value instanceof SetValue && value.integers !== null) return integerRow(value.integers);
   const pack = packOf(value);
-  assert(pack !== null, "a collection that can rest");
+  assert(pack !== null, "a collection that can be packed");
   return pack;
 }
 
-/** How many bytes a collection has that can rest. */
-export function bytesAtRest(value: Value): number {
+/** How many bytes a collection has when it is packed. */
+export function packedSizeOf(value: Value): number {
   if (value instanceof SetValue && value.integers !== null) return integerRowBytes(value.integers);
-  return bytesOfPack(rested(value));
+  return bytesOfPack(packedBytesOf(value));
 }
 
-/** The collection that rests as `bytes` in a form, to be used; it keeps them. */
-export function awoken(form: number, bytes: Buffer): Collection {
-  switch (restingForms[form - 1]) {
+/** Unpacks `bytes` of a form into a collection, which keeps them. */
+export function unpacked(form: number, bytes: Buffer): Collection {
+  switch (packedForms[form - 1]) {
     case "list":
       return ListValue.of(bytes);
     case "set":
@@ -51,13 +51,13 @@ export function awoken(form: number, bytes: Buffer): Collection {
     case "zset":
       return new SortedSetValue(bytes);
     default:
-      throw new Error("a form in which collections rest");
+      throw new Error("a form of packed collections");
   }
 }
 
-/** As TYPE names what rests in a form. */
-export function typeAtRest(form: number): CollectionType {
-  const name = restingForms[form - 1] ?? "set";
+/** The type of a packed form, as TYPE names it. */
+export function typeOfPackedForm(form: number): CollectionType {
+  const name = packedForms[form - 1] ?? "set";
   return name === "integers" ? "set" : name;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { Tidying } from "../../../src/node/replica/tidying.ts";
+import { Defragmentation } from "../../../src/node/replica/defragmentation.ts";
 
 test("memory of a database that was emptied comes back piece by piece, without another tick", () => {
   const keyspace = new Keyspace(1);
@@ -13,15 +13,15 @@ test("memory of a database that was emptied comes back piece by piece, without a
       return { cancel: () => undefined };
     },
   };
-  const tidying = new Tidying(clock, () => keyspace);
-  tidying.tick(false);
+  const defragmentation = new Defragmentation(clock, () => keyspace);
+  defragmentation.tick(false);
   // One more tick changes nothing while it is at work.
-  tidying.tick(false);
+  defragmentation.tick(false);
   let steps = 0;
   for (; pending.length > 0; steps++) {
     expect(pending).toHaveLength(1);
     pending.pop()!();
   }
   expect(steps).toBeGreaterThan(1);
-  expect(keyspace.tidy()).toBe(false);
+  expect(keyspace.defragment()).toBe(false);
 });

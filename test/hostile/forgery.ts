@@ -9,7 +9,6 @@ import { encodeMembership } from "../../src/storage/log/membership-codec.ts";
 import { nobody } from "../../src/commands/execution.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
 import type { Membership } from "../../src/raft/types.ts";
-import { setUint53 } from "../../src/storage/uint53.ts";
 
 /** One frame to send. */
 export interface ForgedFrame {
@@ -314,8 +313,8 @@ export function recordOf(place: ForgedPlace, kind: number, body: Uint8Array): Bu
   record[16] = 1;
   record[17] = kind;
   view.setUint32(20, place.crc, true);
-  setUint53(view, 24, place.index);
-  setUint53(view, 32, place.term);
+  view.setBigUint64(24, BigInt(place.index), true);
+  view.setBigUint64(32, BigInt(place.term), true);
   view.setFloat64(40, place.stampMs, true);
   record.set(body, headerBytes);
   view.setUint32(8, Bun.hash.crc32(record.subarray(12, headerBytes + body.length)), true);

@@ -1,4 +1,4 @@
-# A patch for the StatefulSet of kubernetes.yml: TLS for clients and between nodes. docs/operations.md says how to apply it.
+# A patch for the StatefulSet of kubernetes.yml: TLS for clients and between nodes. docs/install.md says how to apply it.
 
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,4 +1,4 @@
-# A cluster of three nodes in Kubernetes: docs/operations.md says what to do before.
+# A cluster of three nodes in Kubernetes: docs/install.md says what to do before.
 
 apiVersion: v1
 kind: Service
@@ -129,5 +129,5 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests:
-            # docs/operations.md says how much the log and its snapshots take.
+            # docs/memory.md says how much the log and its snapshots take.
             storage: 10Gi

@@ -53,10 +53,10 @@ test.each([
 });
 
 test("every command is run by a test, or says that it is for machines of one's own", () => {
-  // ../integration/docs.test.ts runs what is marked as `console`.
+  // ../integration/docs.test.ts runs what is marked as `console`. Diagrams and sample output are marked as `text`.
   const others = pages.flatMap(({ path, blocks }) =>
     blocks
-      .filter(({ language }) => language !== "console")
+      .filter(({ language }) => language !== "console" && language !== "text")
       .filter(({ lines }) => !/^(# On your own machines:|# In a checkout:)/.test(lines[0] ?? ""))
       .map(({ lines }) => `${path}: ${lines[0]}`),
   );

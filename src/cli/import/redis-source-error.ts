@@ -32,7 +32,7 @@ export const passingRefusal = /\b(BGSAVE|BUSY|LOADING|MASTERDOWN|NOMASTERLINK)\b
 const advice: Readonly<Record<string, string>> = {
   NOAUTH: "Give a password: redis://:password@host:port, or redis://user:password@host:port.",
   WRONGPASS: "The user or the password is wrong.",
-  NOPERM: "See docs/backup.md for the permissions that the user needs.",
+  NOPERM: "See docs/import.md for the permissions that the user needs.",
   LOADING: "It is still reading its own data: try again when it is ready.",
   MASTERDOWN: "It is a replica that has lost its master: import from the master.",
   NOMASTERLINK: "It is a replica that has lost its master: import from the master.",

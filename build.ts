@@ -205,7 +205,8 @@ type PackedFile = readonly [path: string, mode: number, content: string | Uint8A
 /** Packs `executable`; says so where Debian does not have the platform. */
 function writePackage(executable: string, platform: string): void {
   const architecture = debianNames[platform];
-  if (architecture === undefined) return console.log(`no package: Debian has no ${platform}`);
+  if (architecture === undefined)
+    return console.log(`skipped the package: Debian has no architecture for ${platform}`);
   const source = (name: string): string => readFileSync(join(import.meta.dir, name), "utf8");
   const program = readFileSync(executable);
   const maintainer = `vlot authors <${process.env["DEBEMAIL"] ?? "maintainer@vlot.invalid"}>`;
@@ -238,8 +239,8 @@ function writePackage(executable: string, platform: string): void {
     "Section: database",
     "Priority: optional",
     "Description: strongly consistent, Redis-compatible server",
-    " Nodes form a cluster by Raft: an acknowledged write is on the disks of a",
-    " majority, and every read is the newest committed value. Any Redis client",
+    " Nodes replicate with Raft: an acknowledged write is on the disks of a",
+    " majority, and every read returns the latest committed value. Any Redis client",
     " works with it.",
     "",
   ];
@@ -275,7 +276,7 @@ function packed(files: readonly PackedFile[]): Uint8Array {
       ["tar", "--create", "--sort=name", "--owner=root:0", "--group=root:0", "--directory", folder, "."],
       { stderr: "inherit" },
     );
-    if (!tar.success) throw new Error("tar has failed");
+    if (!tar.success) throw new Error("tar failed");
     return Bun.gzipSync(new Uint8Array(tar.stdout), {
       library: "libdeflate",
       level: Number(flags.level ?? 6) as 1 | 6,

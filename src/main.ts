@@ -38,7 +38,7 @@ interface Subcommand {
 }
 
 const subcommands: Readonly<Record<string, Subcommand>> = {
-  demo: { usage: "demo [--nodes 3] [--shards 1]", summary: "run a whole cluster here, to try it", run: demo },
+  demo: { usage: "demo [--nodes 3] [--shards 1]", summary: "run a local cluster to try vlot", run: demo },
   status: {
     usage: "status [NODE] [--json]",
     summary: "show all nodes: role, term, index, lag",
@@ -46,22 +46,22 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   },
   top: {
     usage: "top [NODE]",
-    summary: "the same, renewed every second, with what each node does",
+    summary: "show live status and load of all nodes",
     run: top,
   },
   doctor: {
     usage: "doctor [NODE]",
-    summary: "say what is wrong with a cluster, and what to do",
+    summary: "diagnose a cluster and suggest fixes",
     run: doctor,
   },
   wait: {
     usage: "wait [NODE] --leader",
-    summary: "wait until a leader serves (--timeout 30)",
+    summary: "wait until a leader is ready (--timeout 30)",
     run: wait,
   },
   check: {
     usage: "check <directory> [--json]",
-    summary: "verify the files of a node that does not run",
+    summary: "verify the files of a stopped node",
     run: check,
   },
   backup: {
@@ -71,17 +71,17 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   },
   restore: {
     usage: "restore FILE --dir D",
-    summary: "found a new cluster with the data of a backup",
+    summary: "bootstrap a new cluster from a backup",
     run: restore,
   },
   import: {
     usage: "import FILE|redis://... --dir D",
-    summary: "found a new cluster with the data of a Redis",
+    summary: "bootstrap a new cluster from Redis data",
     run: importData,
   },
   certs: {
     usage: "certs --dir D host...",
-    summary: "make certificates for TLS, if you have none",
+    summary: "create a CA and TLS certificates",
     run: certs,
   },
   skip: {
@@ -91,7 +91,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   },
   recover: {
     usage: "recover --dir D --force-new-cluster",
-    summary: "go on with one node when a majority is lost for good",
+    summary: "restart from one node after losing the majority",
     run: recover,
   },
 };

@@ -1,15 +1,15 @@
 #!/bin/sh
-# Installs vlot as a service of systemd, from an executable that you have: sh docs/deploy/install.sh dist/vlot
+# Installs vlot as a systemd service from a local executable: sh docs/deploy/install.sh dist/vlot
 #
-# It writes the files that it names, makes a user called vlot, and neither starts anything nor loads anything from elsewhere.
-# Options that are there already stay. Run as root; with ROOT=/some/folder the files go below that, and no user is made.
+# Prints each file that it writes and creates the user vlot. It does not start or download anything.
+# An existing configuration is kept. Run as root; with ROOT=/some/directory the files go under that directory and no user is created.
 set -eu
 
 [ $# -eq 1 ] || { echo "Usage: sh install.sh executable" >&2; exit 2; }
 here=$(dirname "$0")
 root=${ROOT:-}
 
-# Is it one, and for this machine?
+# Check that the executable runs on this machine.
 "$1" --version
 
 if [ -z "$root" ] && ! id vlot >/dev/null 2>&1; then
@@ -21,7 +21,7 @@ put() { # mode, file, place
   echo "wrote $root$3"
 }
 
-# A node that runs goes on with the old one until it is started again.
+# A running node keeps using the old executable until it is restarted.
 install -D -m 755 "$1" "$root/usr/local/bin/vlot.new"
 mv "$root/usr/local/bin/vlot.new" "$root/usr/local/bin/vlot"
 echo "wrote $root/usr/local/bin/vlot"
@@ -31,7 +31,7 @@ put 644 "$here/vlot.logrotate" /etc/logrotate.d/vlot
 [ -e "$root/etc/vlot/vlot.conf" ] || put 640 "$here/vlot.conf" /etc/vlot/vlot.conf
 
 if [ -z "$root" ]; then
-  # CONFIG REWRITE writes there, and others are not to read passwords.
+  # CONFIG REWRITE needs write access, and other users must not read the passwords.
   chown -R vlot:vlot /etc/vlot
   chmod 750 /etc/vlot
   systemctl daemon-reload

@@ -1,4 +1,4 @@
-# A cluster of three nodes in Kubernetes: docs/install.md says what to do before.
+# A cluster of three nodes in Kubernetes: docs/install.md lists the prerequisites.
 
 apiVersion: v1
 kind: Service
@@ -17,7 +17,7 @@ metadata:
   name: vlot-nodes
   labels: { app: vlot }
 spec:
-  # Gives each node a name of its own, also before it is ready: until they have found each other none of them is.
+  # Gives each node its own DNS name even before it is ready: no node is ready until the nodes have found each other.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app: vlot }
@@ -43,9 +43,9 @@ metadata:
 spec:
   serviceName: vlot-nodes
   replicas: 3
-  # One after the other would wait for the first to be ready, which takes a second.
+  # Start pods in parallel: the first pod cannot become ready without a second one.
   podManagementPolicy: Parallel
-  # An update goes on when a node has served for so long: by then it has what it missed.
+  # A rolling update continues once a node has been ready this long, which gives it time to catch up.
   minReadySeconds: 15
   selector:
     matchLabels: { app: vlot }
@@ -60,14 +60,14 @@ spec:
         runAsGroup: 10001
         fsGroup: 10001
         seccompProfile: { type: RuntimeDefault }
-      # One pod on each machine: with two on one, the majority would fail with that machine.
+      # One pod per machine: losing a machine with two pods would lose the majority.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: vlot }
-      # In different zones where there are any. To insist on three zones, use DoNotSchedule and add minDomains: 3.
+      # Spread across zones if possible. To require three zones, use DoNotSchedule and add minDomains: 3.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -99,10 +99,10 @@ spec:
             - name: VLOT_JOIN
               value: vlot-0.vlot-nodes.$(NAMESPACE),vlot-1.vlot-nodes.$(NAMESPACE),vlot-2.vlot-nodes.$(NAMESPACE)
             - { name: VLOT_BOOTSTRAP_EXPECT, value: "3" }
-            # To use four cores in each pod: nodes at the ports from 6379 to 6382, which share the data, and the memory.
+            # To use four cores in each pod: four nodes on ports 6379 to 6382, which divide the data and the pod's memory.
             # - { name: VLOT_PROCESSES, value: "4" }
             - { name: VLOT_FOLLOWER_MODE, value: standalone }
-            # Half of what the container may take.
+            # Half of the container's memory limit.
             - { name: VLOT_MAXMEMORY, value: 1gb }
           resources:
             requests: { cpu: 500m, memory: 2Gi }
@@ -116,7 +116,7 @@ spec:
             periodSeconds: 2
           livenessProbe:
             httpGet: { path: /livez, port: operators }
-            # A command over all data may take some seconds, and to be started anew takes longer.
+            # A command that reads all data can take several seconds, and a restart would take longer.
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -129,5 +129,5 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests:
-            # docs/memory.md says how much the log and its snapshots take.
+            # docs/memory.md says how much space the log and snapshots need.
             storage: 10Gi

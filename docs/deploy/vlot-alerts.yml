@@ -4,7 +4,7 @@ groups:
   - name: vlot
     rules:
       - alert: VlotAllNodesDown
-        # A job is known by its name, or by having had nodes within the last day.
+        # A job is matched by its name, or by having had vlot nodes within the last day.
         expr: |
           max by (job) (up{job=~"vlot.*"}) == 0
           or (group by (job) (max_over_time(vlot_raft_term[1d])) unless group by (job) (vlot_raft_term))
@@ -30,8 +30,8 @@ groups:
         for: 10s
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.job }} takes no writes{{ with $labels.shard }} in shard {{ . }}{{ end }}: there is no leader."
-          description: A majority of the nodes has to run and reach each other. `vlot status` says which do not.
+          summary: "{{ $labels.job }} cannot accept writes{{ with $labels.shard }} in shard {{ . }}{{ end }}: there is no leader."
+          description: A majority of the nodes must be running and able to reach each other. `vlot status` shows which nodes are down.
 
       - alert: VlotSlotsNotServed
         expr: min by (job) (redis_cluster_slots_assigned and on (job, instance) vlot_raft_has_leader == 1) < 16384
@@ -55,10 +55,10 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.instance }} does not answer."
-          description: The cluster goes on while a majority runs. Its log says why it has stopped.
+          description: The cluster continues while a majority is running. See the node's log for why it stopped.
 
       - alert: VlotMajorityAtRisk
-        # Each leader speaks for its shard.
+        # Each leader reports on its own shard.
         expr: |
           sum by (job, instance) (vlot_raft_peer_connected) <= on (job, instance) floor(vlot_raft_voting_nodes / 2)
           and on (job, instance) vlot_raft_leader == 1
@@ -66,21 +66,21 @@ groups:
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "The shard that {{ $labels.instance }} leads has no node to spare: if one more stops, writes fail."
+          summary: "The shard that {{ $labels.instance }} leads cannot tolerate another failure: if one more node stops, writes fail."
 
       - alert: VlotDiskFull
         expr: vlot_raft_disk_full == 1
         labels: { severity: page }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full: its log takes no commands."
-          description: Free space, and it goes on by itself.
+          summary: "The disk of {{ $labels.instance }} is full: the node cannot append to its log."
+          description: Free disk space; the node resumes automatically.
 
       - alert: VlotSlowDisk
         expr: histogram_quantile(0.9, sum by (job, instance, le) (rate(vlot_raft_sync_seconds_bucket[5m]))) > 0.05
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "Nine in ten syncs of the log take up to {{ $value | humanizeDuration }} on {{ $labels.instance }}."
+          summary: "The 90th percentile of log sync time is {{ $value | humanizeDuration }} on {{ $labels.instance }}."
           description: Every write waits for the disks of a majority.
 
       - alert: VlotFollowerBehind
@@ -88,14 +88,14 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.address }} lacks {{ $value }} entries of the log and does not catch up."
+          summary: "{{ $labels.address }} is {{ $value }} log entries behind and is not catching up."
 
       - alert: VlotManyElections
         expr: max by (job) (increase(vlot_raft_leader_changes_total[15m])) > 5
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.job }} has elected {{ $value }} times in a quarter of an hour."
-          description: A network that loses messages, or machines without processor time, do that.
+          summary: "{{ $labels.job }} has had {{ $value }} elections in 15 minutes."
+          description: Check for packet loss between the nodes, and for nodes that are short of CPU time.
 
       - alert: VlotMemoryNearlyFull
         # A cache that evicts any key is meant to be full.
@@ -103,14 +103,14 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has used nine tenths of maxmemory."
+          summary: "{{ $labels.instance }} has used 90% of maxmemory."
 
       - alert: VlotSnapshotFails
         expr: redis_rdb_last_bgsave_status == 0
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} cannot make a snapshot, so its log grows."
+          summary: "{{ $labels.instance }} cannot write a snapshot, so its log cannot be compacted."
 
       - alert: VlotCertificateExpires
         expr: vlot_certificate_expires_in_seconds < 14 * 86400

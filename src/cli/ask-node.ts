@@ -62,7 +62,7 @@ export async function reportOf(
     const colon = line.indexOf(":");
     if (colon > 0 && !line.startsWith("#")) fields.set(line.slice(0, colon), line.slice(colon + 1));
   }
-  return { address, problem: fields.has("raft_state") ? null : "it is no vlot node", fields };
+  return { address, problem: fields.has("raft_state") ? null : "not a vlot node", fields };
 }
 
 /** The addresses of the other members that a report names. */

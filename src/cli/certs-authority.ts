@@ -34,7 +34,7 @@ export function readSigningAuthority(directory: string): SigningAuthority | null
     .filter((certificate) => certificate.checkPrivateKey(key))
     .toSorted((one, other) => Date.parse(other.validTo) - Date.parse(one.validTo));
   if (signer === undefined)
-    throw new CertificateError(`no certificate in ${file} is for the key in ${keyFile}`);
+    throw new CertificateError(`no certificate in ${file} matches the key in ${keyFile}`);
   if (extensionOf(signer.raw, "nameConstraints") !== undefined)
     throw new CertificateError(
       `the CA in ${file} has name constraints: issue certificates with the tool that manages it`,

@@ -14,13 +14,13 @@ import { numberFlag, subcommandFlags } from "./flags.ts";
 
 const usage = `Usage: vlot certs --dir DIRECTORY host... [--days 730]
 
-Makes an authority, a certificate for each host, and one for clients. A host is what the other nodes reach it by, a name or an IP address;
-of several, separated by commas, the first names the files.
+Creates a certificate authority (CA), a certificate for each host, and a client certificate. A host is the name or IP address at which
+other nodes reach a node. Separate several names of one host with commas; the files are named after the first.
 
-If the directory has ca.crt and ca.key, from an earlier call or from another tool, that authority signs. The password of an encrypted ca.key
-is read from ${passwordVariable}. The certificates of the named hosts are replaced; that for clients only if 'client' is named.
+If the directory has ca.crt and ca.key, from an earlier call or from another tool, that CA is used. The password of an encrypted ca.key
+is read from ${passwordVariable}. The certificates of the named hosts are replaced; the client certificate only if 'client' is named.
 
-  --days   how long the certificates are good`;
+  --days   validity period of the certificates`;
 
 const dayMs = 86_400_000;
 /** Clocks differ, and a certificate that is not good yet is refused. */
@@ -54,7 +54,7 @@ export function certs(args: readonly string[]): Promise<number> {
   try {
     notes = makeAll(directory, hosts, days);
   } catch (error) {
-    throw new ConfigError("BAD_FILE", `cannot make certificates: ${messageOf(error)}`, startExitStatus);
+    throw new ConfigError("BAD_FILE", `cannot create certificates: ${messageOf(error)}`, startExitStatus);
   }
   const node = hosts.map(([name = ""]) => name).find((name) => name !== forClients);
   console.log([advice(directory, node ?? "HOST"), ...notes].join("\n\n"));
@@ -63,8 +63,8 @@ export function certs(args: readonly string[]): Promise<number> {
 
 function checkHosts(hosts: readonly (readonly string[])[]): void {
   for (const host of hosts.flat()) {
-    if (!/^[\w.:-]+$/.test(host)) refuse(`'${host}' is no host`);
-    if (/^[\w.-]+:\d+$/.test(host)) refuse(`'${host}' is no host: leave out the port`);
+    if (!/^[\w.:-]+$/.test(host)) refuse(`'${host}' is not a valid host`);
+    if (/^[\w.-]+:\d+$/.test(host)) refuse(`'${host}' is not a valid host: leave out the port`);
   }
   // Some file systems ignore case.
   const files = ["ca", ...hosts.map(([name = ""]) => name.toLowerCase())];
@@ -145,11 +145,11 @@ function write(directory: string, name: string, { certificate, key }: IssuedCert
 function advice(directory: string, host: string): string {
   return `The certificates are in ${directory}.
 
-  ca.crt              for everybody: nodes and clients know each other by it
-  ${`${host}.crt, .key`.padEnd(18)}  for that node alone; the same for each other one
+  ca.crt              CA certificate: copy to all nodes and clients
+  ${`${host}.crt, .key`.padEnd(18)}  for that node only; each host has its own pair
   client.crt, .key    for applications
-  ca.key              SECRET, and not for any node: who has it can be anybody. Keep it where nobody else
-                      comes, until you need certificates again
+  ca.key              SECRET: anyone with this key can impersonate any node or client. Do not copy it
+                      to the nodes; store it safely until you issue more certificates
 
 Start each node with
   --tls-cluster yes --tls-port 6379 --port 0 --tls-cert-file ${host}.crt --tls-key-file ${host}.key --tls-ca-cert-file ca.crt`;

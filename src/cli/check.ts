@@ -21,16 +21,16 @@ import { subcommandFlags } from "./flags.ts";
 
 const usage = `Usage: vlot check <directory> [--json]
 
-Verifies a data directory that no server uses: the snapshot, every record of the log, term and vote, identity and
-notes. Changes nothing. Also takes the folder of one node in it (node, removed-<id>, damaged-<id>).
-The snapshot is loaded as a node would load it, which takes as much memory as its data.
+Verifies the data directory of a stopped node: the snapshot, every log record, term and vote, identity and
+metadata files. Changes nothing. Also accepts one node's subdirectory (node, removed-<id>, damaged-<id>).
+The snapshot is loaded as at startup, so the check needs enough memory for the data.
 
 Exit status:
-  0  sound: a node starts on it, after mending what is said to be mended
+  0  sound: a node can start on it, and makes any listed repairs at startup
   1  there is nothing to check, or it cannot be read
-  2  wrong command line
-  3  in use by a running server, of another cluster or node, or written by a newer version
-  4  damaged; each finding names file, offset and the way out`;
+  2  invalid command line
+  3  in use by a running server, owned by another cluster or node, or written by a newer version
+  4  corrupt; each finding gives the file, the offset and how to recover`;
 
 /** Prints what was found; the exit status as `usage` says. */
 export async function check(args: readonly string[]): Promise<number> {
@@ -76,11 +76,11 @@ export function statusOf({ kind, findings }: CheckReport): number {
 function textOf(report: CheckReport): string {
   const { path, kind, node, founderPromise, findings } = report;
   if (kind === "nothing")
-    return `${path}: there is nothing of vlot's to check here. With --processes, check each shard-N folder.`;
+    return `${path}: no vlot data found. With --processes, check each shard-N directory.`;
   const lines = [`${path}: ${kind === "node" ? "the files of a node" : "a data directory"}`];
   if (node === null) lines.push("  no node: it belongs to no cluster");
   else lines.push(...nodeLines(node).map((line) => `  ${line}`));
-  if (founderPromise !== "") lines.push(`  has promised to join ${founderPromise}`);
+  if (founderPromise !== "") lines.push(`  gave its bootstrap vote to ${founderPromise}`);
   lines.push(...findings.map(findingLine), verdictOf(report));
   return lines.join("\n");
 }
@@ -94,13 +94,11 @@ function nodeLines({ identity, hardState, snapshot, log, membership }: CheckedNo
   if (hardState !== null) {
     const { currentTerm, votedFor, securedIndex } = hardState;
     const vote = votedFor === 0 ? "no vote" : `vote for node ${votedFor}`;
-    lines.push(`term ${currentTerm}, ${vote}; known to be committed: entries up to ${securedIndex}`);
+    lines.push(`term ${currentTerm}, ${vote}; known to be committed up to index ${securedIndex}`);
   }
   if (snapshot !== null) {
     const { point, sizeBytes } = snapshot;
-    lines.push(
-      `snapshot: everything up to entry ${point.index} of term ${point.term}, in ${sizeBytes} bytes`,
-    );
+    lines.push(`snapshot: up to index ${point.index} of term ${point.term}, in ${sizeBytes} bytes`);
   }
   if (log !== null) {
     const { entryCount, firstIndex, lastIndex, lastTerm, segmentCount, sizeBytes } = log;
@@ -114,7 +112,7 @@ function nodeLines({ identity, hardState, snapshot, log, membership }: CheckedNo
     const members = membership.membership.members.map(({ id, host, port, voting }) => {
       return `${id} at ${formatAddress({ host, port })}${voting ? "" : " (not voting)"}`;
     });
-    const since = membership.index === 0 ? "from the founding" : `from entry ${membership.index}`;
+    const since = membership.index === 0 ? "since bootstrap" : `since index ${membership.index}`;
     lines.push(`members, ${since}: ${members.length === 0 ? "none" : members.join(", ")}`);
   }
   return lines;
@@ -132,13 +130,13 @@ function verdictOf(report: CheckReport): string {
   const repairs = count("repair");
   switch (statusOf(report)) {
     case damagedExitStatus:
-      return `DAMAGED (${counted(count("damage"), "finding", "findings")}): a node must not go on with these files.`;
+      return `DAMAGED (${counted(count("damage"), "finding", "findings")}): do not start a node on these corrupt files.`;
     case foreignExitStatus:
-      return "NOT USABLE HERE: some files are another node's or a newer version's; nothing else is wrong.";
+      return "NOT USABLE HERE: some files belong to another node or were written by a newer version; nothing else is wrong.";
     case startExitStatus:
-      return `UNKNOWN: ${counted(count("unchecked"), "file", "files")} could not be read; run it as the user of the server.`;
+      return `UNKNOWN: ${counted(count("unchecked"), "file", "files")} could not be read; run vlot check as the server's user.`;
     default:
-      return repairs === 0 ? "SOUND." : `SOUND: the next start mends what is marked "repair" (${repairs}).`;
+      return repairs === 0 ? "SOUND." : `SOUND: the next start fixes what is marked "repair" (${repairs}).`;
   }
 }
 

@@ -3,6 +3,6 @@
 /** Whether the answer to `question` is yes. Without a terminal it is no, and the subcommand `name` says so. */
 export function isConfirmed(name: string, question: string): boolean {
   if (process.stdin.isTTY) return confirm(question);
-  console.error(`vlot ${name}: there is no terminal to ask on; --yes answers.`);
+  console.error(`vlot ${name}: cannot ask for confirmation without a terminal; use --yes.`);
   return false;
 }

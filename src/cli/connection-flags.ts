@@ -15,7 +15,7 @@ export const connectionFlags = ["user", "password", ...encryptionFlags] as const
 export const connectionUsage = `NODE is any node of the cluster: host:port (default 127.0.0.1:6379), redis://user:password@host:port, or rediss://... for TLS.
 
   --user       ACL user to log in as, if not default
-  --password   its password; better in the environment, as VLOT_REQUIREPASS or REDISCLI_AUTH
+  --password   the user's password; safer to set in VLOT_REQUIREPASS or REDISCLI_AUTH
 ${encryptionUsage}`;
 
 /** A node to connect to. */
@@ -38,7 +38,7 @@ export function nodeTarget(
   if ((url?.database ?? 0) !== 0)
     throw new ConfigError(
       "BAD_ARGUMENTS",
-      "the URL of a node takes no database: all are meant",
+      "the URL of a node must not name a database: the command covers all databases",
       usageExitStatus,
     );
   encryptConnections(

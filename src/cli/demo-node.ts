@@ -137,7 +137,7 @@ export async function until(node: DemoNode, holds: (fields: Fields) => boolean):
     if (holds(fields)) return;
     const ended = node.process.exitCode !== null;
     if (ended || systemClock.monotonicMs() > deadlineMs) {
-      const what = ended ? `ended with status ${node.process.exitCode}` : "did not join in time";
+      const what = ended ? `exited with status ${node.process.exitCode}` : "did not join in time";
       throw new ConfigError(
         "CONFLICT",
         `the node on port ${node.port} ${what}; see its log file`,

@@ -17,23 +17,23 @@ export function welcome(shards: readonly (readonly DemoNode[])[], plan: DemoPlan
   // A browser shows no certificate, so somebody has to say who it is.
   const browserHint =
     certificates === null
-      ? `See it in a browser, at any of the addresses with http.`
-      : `See it in a browser, at any of the addresses with https, as a user with a password:\n  ${cli} -p ${first?.port} ACL SETUSER me on '>secret' '~*' '&*' +@all`;
+      ? `Open the web console at any of the http addresses above.`
+      : `Open the web console at any of the https addresses above. First create a user with a password:\n  ${cli} -p ${first?.port} ACL SETUSER me on '>secret' '~*' '&*' +@all`;
   const size =
     shards.length === 1 ? firstShard.length : `${shards.length} shards with ${firstShard.length} nodes each`;
   const tries = shards.length === 1 ? triesOfOne : triesOfSeveral;
   return `
-A cluster of ${size} runs on this machine, its data is in ${directory}:
+A cluster of ${size} is running on this machine. Its data is in ${directory}:
 ${shards.map((nodes) => nodes.map((node) => placeOf(node, protocol)).join("\n")).join("\n\n")}
 
 ${browserHint}
 
 Try it, in another terminal:
 ${tries(cli, first?.port ?? 0, last ?? 0)}
-  kill -9 ${first?.process.pid}                                              (a majority goes on without it)
+  kill -9 ${first?.process.pid}                                              (the cluster continues while a majority runs)
   ${relative(process.cwd(), process.execPath)} status 127.0.0.1:${last}${flags}
 
-Ctrl-C ends it.
+Ctrl-C stops the cluster.
 `;
 }
 
@@ -45,16 +45,16 @@ function triesOfOne(cli: string, first: number, last: number): string {
   return `\
   ${cli} -p ${first} INCR counter:1
   ${cli} -p ${last} INCR counter:1                               (MOVED to the leader, or the next number)
-  ${cli} -p ${last} RAFT.CONFIG SET follower-proxy yes           (from now on any node serves)
+  ${cli} -p ${last} RAFT.CONFIG SET follower-proxy yes           (this node now forwards to the leader)
   ${cli} -p ${last} INCR counter:1
   ${cli} -p ${first} RAFT.INFO`;
 }
 
 function triesOfSeveral(cli: string, first: number, last: number): string {
   return `\
-  ${cli} -c -p ${first} INCR counter:1                            (-c goes to the shard that has the key)
+  ${cli} -c -p ${first} INCR counter:1                            (-c follows redirects to the key's shard)
   ${cli} -c -p ${first} INCR counter:2
-  ${cli} -c -p ${last} MSET {user:1}:name Ada {user:1}:age 36   (what is in braces decides where a key is)
-  ${cli} -p ${last} RAFT.CONFIG SET follower-proxy yes           (from now on this node serves all keys, also without -c)
+  ${cli} -c -p ${last} MSET {user:1}:name Ada {user:1}:age 36   (the {hash tag} keeps both keys in one slot)
+  ${cli} -p ${last} RAFT.CONFIG SET follower-proxy yes           (this node now serves all keys, even without -c)
   ${cli} -p ${last} INCR counter:1`;
 }

@@ -36,8 +36,8 @@ export async function demo(args: readonly string[]): Promise<number> {
   if (flags.has("help")) {
     console.log(
       "Usage: vlot demo [--nodes 3] [--shards 1] [--port 6379] [--dir vlot-demo] [--tls]\n\n" +
-        "  --nodes      of the cluster, or with --shards of each shard\n" +
-        "  --shards     clusters that share the data; each takes ports after those of the one before",
+        "  --nodes      number of nodes in each shard\n" +
+        "  --shards     number of shards; their nodes use consecutive ports",
     );
     return 0;
   }
@@ -93,7 +93,7 @@ function placeOf(flags: ReadonlyMap<string, string>): Omit<DemoPlan, "certificat
   if (existsSync(`${directory}/${folderOf({ shard: shardCount, position: 0 })}`))
     throw new ConfigError(
       "CONFLICT",
-      `${directory} has data of more shards: give as many with --shards, or another --dir`,
+      `${directory} holds data of more shards: set --shards to match, or use another --dir`,
       startExitStatus,
     );
   return { firstPort, directory, shardCount, nodeCount };
@@ -121,7 +121,7 @@ async function refuseTakenPorts({
   for (let port = firstPort; port < firstPort + nodeCount * shardCount; port++) {
     const reply = await askNode({ host: "127.0.0.1", port }, null, ["PING"]);
     if (reply.kind === "unreachable" && !reply.isConnected && reply.reason !== "timed out") continue;
-    const what = `port ${port} is in use: stop what listens there, or choose others with --port`;
+    const what = `port ${port} is in use: stop the process that listens on it, or choose other ports with --port`;
     throw new ConfigError("CONFLICT", what, startExitStatus);
   }
 }
@@ -147,7 +147,7 @@ async function slotsShared({ firstPort, shardCount }: DemoPlan): Promise<void> {
 async function watch(node: DemoNode, isStopping: () => boolean): Promise<void> {
   const status = await node.process.exited;
   if (!isStopping())
-    console.log(`The node on port ${node.port} has ended: ${node.process.signalCode ?? `status ${status}`}`);
+    console.log(`The node on port ${node.port} exited: ${node.process.signalCode ?? `status ${status}`}`);
 }
 
 /** Asks all to end, and waits until they have. One that is paused, or waits for clients to move to the others, is ended. */

@@ -35,9 +35,9 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
   const leads =
     shards.length > 1
       ? `${leaders.length} of ${shards.length} shards have a leader`
-      : `${leaders[0]?.address ?? "nobody"} leads`;
+      : `${leaders[0]?.address ?? "no node"} is the leader`;
   const head = `${answering.length} of ${nodes.length} nodes answer, ${leads}.`;
-  if (findings.length === 0) return `${head} Nothing to mend.`;
+  if (findings.length === 0) return `${head} No problems found.`;
   return [head, ...findings.map(paragraphOf)].join("\n\n");
 }
 

@@ -15,12 +15,12 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export const encryptionFlags = ["tls", "cacert", "cacertdir", "cert", "key", "sni", "insecure"] as const;
 
 /** What `--help` says of them. */
-export const encryptionUsage = `  --tls        connect by TLS
-  --cacert     certificates of the authorities whose word counts for the node's; without it, those of the public ones
-  --cacertdir  the same as a directory of files
-  --cert       certificate to show to the node, and --key its key
-  --sni        name that the node has to prove, when that is not the host in its address
-  --insecure   take whoever answers for the node: for tests only`;
+export const encryptionUsage = `  --tls        connect with TLS
+  --cacert     CA certificates that verify the node's certificate (default: the public CAs)
+  --cacertdir  directory of CA certificates
+  --cert       client certificate; give its private key with --key
+  --sni        name to verify in the node's certificate (default: the host in its address)
+  --insecure   do not verify the node's certificate; for tests only`;
 
 let toNodes: Exit | null = null;
 let toSource: Exit | null = null;
@@ -48,7 +48,7 @@ export function encryptConnections(
   if (!flags.has("tls") && !isSourceEncrypted) {
     const idle = encryptionFlags.find((name) => flags.has(name));
     if (idle === undefined) return;
-    throw new ConfigError("BAD_ARGUMENTS", `--${idle} is for connections with --tls`, usageExitStatus);
+    throw new ConfigError("BAD_ARGUMENTS", `--${idle} requires --tls`, usageExitStatus);
   }
   const upgrade = upgradeFor(flags, env);
   const serverName = flags.get("sni");
@@ -63,7 +63,7 @@ function upgradeFor(flags: ReadonlyMap<string, string>, env: Environment): Upgra
   const certFile = fileOf("cert", "VLOT_TLS_CERT_FILE");
   const keyFile = fileOf("key", "VLOT_TLS_KEY_FILE");
   if ((certFile === "") !== (keyFile === ""))
-    throw new ConfigError("BAD_ARGUMENTS", "--cert and --key belong together", usageExitStatus);
+    throw new ConfigError("BAD_ARGUMENTS", "--cert and --key must be given together", usageExitStatus);
   try {
     return makeUpgrade({
       keyPair:

@@ -74,7 +74,7 @@ export function addressArgument(text: string): Address {
   const port = /^:?(\d{1,5})$/.exec(text)?.[1] ?? (text === "" ? defaultPort : null);
   const address = parseAddress(port === null ? text : `127.0.0.1:${port}`, defaultPort);
   if (address !== null) return address;
-  throw new ConfigError("BAD_ARGUMENTS", `'${text}' is no address: write host:port`, usageExitStatus);
+  throw new ConfigError("BAD_ARGUMENTS", `'${text}' is not a valid address: use host:port`, usageExitStatus);
 }
 
 const defaultPort = 6379;

@@ -68,7 +68,7 @@ export function namedDirectory(name: string, config: Config): string {
   if (config.origin("dir").kind === "default")
     throw new ConfigError(
       "BAD_ARGUMENTS",
-      `vlot ${name} needs --dir, the directory of the node`,
+      `vlot ${name} needs --dir, the node's data directory`,
       usageExitStatus,
     );
   return resolve(config.get("dir"));
@@ -84,7 +84,7 @@ export function openVacant(path: string, config: Config): DataDirectory {
   const note = replacementNotePath(path).slice(path.length + 1);
   const isTaken = names.some((name) => name === nodeName || name === note || succeededId(name) !== null);
   if (isTaken) {
-    const text = `${path} belongs to a node already; nothing has been changed. Name an empty directory.`;
+    const text = `${path} already contains a node; nothing has been changed. Name an empty directory.`;
     throw new ConfigError("CONFLICT", text, foreignExitStatus);
   }
   const misplaced = placeProblem({ config, disk, directory: path });
@@ -135,13 +135,13 @@ export function found(
   directory.create(identity, featureLevel, stateOf(keyspace, point));
   directory.close();
   console.log(
-    `Founded cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,
+    `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,
   );
   console.log(`Start it: vlot --dir ${directory.path} --port ${config.get("port")}`);
-  console.log("Other nodes join it with empty directories.");
+  console.log("Join other nodes to it with empty directories.");
   if (slots !== null)
     console.log(
-      `It owns the slots ${formatSlots(slots)}, with ${counted(sizeOf(keyspace), "key", "keys")}. CLUSTER MEET makes it one with the other shards.`,
+      `It owns the slots ${formatSlots(slots)}, with ${counted(sizeOf(keyspace), "key", "keys")}. Use CLUSTER MEET to connect it to the other shards.`,
     );
 }
 
@@ -152,7 +152,7 @@ export function slotsOfShare(share: string | undefined): readonly SlotRange[] | 
   if (number === undefined || count === undefined || number < 1 || number > count || count > slotCount)
     throw new ConfigError(
       "BAD_ARGUMENTS",
-      "--shard takes a share such as 2/3: the second of three shards",
+      "--shard takes a value such as 2/3: the second of three shards",
       usageExitStatus,
     );
   const startOf = (shard: number): number => Math.round((shard * slotCount) / count);

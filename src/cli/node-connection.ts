@@ -40,7 +40,7 @@ export class NodeConnection {
       failed: (reason) => this.#finish(reason),
       drain: () => this.#flush(),
       data: (chunk) => this.#take(chunk),
-      closed: () => this.#finish("it closed the connection"),
+      closed: () => this.#finish("the node closed the connection"),
     });
     // Should it fail, so does what comes after it, and says why.
     if (login !== null) void this.ask(["AUTH", login.user, login.password], connectTimeoutMs);
@@ -52,7 +52,7 @@ export class NodeConnection {
     this.#unsent = Buffer.concat([this.#unsent, encodeRequest(args)]);
     this.#flush();
     this.#silence?.cancel();
-    this.#silence = systemClock.after(silenceMsMax, () => this.#finish("it does not answer"));
+    this.#silence = systemClock.after(silenceMsMax, () => this.#finish("the node does not answer"));
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 

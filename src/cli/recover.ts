@@ -25,16 +25,16 @@ import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from ".
 
 const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-index N] [--yes] [--addr host:port]
 
-For a cluster that has lost a majority of its nodes for good: founds a new one with what this node has. Choose the node whose
-last entry is the newest (vlot check), and stop it first. Writes that only the lost nodes had are gone. Its old files
+Bootstraps a new cluster from this node's data, after a cluster has permanently lost a majority of its nodes. Choose the node
+with the newest last log entry (vlot check), and stop it first. Writes that only the lost nodes had are lost. The node's old files
 are kept in the directory, as recovered-<id>.
 
-Never start other nodes of the old cluster again with their files: let them join the new one with empty directories.
+Never restart other nodes of the old cluster with their old files: join them to the new cluster with empty directories.
 
   --to-index  keep the log only up to this index, to leave out a command that crashes the node and all writes after it.
               While a majority of the nodes runs, vlot skip leaves out that command alone.
-  --yes       do not ask
-  --addr      where the node will be reached, if not as before`;
+  --yes       do not ask for confirmation
+  --addr      the node's new address, if it has changed`;
 
 /** Recovers; the exit status is one of the table in docs/operations.md. */
 export async function recover(
@@ -51,7 +51,8 @@ export async function recover(
     return 0;
   }
   if (words[0] !== undefined || !flags.has("force-new-cluster")) {
-    const text = "vlot recover takes --dir and --force-new-cluster: it ends the old cluster, see --help";
+    const text =
+      "vlot recover requires --dir and --force-new-cluster, because it replaces the old cluster; see --help";
     throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
   }
   const path = namedDirectory("recover", config);
@@ -61,9 +62,9 @@ export async function recover(
     const status = statusOf(report);
     if (status !== 0) {
       const problem =
-        status === startExitStatus ? "there is no node that can be read" : "the files are damaged or foreign";
+        status === startExitStatus ? "there is no readable node" : "there are corrupt or incompatible files";
       console.error(
-        `vlot recover: ${problem} in ${path}; vlot check says more. Take another node, or restore a backup.`,
+        `vlot recover: ${problem} in ${path}; run vlot check for details. Use another node, or restore a backup.`,
       );
       return status;
     }
@@ -76,7 +77,7 @@ export async function recover(
       return startExitStatus;
     }
     for (const line of warningsOf(report.node, toIndex)) console.log(line);
-    if (!flags.has("yes") && !isConfirmed("recover", "Found a new cluster with the data of this node?")) {
+    if (!flags.has("yes") && !isConfirmed("recover", "Bootstrap a new cluster from the data of this node?")) {
       console.error("vlot recover: nothing has been changed.");
       return startExitStatus;
     }
@@ -120,7 +121,7 @@ function failAt(index: number, problem: string): number {
 /** Why there is nothing to do here; null when there is. */
 function refusalOf(node: CheckedNode, toIndex: number | null): string | null {
   const lastIndex = lastOf(node).index;
-  if (lastIndex === 0) return "there are no data";
+  if (lastIndex === 0) return "there is no data";
   if (toIndex !== null) {
     const firstIndex = Math.max(1, node.snapshot?.point.index ?? 0);
     return toIndex >= firstIndex && toIndex <= lastIndex
@@ -148,18 +149,18 @@ function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
   const openCount = keptIndex - Math.max(hardState?.securedIndex ?? 0, snapshot?.point.index ?? 0);
   const others = (membership?.membership.members ?? []).filter(({ id }) => id !== identity?.nodeId);
   return [
-    `Node ${identity?.nodeId} of cluster ${identity?.clusterId} has entries up to ${index}, the last of ${new Date(stampMs).toISOString()}.`,
+    `Node ${identity?.nodeId} of cluster ${identity?.clusterId} has entries up to ${index}, the last written at ${new Date(stampMs).toISOString()}.`,
     keptIndex < index
       ? `Only the entries up to ${keptIndex} are kept. All writes after that are lost, acknowledged or not.`
-      : "What the others have acknowledged after that is lost.",
+      : "Any write that the other nodes acknowledged after that index is lost.",
     openCount > 0
-      ? `It is not known here whether the last ${counted(openCount, "entry was", "entries were")} committed. They are kept: a write may appear that failed.`
-      : "All of them are known to be committed.",
+      ? `This node does not know whether the last ${counted(openCount, "entry was", "entries were")} committed. They are kept: a write that failed may take effect.`
+      : "All kept entries are known to be committed.",
     ...(others.length === 0
       ? []
       : [
           `The other members were: ${others.map(({ id, host, port }) => `${id} at ${formatAddress({ host, port })}`).join(", ")}.`,
-          "None of them may ever be started again with its old files: there would be two clusters.",
+          "Never restart those members with their old files: that would create two clusters.",
         ]),
   ];
 }
@@ -179,9 +180,9 @@ function stateIn(files: NodeFiles, toIndex: number): ReplayedState | CommandFail
 
 function tellOutcome({ clusterId, nodeId, address }: Identity, keys: number, keptAt: string): void {
   console.log(
-    `Founded cluster ${clusterId}, with node ${nodeId} at ${formatAddress(address)} and ${counted(keys, "key", "keys")}.`,
+    `Bootstrapped cluster ${clusterId}, with node ${nodeId} at ${formatAddress(address)} and ${counted(keys, "key", "keys")}.`,
   );
   console.log(
-    `The old files are in ${keptAt}. Start the node as before; others join it with empty directories.`,
+    `The old files are in ${keptAt}. Start the node as before; join other nodes to it with empty directories.`,
   );
 }

@@ -37,6 +37,6 @@ function otherText({ address, lag, problem, role }: NodeView): string {
 
 function moveText({ from, to, slots, partsDone, parts }: MoveView, numberOf: (id: string) => string): string {
   const count = [...slotsOf(parseSlots(slots) ?? [])].length;
-  const progress = parts === 1 ? "" : `, ${partsDone} of ${parts} parts are there`;
-  return `${count} ${count === 1 ? "slot moves" : "slots move"} from shard ${numberOf(from)} to shard ${numberOf(to)}${progress}: ${slots}`;
+  const progress = parts === 1 ? "" : `, ${partsDone} of ${parts} parts done`;
+  return `${count} ${count === 1 ? "slot is migrating" : "slots are migrating"} from shard ${numberOf(from)} to shard ${numberOf(to)}${progress}: ${slots}`;
 }

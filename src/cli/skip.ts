@@ -14,8 +14,8 @@ import { polledCluster } from "./polled-cluster.ts";
 const about = `Skips the command at which the nodes have halted because it crashed them twice. Everything after it in the log is
 applied as usual. All members must be running. The skip is refused if the command may have been acknowledged.
 
-  --yes    do not ask
-  --force  skip although a member does not answer, or may have applied the command before a restart: an acknowledged write may be lost`;
+  --yes    do not ask for confirmation
+  --force  skip even if a member does not answer, or may have applied the command before a restart: an acknowledged write may be lost`;
 
 /** The leader first waits for the answers of all members. */
 const timeoutMs = 30_000;
@@ -43,9 +43,10 @@ export async function skip(
 }
 
 function nothingToSkip({ nodes }: ClusterView): string {
-  if (nodes.every(({ problem }) => problem !== null)) return `no node tells its state: ${nodes[0]?.problem}`;
+  if (nodes.every(({ problem }) => problem !== null))
+    return `no node reports its state: ${nodes[0]?.problem}`;
   if (nodes.every(({ halt }) => halt === null)) return "no node has halted, so there is nothing to skip.";
-  return "a node has applied the command, so it cannot be skipped. The halted nodes take that node's state by themselves.";
+  return "a node has applied the command, so it cannot be skipped. The halted nodes will copy that node's state automatically.";
 }
 
 /** What went wrong; null when the command was skipped. */
@@ -69,7 +70,7 @@ async function skipIn(
     timeoutMs,
   });
   if (answer.kind === "unreachable")
-    return `the leader does not answer (${answer.reason}). vlot doctor shows whether it has skipped.`;
+    return `the leader does not answer (${answer.reason}). vlot doctor shows whether the command was skipped.`;
   if (answer.kind === "error") return answer.text.replace(/^(ERR|TRYAGAIN) /, "").replace("FORCE", "--force");
   console.log("Skipped. The nodes apply the rest of their logs and serve again.");
   return null;

@@ -55,7 +55,7 @@ function started(task: SnapshotTask): Child | string {
     const command = selfCommand([makeSnapshotCommand, JSON.stringify(task)]);
     return Bun.spawn({ ...command, stdin: "ignore", stdout: "pipe", stderr: "pipe" });
   } catch (error) {
-    return `no process could be started for it: ${messageOf(error)}`;
+    return `could not start the snapshot process: ${messageOf(error)}`;
   }
 }
 
@@ -69,7 +69,7 @@ async function outcomeOf(child: Child): Promise<SnapshotResult> {
   if (status === 0 && size !== null) return { sizeBytes: Number(size[1]), checksum: Number(size[2]) };
   const end = child.signalCode === null ? `status ${status}` : child.signalCode;
   return {
-    ...failure(complaint.trim() || `its process ended with ${end}`),
+    ...failure(complaint.trim() || `the snapshot process exited with ${end}`),
     foundDamage: status === damagedExitStatus,
   };
 }
@@ -119,7 +119,7 @@ function taskOf(text: string): SnapshotTask {
     if (!(error instanceof SyntaxError)) throw error;
     throw new ConfigError(
       "BAD_ARGUMENTS",
-      `vlot ${makeSnapshotCommand} is for the server's own use`,
+      `vlot ${makeSnapshotCommand} is for internal use by the server`,
       usageExitStatus,
     );
   }

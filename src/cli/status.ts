@@ -146,7 +146,9 @@ function mixedNote(nodes: readonly NodeStatus[]): readonly string[] {
   const behind = nodes.filter(({ featureLevel }) => (featureLevel ?? 0) <= level);
   if (behind.length === 0 || behind.length === nodes.length) return [];
   const names = behind.map(({ address }) => address).join(", ");
-  return [`Mixed cluster: it runs at feature level ${level} until these are upgraded: ${names}`];
+  return [
+    `Mixed versions: the cluster runs at feature level ${level} until these nodes are upgraded: ${names}`,
+  ];
 }
 
 function shown(value: number | null): string {

@@ -9,7 +9,7 @@ import { numberFlag } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";
 
 const about =
-  "Waits until the node's shard has a leader that serves. Exits with status 1 when the timeout, in seconds, has passed.";
+  "Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.";
 
 const pauseMs = 100;
 
@@ -57,7 +57,7 @@ function problemIn(answer: ReplyValue | Unanswered): string | null {
   if (answer.kind === "unreachable") return `the leader does not answer: ${answer.reason}`;
   // Whoever may not ask has been heard all the same.
   if (answer.kind !== "error" || answer.text.startsWith("NOPERM ")) return null;
-  return `the leader does not serve: ${answer.text}`;
+  return `the leader is not ready: ${answer.text}`;
 }
 
 /** The node that has reported is connected to node `id`. */

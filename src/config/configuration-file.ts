@@ -131,7 +131,7 @@ function readText(path: string, files: ConfigurationFiles): string {
   // Else a comment in the first line would be all that there is.
   if (/\r[^]/.test(text) && !text.includes("\n")) {
     throw unreadable(
-      `the configuration file '${path}' has line ends that only old Macs know: save it with those of Unix or Windows`,
+      `the configuration file '${path}' has CR line endings: save it with LF or CRLF line endings`,
     );
   }
   return withoutMark(text);

@@ -30,7 +30,7 @@ export function helpText(frame: HelpFrame, width = widthDefault): string {
     ),
     "",
     ...wrap(
-      "Every option can also be set by an environment variable (--follower-proxy yes is VLOT_FOLLOWER_PROXY=yes) or a line of the file (follower-proxy yes). A flag goes before the environment, and that before the file. RedisRaft's options may be written raft.<name>.",
+      "Every option can also be set by an environment variable (--follower-proxy yes is VLOT_FOLLOWER_PROXY=yes) or a line of the file (follower-proxy yes). Flags override the environment, which overrides the file. RedisRaft's options may be written raft.<name>.",
       width,
       0,
     ),
@@ -77,7 +77,7 @@ export function optionTable(): string {
     return [
       title,
       "",
-      "| option | value | default | changes | what it does |",
+      "| option | value | default | can be changed | description |",
       "| --- | --- | --- | --- | --- |",
       ...rows,
       "",

@@ -48,17 +48,17 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "fixed",
-    why: "nodes follow the leader of their cluster: RAFT.CLUSTER JOIN, or --join",
+    why: "nodes replicate from their cluster's leader: use RAFT.CLUSTER JOIN or --join",
     settings: { replicaof: "", slaveof: "" },
   },
   {
     kind: "ignored",
-    why: "nodes log in on each other with cluster-user and cluster-password",
+    why: "nodes authenticate to each other with cluster-user and cluster-password",
     settings: { masterauth: "", masteruser: "", primaryauth: "", primaryuser: "" },
   },
   {
     kind: "ignored",
-    why: "replication is Raft's, with options of its own",
+    why: "vlot replicates with Raft, which has its own options",
     settings: {
       "dual-channel-replication-enabled": "no",
       "min-replicas-max-lag": "10",
@@ -98,12 +98,12 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "ignored",
-    why: "nodes reach each other where clients do, at cluster-announce-port",
+    why: "there is no separate cluster bus port: nodes use the client port, or cluster-announce-port",
     settings: { "cluster-announce-bus-port": "0", "cluster-port": "0" },
   },
   {
     kind: "ignored",
-    why: "vlot is always a cluster of one shard, whose membership is in the Raft log",
+    why: "vlot does not use the Redis Cluster bus, and keeps membership in the Raft log",
     settings: {
       "cluster-allow-pubsubshard-when-down": "yes",
       "cluster-allow-reads-when-down": "no",
@@ -131,7 +131,7 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "ignored",
-    why: "vlot's data structures and memory are its own",
+    why: "vlot has its own data structures and memory management",
     settings: {
       "active-defrag-cycle-max": "25",
       "active-defrag-cycle-min": "1",
@@ -160,7 +160,7 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "kept",
-    why: "where a value changes its encoding is the same on all nodes: CONFIG GET shows it",
+    why: "encoding thresholds are fixed, so that all nodes agree: CONFIG GET shows them",
     settings: {
       "hash-max-listpack-entries": "512",
       "hash-max-listpack-value": "64",
@@ -182,7 +182,7 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "ignored",
-    why: "vlot's process works otherwise than Redis'",
+    why: "vlot's process model differs from that of Redis",
     settings: {
       "always-show-logo": ["no", "yes"],
       "availability-zone": "",
@@ -228,7 +228,7 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "ignored",
-    why: "512 connections may wait to be accepted, or net.core.somaxconn when that is less",
+    why: "the backlog is fixed at 512, or net.core.somaxconn if that is lower",
     settings: { "tcp-backlog": "511" },
   },
   {
@@ -257,12 +257,12 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "kept",
-    why: "SLOWLOG keeps so much of a command",
+    why: "SLOWLOG truncates commands at fixed limits",
     settings: { "slowlog-entry-max-argc": "32", "slowlog-entry-max-string-len": "128" },
   },
   {
     kind: "ignored",
-    why: "of DEBUG vlot has only what harms nobody",
+    why: "vlot has only the harmless DEBUG subcommands",
     settings: { "enable-debug-command": "no" },
   },
   {
@@ -272,87 +272,87 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   },
   {
     kind: "ignored",
-    why: "entries are read from the mapped log, so there is no cache of them to limit",
+    why: "entries are read from the memory-mapped log, so there is no entry cache",
     settings: { "log-max-cache-size": "64000000", "raft-log-max-cache-size": "64000000" },
   },
   {
     kind: "ignored",
-    why: "the log is a set of segment files in dir whose names are vlot's own",
+    why: "the log is a set of segment files in dir, with fixed names",
     settings: { "log-filename": "redisraft.db", "raft-log-filename": "redisraft.db" },
   },
   {
     kind: "ignored",
-    why: "loglevel debug tells what RedisRaft's trace told",
+    why: "use loglevel debug instead of RedisRaft's trace",
     settings: { trace: "off" },
   },
   {
     kind: "fixed",
-    why: "every command on data goes through the log, or the nodes would drift apart",
+    why: "every data command must go through Raft, or the replicas would diverge",
     settings: { "ignored-commands": "", "raftize-all-commands": "yes" },
   },
   {
     kind: "fixed",
-    why: "shards hand slots to each other by themselves, and nobody from outside says who has them",
+    why: "shards manage slot ownership themselves; external sharding is not supported",
     settings: { "external-sharding": "no" },
   },
   {
     kind: "ignored",
-    why: "shards tell each other at once what changes, and keys go with their slots",
+    why: "shards gossip changes immediately, and keys migrate with their slots",
     settings: { "scan-size": "1000", "shardgroup-update-interval": "5000" },
   },
   {
     kind: "fixed",
-    why: "of TLSv1.3 the three suites that clients know are always offered, which are all sound",
+    why: "the three standard TLSv1.3 cipher suites are always enabled",
     settings: { "tls-ciphersuites": "" },
   },
   {
     kind: "ignored",
-    why: "no cipher needs such a file: keys are agreed on over elliptic curves",
+    why: "key exchange uses elliptic curves, which need no DH parameters",
     settings: { "tls-dh-params-file": "" },
   },
   {
     kind: "ignored",
-    why: "clients keep their sessions themselves",
+    why: "TLS sessions are stored by clients, so there is no server-side cache",
     settings: { "tls-session-cache-size": "20480" },
   },
   {
     kind: "ignored",
-    why: "new certificates are noticed without being asked for",
+    why: "changed certificates are reloaded automatically",
     settings: { "tls-auto-reload-interval": "0", "tls-rotation": "no" },
   },
   {
     kind: "refused",
-    why: "who has a certificate of tls-ca-cert-file is let in",
+    why: "any certificate signed by a CA in tls-ca-cert-file is accepted",
     settings: { "tls-allowlist": "" },
   },
   {
     kind: "ignored",
-    why: "vlot writes no such log",
+    why: "vlot has no TLS audit log",
     settings: { "tls-auditlog-blocklist": "" },
   },
   {
     kind: "refused",
-    why: "users belong to the cluster, not to the configuration of a node: define them with ACL SETUSER, which all nodes then keep",
+    why: "users are cluster-wide, not part of a node's configuration: define them with ACL SETUSER, which is replicated to all nodes",
     settings: { aclfile: "", user: "" },
   },
   {
     kind: "refused",
-    why: "vlot does not rename commands, and leaving them as they are could open what this line closes",
+    why: "vlot cannot rename commands, and ignoring this line could expose a command that it is meant to hide",
     settings: { "rename-command": "" },
   },
   {
     kind: "fixed",
-    why: "the leader of the cluster takes all writes, and no two nodes do",
+    why: "only the leader accepts writes; multi-master replication is not supported",
     settings: { "active-replica": "no", "multi-master": "no" },
   },
   {
     kind: "fixed",
-    why: "data are in memory as a whole, besides the log and snapshots on disk",
+    why: "the whole dataset is kept in memory, with the log and snapshots on disk",
     settings: { "storage-provider": "", maxstorage: "0" },
   },
   {
     kind: "ignored",
-    why: "this is KeyDB's, whose threads, replication and storage vlot has not",
+    why: "this is a KeyDB option, and vlot does not have KeyDB's threading, replication or storage",
     settings: {
       "active-client-balancing": "yes",
       "allow-rdb-resize-op": "yes",

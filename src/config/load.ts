@@ -146,7 +146,7 @@ class Loader {
           new ConfigError("BAD_VALUE", `environment variable ${variable}: ${what}`, startExitStatus);
         this.#load(row, toByteString(text), { kind: "environment", detail: variable }, blame);
       } else if (row !== undefined) {
-        this.#warnings.push(`${variable}='${text}' is taken for a Kubernetes service link and ignored`);
+        this.#warnings.push(`${variable}='${text}' looks like a Kubernetes service link and is ignored`);
       } else if (variable !== platformVariable && !/^VLOT_(SERVICE|PORT)_/.test(variable)) {
         const nearest = nearestWord(variable, rows.keys());
         const hint = nearest === undefined ? "" : ` (did you mean ${nearest}?)`;
@@ -172,7 +172,7 @@ class Loader {
       if (row === undefined) continue;
       const text = given.reduce((before, next) => accumulate(row, before, next));
       if (given.length > 1 && !accumulating.has(name)) {
-        const counts = row.secret === true ? "the last one counts" : `the last one, '${text}', counts`;
+        const counts = row.secret === true ? "the last value is used" : `the last value, '${text}', is used`;
         this.#warnings.push(`--${name} is given ${given.length} times: ${counts}`);
       }
       const blame: Blame = (what) => usage("BAD_VALUE", `--${name}: ${what}`);
@@ -192,7 +192,7 @@ class Loader {
     if (problem !== undefined) throw combined([problem, ...others]);
     if (config.get("request-timeout") * 2 > config.get("election-timeout")) {
       this.#warnings.push(
-        `request-timeout (${config.get("request-timeout")} ms) is more than half of election-timeout (${config.get("election-timeout")} ms): one late heartbeat can cost the leader its place`,
+        `request-timeout (${config.get("request-timeout")} ms) is more than half of election-timeout (${config.get("election-timeout")} ms): one late heartbeat can trigger an election`,
       );
     }
     for (const [why, names] of withoutEffect) {
@@ -280,7 +280,7 @@ class Loader {
     if (row.name === "join" && error === null) this.#join = { text, origin };
     if (error === null) return;
     const given = row.secret === true ? "the value" : `'${printable(text)}'`;
-    this.#problems.push(blame(`${given} is not a value of '${row.name}': ${error}`));
+    this.#problems.push(blame(`${given} is not valid for '${row.name}': ${error}`));
   }
 }
 
@@ -290,19 +290,19 @@ function conflictIn(config: Config): string | null {
   const expect = config.get("bootstrap-expect");
   const joinCount = config.get("join").length;
   if (config.get("port") === 0 && config.get("unixsocket") !== "")
-    return "with port 0 and a unixsocket nobody is to come by TCP, but nodes do: give a port, and bind 127.0.0.1";
+    return "port 0 with a unixsocket disables TCP, but nodes need TCP: set a port, and bind 127.0.0.1";
   if (config.get("processes") > 1 && config.get("port") + config.get("tls-port") === 0)
-    return "processes needs a port: the first node has it, and the others those after it";
+    return "processes needs a fixed port: the nodes use consecutive ports starting there";
   if (config.get("processes") > 1 && !config.get("cluster-enabled"))
-    return "with processes clients have to find the node that has a key: leave cluster-enabled at yes";
+    return "processes needs cluster-enabled yes, so that clients can find the node that has a key";
   if (init && joinCount > 0)
-    return "init founds a new cluster and join enters an existing one: give one of them";
+    return "init bootstraps a new cluster and join joins an existing one: give only one of them";
   if (init && expect > 0)
-    return "with bootstrap-expect the nodes agree on who founds the cluster: leave init out";
+    return "with bootstrap-expect the nodes choose the bootstrap node themselves: remove init";
   if (expect > 1 && joinCount === 0)
     return "bootstrap-expect needs join, the addresses of the nodes to expect";
   if (expect > 0 && joinCount >= expect * 2)
-    return `bootstrap-expect ${expect} is not a majority of the ${joinCount} addresses in join: two clusters could come of it`;
+    return `bootstrap-expect ${expect} is not a majority of the ${joinCount} addresses in join: two separate clusters could form`;
   return null;
 }
 

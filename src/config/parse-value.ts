@@ -121,7 +121,7 @@ function parseEnum({ values, otherWords }: Extract<OptionRow, { type: "enum" }>,
 }
 
 function parsePath(typed: string, isShownWhole: boolean): Parsed {
-  if (typed.includes("\0")) return { error: "a path holds no zero bytes" };
+  if (typed.includes("\0")) return { error: "a path cannot contain NUL bytes" };
   const text = isShownWhole ? resolve(Buffer.from(process.cwd()).toString("latin1"), typed) : typed;
   return { text, value: Buffer.from(text, "latin1").toString("utf8") };
 }

@@ -27,7 +27,7 @@ export const raftOptions = [
     default: "0",
     when: "init",
     raft: true,
-    help: "This node's own id. 0 draws a random one at INIT or JOIN; from then on the one on disk counts. An id is never used twice in a cluster.",
+    help: "This node's id. 0 picks a random id at INIT or JOIN; after that the id on disk is used. An id is never reused in a cluster.",
   },
   {
     name: "addr",
@@ -36,7 +36,7 @@ export const raftOptions = [
     default: "",
     when: "init",
     raft: true,
-    help: "host:port under which clients and nodes reach this node. Empty: an address of bind, else the first of this machine that is not loopback, with port; while protected-mode keeps other machines out, 127.0.0.1. Must be routable for all of them. To move a member, restart it with another value or port: the others learn it. Without a value it keeps its host as long as that is one of this machine.",
+    help: "host:port at which clients and other nodes reach this node; must be routable for all of them. Empty: port, on an address from bind or else this machine's first non-loopback address (127.0.0.1 while protected-mode blocks other machines). To change a member's address, restart it with a new addr or port; the other nodes learn the change. When empty, a member keeps its previous host as long as this machine has that address.",
   },
   {
     name: "sharding",
@@ -45,7 +45,7 @@ export const raftOptions = [
     default: "no",
     when: "init",
     raft: "shared",
-    help: "Whether slot-config counts, as in RedisRaft. Several shards need no option: CLUSTER MEET makes them one cluster.",
+    help: "Enables slot-config, as in RedisRaft. Not needed for a sharded cluster: connect the shards with CLUSTER MEET.",
   },
   {
     name: "slot-config",
@@ -55,7 +55,7 @@ export const raftOptions = [
     check: slotConfigProblem,
     when: "init",
     raft: "shared",
-    help: "With sharding yes, the slots of a cluster that this node founds: a:b, one slot, or several of these with commas between; empty for none. What nobody owns answers CLUSTERDOWN until CLUSTER ADDSLOTS gives it to a shard.",
+    help: "With sharding yes, the slots of a cluster that this node bootstraps: comma-separated ranges (a:b) or single slots; empty for none. Commands on an unassigned slot fail with CLUSTERDOWN until CLUSTER ADDSLOTS assigns it.",
   },
   {
     name: "join-timeout",
@@ -67,7 +67,7 @@ export const raftOptions = [
     default: "120000",
     when: "runtime",
     raft: true,
-    help: "How long JOIN goes on asking nodes that answer but cannot add it yet, as in an election. Where nobody listens it does not wait: JOIN fails when no address is left.",
+    help: "How long JOIN retries nodes that answer but cannot add this node yet, for example during an election. Addresses that refuse connections are not retried; JOIN fails when no address is left.",
   },
   {
     name: "cluster-user",
@@ -76,7 +76,7 @@ export const raftOptions = [
     default: "default",
     when: "runtime",
     raft: true,
-    help: "User as which this node logs in on the others. Counts for new links. Have the same on all nodes.",
+    help: "User that this node authenticates as to other nodes. Applies to new connections. Use the same value on all nodes.",
   },
   {
     name: "cluster-password",
@@ -87,7 +87,7 @@ export const raftOptions = [
     raft: true,
     hidden: true,
     secret: true,
-    help: "Password with which this node logs in on the others. Counts for new links. Have the same on all nodes: each lets in who knows its own cluster-user and cluster-password, whatever the users of ACL are. Without one it comes as `default` without a password.",
+    help: "Password that this node authenticates with to other nodes. Applies to new connections. Use the same value on all nodes: a node accepts its own cluster-user and cluster-password regardless of the ACL users. Empty: connect as `default` without a password.",
   },
   {
     name: "periodic-interval",
@@ -100,7 +100,7 @@ export const raftOptions = [
     when: "runtime",
     raft: true,
     aliases: ["raft-interval"],
-    help: "Longest time between two looks at the clocks while anything goes on. Shorter notices a timeout more exactly. An idle node looks when a heartbeat or an election is due.",
+    help: "Longest interval between timer checks while the node is active. A shorter interval detects timeouts more precisely. An idle node wakes only when a heartbeat or an election is due.",
   },
   {
     name: "request-timeout",
@@ -112,7 +112,7 @@ export const raftOptions = [
     default: "200",
     when: "runtime",
     raft: true,
-    help: "Time between two heartbeats of the leader (twice that while nobody wants anything), and after which an unanswered message is sent again. Keep it several times below election-timeout.",
+    help: "Heartbeat interval of the leader (doubled while idle), and the time after which an unanswered message is resent. Keep it several times lower than election-timeout.",
   },
   {
     name: "election-timeout",
@@ -124,7 +124,7 @@ export const raftOptions = [
     default: "1000",
     when: "runtime",
     raft: true,
-    help: "Silence of the leader after which a follower stands for election (each waits one to one and a half times this), and silence of the majority after which a leader steps down. Shorter replaces a hung leader sooner; too short for the network elects for nothing.",
+    help: "A follower starts an election after 1 to 1.5 times this long without hearing from the leader. A leader steps down after this long without hearing from a majority. A lower value replaces a hung leader sooner; a value too low for the network causes needless elections.",
   },
   {
     name: "connection-timeout",
@@ -136,7 +136,7 @@ export const raftOptions = [
     default: "3000",
     when: "runtime",
     raft: true,
-    help: "How long connecting to another node may take.",
+    help: "Timeout for connecting to another node.",
   },
   {
     name: "response-timeout",
@@ -149,7 +149,7 @@ export const raftOptions = [
     when: "runtime",
     raft: true,
     aliases: ["raft-response-timeout"],
-    help: "How long another node may leave a message unanswered before the link is dropped and made anew.",
+    help: "How long to wait for another node's response before closing the connection and reconnecting.",
   },
   {
     name: "proxy-response-timeout",
@@ -161,7 +161,7 @@ export const raftOptions = [
     default: "10000",
     when: "runtime",
     raft: true,
-    help: "How long the leader may take over a command that a follower passed on. After it the client is told that the outcome is unknown.",
+    help: "How long a follower waits for the leader's reply to a proxied command. After that, the client is told that the outcome is unknown.",
   },
   {
     name: "reconnect-interval",
@@ -173,7 +173,7 @@ export const raftOptions = [
     default: "100",
     when: "runtime",
     raft: true,
-    help: "Pause between two attempts to reach a node.",
+    help: "Delay between attempts to connect to a node.",
   },
   {
     name: "append-req-max-count",
@@ -184,7 +184,7 @@ export const raftOptions = [
     default: "2",
     when: "runtime",
     raft: true,
-    help: "Messages with entries that may be under way to one node unanswered. More keeps a long line full; each may hold append-req-max-size of memory.",
+    help: "Maximum unacknowledged AppendEntries messages per follower. A higher value helps on high-latency links; each message can use append-req-max-size of memory.",
   },
   {
     name: "append-req-max-size",
@@ -195,7 +195,7 @@ export const raftOptions = [
     default: "2mb",
     when: "runtime",
     raft: true,
-    help: "Bytes of entries in one message; the first entry always fits. Larger catches up faster and holds up what comes behind it for longer.",
+    help: "Maximum bytes of entries in one AppendEntries message; at least one entry is always sent. A higher value speeds up catch-up but delays later messages.",
   },
   {
     name: "snapshot-req-max-count",
@@ -206,7 +206,7 @@ export const raftOptions = [
     default: "32",
     when: "runtime",
     raft: true,
-    help: "Pieces of a snapshot that may be under way to one node unanswered. More keeps a long line full; each may hold snapshot-req-max-size of memory.",
+    help: "Maximum unacknowledged snapshot chunks per follower. A higher value helps on high-latency links; each chunk can use snapshot-req-max-size of memory.",
   },
   {
     name: "snapshot-req-max-size",
@@ -217,7 +217,7 @@ export const raftOptions = [
     default: "64kb",
     when: "runtime",
     raft: true,
-    help: "Bytes in one piece of a snapshot that a node gets which needs what the log no longer holds; at most 16mb count.",
+    help: "Size of the chunks in which a snapshot is sent to a follower that needs compacted entries. Capped at 16mb.",
   },
   {
     name: "log-max-file-size",
@@ -229,7 +229,7 @@ export const raftOptions = [
     when: "runtime",
     raft: true,
     aliases: ["raft-log-max-file-size"],
-    help: "What the log may grow by before it is compacted into a snapshot, or as much as the last snapshot if that is larger; 0 never. Smaller restarts faster and compacts more often; nodes that were away for longer than the log reaches back need a whole snapshot.",
+    help: "Log growth that triggers a snapshot and log compaction; the size of the last snapshot is used if that is larger. 0 disables compaction. A lower value gives faster restarts and more frequent compaction. A follower that falls behind the start of the log needs a full snapshot.",
   },
   {
     name: "log-fsync",
@@ -239,7 +239,7 @@ export const raftOptions = [
     when: "runtime",
     raft: true,
     aliases: ["raft-log-fsync"],
-    help: "Syncs the log to disk before anything is acknowledged. no is faster and still survives the death of processes, but a power cut on several machines at once can lose acknowledged writes.",
+    help: "Syncs the log to disk before acknowledging a write. no is faster and still survives process crashes, but a power failure on several machines at once can lose acknowledged writes.",
   },
   {
     name: "follower-proxy",
@@ -260,6 +260,6 @@ export const raftOptions = [
     default: "yes",
     when: "runtime",
     raft: true,
-    help: "How the leader makes sure that it still leads before it answers a read. yes: it asks a majority each time. lease: a majority has promised to elect nobody else for a moment, and it answers by itself. That needs clocks of which none goes a quarter faster than another, and a leader that dies while clients read is replaced later by up to a tenth of election-timeout. no: it does not ask, and one that was cut off and does not know it yet can serve old values.",
+    help: "How the leader confirms its leadership before it answers a read. yes: it checks with a majority each time. lease: it answers locally while it holds a lease from a majority. This requires that no clock runs 25% faster than another, and can delay failover under read load by up to a tenth of election-timeout. no: it does not check, so a partitioned leader can return stale data.",
   },
 ] as const satisfies readonly OptionRow[];

@@ -11,7 +11,7 @@ export const redisOptions = [
     max: 65535,
     default: "6379",
     when: "start",
-    help: "TCP port for clients and for the other nodes alike. 0: none beside a tls-port; without one, the system picks a free one.",
+    help: "TCP port for clients and other nodes. 0: no plaintext port if tls-port is set; otherwise the system picks a free port.",
   },
   {
     name: "bind",
@@ -19,7 +19,7 @@ export const redisOptions = [
     type: "words",
     default: "* -::*",
     when: "start",
-    help: "Addresses to listen on, separated by spaces. One that begins with - may be missing on this machine. Bind to what clients and nodes need to reach and no more.",
+    help: "Addresses to listen on, separated by spaces. An address prefixed with - is skipped if unavailable. Bind only to the addresses that clients and nodes need.",
   },
   {
     name: "unixsocket",
@@ -27,7 +27,7 @@ export const redisOptions = [
     type: "path",
     default: "",
     when: "start",
-    help: "Unix socket for clients of this machine, beside the port; protected-mode lets them in. Empty: none.",
+    help: "Unix socket for local clients, in addition to the port; protected-mode allows these clients. Empty: none.",
   },
   {
     name: "unixsocketperm",
@@ -36,7 +36,7 @@ export const redisOptions = [
     check: checkPermissions,
     default: "0",
     when: "start",
-    help: "Who may connect there, as chmod takes it: 770 is the user and the group of the node. 0 leaves it to the umask, which mostly lets in the user alone.",
+    help: "Permissions of the Unix socket, in octal: 770 allows the node's user and group. 0 uses the umask, which usually allows only the user.",
   },
   {
     name: "tcp-keepalive",
@@ -47,7 +47,7 @@ export const redisOptions = [
     unit: "s",
     default: "300",
     when: "runtime",
-    help: "Idle time after which TCP probes whether a client is still there: three times, a third of it apart. Shorter finds dead clients sooner and costs a packet each; 0 never probes.",
+    help: "Idle time before TCP keepalive probes a client; three probes are sent, a third of this time apart. A lower value detects dead clients sooner. 0 disables keepalive.",
   },
   {
     name: "timeout",
@@ -58,7 +58,7 @@ export const redisOptions = [
     unit: "s",
     default: "0",
     when: "runtime",
-    help: "Closes a client that has been idle this long; 0 never. Subscribed clients and clients that wait are spared.",
+    help: "Closes a client that has been idle this long; 0 never. Subscribed and blocked clients are exempt.",
   },
   {
     name: "requirepass",
@@ -77,7 +77,7 @@ export const redisOptions = [
     max: intMax,
     default: "128",
     when: "runtime",
-    help: "How many refused commands and logins ACL LOG remembers.",
+    help: "Maximum number of entries (denied commands and failed logins) in ACL LOG.",
   },
   {
     name: "protected-mode",
@@ -85,7 +85,7 @@ export const redisOptions = [
     type: "boolean",
     default: "yes",
     when: "runtime",
-    help: "Without a password, refuses clients and nodes from other machines. Turn it off only where the network itself keeps strangers out.",
+    help: "When no password is set, refuses clients and nodes from other machines. Turn it off only on a trusted network.",
   },
   {
     name: "dir",
@@ -94,7 +94,7 @@ export const redisOptions = [
     isShownWhole: true,
     default: ".",
     when: "start",
-    help: "Directory of everything this node must not lose: log, term and vote, snapshots. One node each; put it on a disk whose sync is honest.",
+    help: "Data directory: the log, term and vote, and snapshots. Each node needs its own, on a disk that honours fsync.",
   },
   {
     name: "loglevel",
@@ -105,7 +105,7 @@ export const redisOptions = [
     default: "notice",
     when: "runtime",
     raft: "shared",
-    help: "Least important message that is logged. notice tells of every election, membership change and slow sync; verbose also of every connection; debug also has a line for each message between nodes, without heartbeats and without what clients say, and costs speed.",
+    help: "Minimum level of logged messages. notice logs elections, membership changes and slow syncs; verbose adds connections; debug adds each message between nodes (without heartbeats or client data) and slows the node.",
   },
   {
     name: "logfile",
@@ -113,7 +113,7 @@ export const redisOptions = [
     type: "path",
     default: "",
     when: "start",
-    help: "File to append diagnostics to. logrotate may move it, with or without a signal, or cut it off. Empty: standard output.",
+    help: "File to append log messages to. logrotate may move it, with or without a signal, or truncate it. Empty: standard output.",
   },
   {
     name: "pidfile",
@@ -129,7 +129,7 @@ export const redisOptions = [
     type: "boolean",
     default: "no",
     when: "start",
-    help: "Goes on in the background: the command ends once the node listens, with 0, or with the message and the status of a node that cannot start. Without logfile there is no log then. Under a supervisor it stays in the foreground.",
+    help: "Runs in the background. The command exits with status 0 once the node listens, or with the node's error and status if it cannot start. Without logfile, log messages are discarded. Under a supervisor, the node stays in the foreground.",
   },
   {
     name: "supervised",
@@ -138,7 +138,7 @@ export const redisOptions = [
     values: ["no", "upstart", "systemd", "auto"],
     default: "no",
     when: "start",
-    help: "Who is told when the node serves: systemd, for a unit with Type=notify; upstart, for `expect stop`; auto: whichever has started it.",
+    help: "Supervisor to notify when the node is ready: systemd, for a unit with Type=notify; upstart, for `expect stop`; auto detects the supervisor.",
   },
   {
     name: "maxclients",
@@ -148,7 +148,7 @@ export const redisOptions = [
     max: unsignedIntMax,
     default: "10000",
     when: "runtime",
-    help: "Clients connected at once; one more is told so and closed. Links between nodes do not count. A low limit on open files of the system (ulimit -n) lowers it.",
+    help: "Maximum number of connected clients; further clients get an error and are disconnected. Connections between nodes do not count. A low open-file limit (ulimit -n) reduces it.",
   },
   {
     name: "proto-max-bulk-len",
@@ -159,7 +159,7 @@ export const redisOptions = [
     isCapped: true,
     default: "512mb",
     when: "runtime",
-    help: "Longest single argument of a command. Lower it to keep a client from filling the log with one value; Redis' default is the most there is, and more counts as that. What APPEND and SETRANGE build may always reach 512mb: it must not depend on a node's options.",
+    help: "Maximum size of one command argument. Lower it to keep a client from filling the log with one value. Capped at the default. APPEND and SETRANGE can always build values up to 512mb, because their result must be the same on all nodes.",
   },
   {
     name: "latency-tracking",
@@ -167,7 +167,7 @@ export const redisOptions = [
     type: "boolean",
     default: "yes",
     when: "runtime",
-    help: "Keeps how long each command's calls took, for INFO latencystats: 25 kB for each command that is used.",
+    help: "Tracks per-command latency for INFO latencystats. Uses 25 kB for each distinct command.",
   },
   {
     name: "latency-tracking-info-percentiles",
@@ -175,7 +175,7 @@ export const redisOptions = [
     type: "percentiles",
     default: "50 99 99.9",
     when: "runtime",
-    help: "Which percentiles of those durations INFO latencystats shows, separated by spaces.",
+    help: "Latency percentiles that INFO latencystats shows, separated by spaces.",
   },
   {
     name: "slowlog-log-slower-than",
@@ -186,7 +186,7 @@ export const redisOptions = [
     max: longMax,
     default: "10000",
     when: "runtime",
-    help: "Microseconds of executing it past which a command is kept for SLOWLOG; what it waits for other nodes does not count. 0 keeps every command, -1 none.",
+    help: "Execution time in microseconds above which a command is recorded in SLOWLOG; time spent waiting for other nodes is excluded. 0 records every command, -1 none.",
   },
   {
     name: "slowlog-max-len",
@@ -197,7 +197,7 @@ export const redisOptions = [
     max: longMax,
     default: "128",
     when: "runtime",
-    help: "How many commands SLOWLOG keeps; one more makes it forget the oldest.",
+    help: "Maximum number of SLOWLOG entries; the oldest is dropped first.",
   },
   {
     name: "commandlog-request-larger-than",
@@ -207,7 +207,7 @@ export const redisOptions = [
     max: longMax,
     default: "1048576",
     when: "runtime",
-    help: "A request of at least so many bytes is kept in the log LARGE-REQUEST of COMMANDLOG. 0 keeps every command, -1 none.",
+    help: "Requests of at least this many bytes are recorded in COMMANDLOG LARGE-REQUEST. 0 records every command, -1 none.",
   },
   {
     name: "commandlog-large-request-max-len",
@@ -217,7 +217,7 @@ export const redisOptions = [
     max: longMax,
     default: "128",
     when: "runtime",
-    help: "How many commands the log LARGE-REQUEST keeps.",
+    help: "Maximum number of entries in COMMANDLOG LARGE-REQUEST.",
   },
   {
     name: "commandlog-reply-larger-than",
@@ -227,7 +227,7 @@ export const redisOptions = [
     max: longMax,
     default: "1048576",
     when: "runtime",
-    help: "A command whose reply has at least so many bytes is kept in the log LARGE-REPLY of COMMANDLOG. 0 keeps every command, -1 none.",
+    help: "Commands with a reply of at least this many bytes are recorded in COMMANDLOG LARGE-REPLY. 0 records every command, -1 none.",
   },
   {
     name: "commandlog-large-reply-max-len",
@@ -237,7 +237,7 @@ export const redisOptions = [
     max: longMax,
     default: "128",
     when: "runtime",
-    help: "How many commands the log LARGE-REPLY keeps.",
+    help: "Maximum number of entries in COMMANDLOG LARGE-REPLY.",
   },
   {
     name: "cluster-slot-stats-enabled",
@@ -249,7 +249,7 @@ export const redisOptions = [
         : "argument(s) must be one of the following: yes, no, cpu, net, mem",
     default: "no",
     when: "runtime",
-    help: "What CLUSTER SLOT-STATS shows beside the number of keys: cpu for the time of commands, net for the bytes of requests and replies, yes for both. The slot of every command is then computed. Redis' mem is accepted and has no effect.",
+    help: "Statistics that CLUSTER SLOT-STATS shows besides the key count: cpu for command time, net for request and reply bytes, yes for both. Enabling them computes the slot of every command. Redis' mem is accepted and has no effect.",
   },
   {
     name: "latency-monitor-threshold",
@@ -260,7 +260,7 @@ export const redisOptions = [
     unit: "ms",
     default: "0",
     when: "runtime",
-    help: "What holds up this node for as long is kept for LATENCY: slow commands, slow syncs of the log, and whatever else keeps it from its work. 0 keeps nothing.",
+    help: "Events that take at least this long are recorded for LATENCY: slow commands, slow log syncs and other stalls. 0 disables the monitor.",
   },
   {
     name: "maxmemory",
@@ -271,7 +271,7 @@ export const redisOptions = [
     default: "0",
     when: "runtime",
     scope: "cluster",
-    help: "Limit on the size of the data (used_memory). Beyond it keys are evicted as maxmemory-policy says; where that leaves none, commands that need memory are refused. Give half of what the smallest machine can spare: buffers, scripts and garbage come on top. 0 is no limit.",
+    help: "Limit on the size of the data (used_memory). Above it, keys are evicted according to maxmemory-policy; if none can be evicted, commands that need memory are refused. Set it to half the memory available on the smallest machine: buffers, scripts and uncollected garbage are not counted. 0: no limit.",
   },
   {
     name: "maxmemory-policy",
@@ -290,7 +290,7 @@ export const redisOptions = [
     default: "noeviction",
     when: "runtime",
     scope: "cluster",
-    help: "Which keys go when the data reach maxmemory: of all keys, or of those with a deadline (volatile), the least recently used, the least frequently used, any, or those that expire first. The leader chooses by the accesses that it knows, and all nodes remove the same. noeviction keeps all keys.",
+    help: "Which keys to evict at maxmemory: among all keys (allkeys) or keys with a TTL (volatile), the least recently used, the least frequently used, random keys, or those that expire first. The leader chooses from the accesses that it has seen, and all nodes evict the same keys. noeviction keeps all keys.",
   },
   {
     name: "maxmemory-samples",
@@ -301,7 +301,7 @@ export const redisOptions = [
     default: "5",
     when: "runtime",
     scope: "cluster",
-    help: "How many keys the leader looks at for each that it evicts: more choose better and take more time. Above 64 counts as 64.",
+    help: "Number of keys that the leader samples for each eviction. More samples are more accurate and slower. Capped at 64.",
   },
   {
     name: "maxmemory-eviction-tenacity",
@@ -312,7 +312,7 @@ export const redisOptions = [
     default: "10",
     when: "runtime",
     scope: "cluster",
-    help: "How much is evicted at once, which holds up other commands: 500 keys at 10, 50 fewer with each step below and 15 % more with each above, up to 10000. It takes more by itself the further the data are beyond maxmemory.",
+    help: "Controls the eviction batch size; other commands wait during a batch. 10 is 500 keys; each step below is 50 fewer and each step above 15 % more, up to 10000. Batches grow automatically the further the data exceeds maxmemory.",
   },
   {
     name: "lfu-log-factor",
@@ -323,7 +323,7 @@ export const redisOptions = [
     default: "10",
     when: "runtime",
     scope: "cluster",
-    help: "With an lfu policy: the higher, the more accesses it takes until a key's frequency (OBJECT FREQ) reaches its highest value, 255; a million at 10.",
+    help: "With an LFU policy: the higher the factor, the more accesses a key needs to reach the maximum OBJECT FREQ of 255; a million at 10.",
   },
   {
     name: "lfu-decay-time",
@@ -334,7 +334,7 @@ export const redisOptions = [
     default: "1",
     when: "runtime",
     scope: "cluster",
-    help: "With an lfu policy: minutes without access after which a key's frequency falls by one; 0 never.",
+    help: "With an LFU policy: minutes without access after which a key's frequency counter drops by one; 0 never.",
   },
   {
     name: "stream-node-max-entries",
@@ -345,7 +345,7 @@ export const redisOptions = [
     default: "100",
     when: "runtime",
     scope: "cluster",
-    help: "How many entries a node of a stream holds. Trimming with ~ removes whole nodes: smaller ones make it more exact and take more memory. 0 is no limit.",
+    help: "Maximum entries per stream node. Trimming with ~ removes whole stream nodes, so smaller ones trim more exactly and use more memory. 0: no limit.",
   },
   {
     name: "stream-node-max-bytes",
@@ -356,7 +356,7 @@ export const redisOptions = [
     default: "4096",
     when: "runtime",
     scope: "cluster",
-    help: "Size at which a node of a stream takes no more entries. 0, and more than 64kb, count as 64kb.",
+    help: "Maximum size of a stream node. 0 and values above 64kb mean 64kb.",
   },
   {
     name: "stream-idmp-duration",
@@ -368,7 +368,7 @@ export const redisOptions = [
     default: "100",
     when: "runtime",
     scope: "cluster",
-    help: "For how long a new stream recognizes a repeated XADD with IDMP or IDMPAUTO. XCFGSET changes it for one stream.",
+    help: "How long a new stream recognizes a repeated XADD with IDMP or IDMPAUTO. XCFGSET changes it for one stream.",
   },
   {
     name: "stream-idmp-maxsize",
@@ -389,7 +389,7 @@ export const redisOptions = [
     max: longMax,
     default: "1gb",
     when: "runtime",
-    help: "Bytes of one client's unfinished commands that are held; past it the client is closed. More than 1gb counts as 1gb: a command must fit into an entry of the log.",
+    help: "Maximum bytes of unprocessed input per client; a client that exceeds it is disconnected. Capped at 1gb, because a command must fit in one log entry.",
   },
   {
     name: "client-output-buffer-limit",
@@ -397,7 +397,7 @@ export const redisOptions = [
     type: "buffer-limits",
     default: "normal 0 0 0 replica 256mb 64mb 60 pubsub 32mb 8mb 60",
     when: "runtime",
-    help: "Per class of clients: class, hard limit, soft limit, seconds. A client that does not read its replies is closed at once past the hard limit, and after that many seconds past the soft one; 0 is no limit. Classes not named stay as they are.",
+    help: "Output buffer limits per client class: class, hard limit, soft limit, seconds. A client is disconnected as soon as it exceeds the hard limit, or after exceeding the soft limit for that many seconds. 0: no limit. Classes not listed are unchanged.",
   },
   {
     name: "maxmemory-clients",
@@ -414,7 +414,7 @@ export const redisOptions = [
     default: "",
     when: "runtime",
     scope: "cluster",
-    help: "Which changes of keys each node publishes to its subscribers, in Redis' letters: K on a channel for each key, E on a channel for each event; of the classes g$lshzxetd (A is all of these), n and m. Empty: none. Where it is on, every change of a key costs time.",
+    help: "Keyspace notifications that each node publishes to its subscribers, in Redis' flags: K for keyspace channels, E for keyevent channels, and the event classes g$lshzxetd (A for all of these), n and m. Empty: none. Notifications add a cost to every write.",
   },
   {
     name: "tracking-table-max-keys",
@@ -424,7 +424,7 @@ export const redisOptions = [
     max: longMax,
     default: "1000000",
     when: "runtime",
-    help: "Keys that clients with CLIENT TRACKING may hold in their caches, as far as this node remembers; for one more the oldest is taken from them. 0: no limit.",
+    help: "Maximum number of keys that this node tracks for CLIENT TRACKING. Above it, the oldest key is invalidated in the clients' caches. 0: no limit.",
   },
 ] as const satisfies readonly OptionRow[];
 

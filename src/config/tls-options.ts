@@ -15,7 +15,7 @@ export const tlsOptions = [
     max: 65535,
     default: "0",
     when: "start",
-    help: "TCP port on which every connection is encrypted, beside port, or alone with port 0. Needs tls-cert-file and tls-key-file. 0: none.",
+    help: "TCP port for TLS connections, in addition to port, or the only port with port 0. Needs tls-cert-file and tls-key-file. 0: none.",
   },
   {
     name: "cluster-announce-tls-port",
@@ -25,7 +25,7 @@ export const tlsOptions = [
     max: 65535,
     default: "0",
     when: "start",
-    help: "Port under which clients reach this node by TLS, when another than tls-port. 0: tls-port.",
+    help: "TLS port at which clients reach this node, if different from tls-port. 0: tls-port.",
   },
   {
     name: "tls-cert-file",
@@ -33,7 +33,7 @@ export const tlsOptions = [
     type: "path",
     default: "",
     when: "runtime",
-    help: "Certificate of this node as PEM, followed by those between it and its authority. When the file is replaced new connections get the new one.",
+    help: "This node's certificate in PEM format, followed by any intermediate certificates. When the file is replaced, new connections use the new certificate.",
   },
   {
     name: "tls-key-file",
@@ -41,7 +41,7 @@ export const tlsOptions = [
     type: "path",
     default: "",
     when: "runtime",
-    help: "Key of that certificate, as PEM. Nobody else may read it.",
+    help: "Private key for tls-cert-file, in PEM format. Keep it readable only by the node's user.",
   },
   {
     name: "tls-key-file-pass",
@@ -51,7 +51,7 @@ export const tlsOptions = [
     when: "runtime",
     hidden: true,
     secret: true,
-    help: "Password of the key, if it is encrypted.",
+    help: "Password of tls-key-file, if it is encrypted.",
   },
   {
     name: "tls-ca-cert-file",
@@ -59,7 +59,7 @@ export const tlsOptions = [
     type: "path",
     default: "",
     when: "runtime",
-    help: "Certificates of the authorities, as PEM, whose certificates count when others show theirs. Name your own: whoever has a certificate of one of them is let in.",
+    help: "CA certificates, in PEM format, used to verify clients and other nodes. Use your own CA: any certificate signed by one of these CAs is accepted.",
   },
   {
     name: "tls-ca-cert-dir",
@@ -67,7 +67,7 @@ export const tlsOptions = [
     type: "path",
     default: "",
     when: "runtime",
-    help: "Directory whose files hold such certificates, all of which count.",
+    help: "Directory of CA certificates, all of which are trusted.",
   },
   {
     name: "tls-auth-clients",
@@ -76,7 +76,7 @@ export const tlsOptions = [
     values: ["no", "yes", "optional"],
     default: "yes",
     when: "runtime",
-    help: "Whether clients at tls-port have to show a certificate. yes: one of those authorities, or they are not let in. optional: they may come without, but not with a wrong one. no: nobody is asked; passwords alone keep strangers out.",
+    help: "Whether clients on tls-port must present a certificate. yes: a certificate signed by a trusted CA is required. optional: a certificate is not required, but an invalid one is rejected. no: none is requested, so only passwords restrict access.",
   },
   {
     name: "tls-auth-clients-user",
@@ -85,7 +85,7 @@ export const tlsOptions = [
     values: ["off", "CN", "URI"],
     default: "off",
     when: "runtime",
-    help: "Logs a client in as the user of ACL whom its certificate names: by its common name, or by one of the URIs among its other names. Whom it names nobody by comes as `default`.",
+    help: "Authenticates a client as the ACL user named in its certificate, by the common name or by a URI among the subject alternative names. A client whose certificate matches no user connects as `default`.",
   },
   {
     name: "tls-protocols",
@@ -94,7 +94,7 @@ export const tlsOptions = [
     check: checkProtocols,
     default: "",
     when: "runtime",
-    help: "Versions that may be spoken, separated by spaces: TLSv1 TLSv1.1 TLSv1.2 TLSv1.3, of which those between the oldest and the newest named count too. Empty: the last two.",
+    help: "Allowed TLS versions, separated by spaces: TLSv1 TLSv1.1 TLSv1.2 TLSv1.3. Versions between the oldest and the newest listed are also allowed. Empty: TLSv1.2 and TLSv1.3.",
   },
   {
     name: "tls-ciphers",
@@ -102,7 +102,7 @@ export const tlsOptions = [
     type: "string",
     default: "",
     when: "runtime",
-    help: "Ciphers for versions up to TLSv1.2, as OpenSSL writes lists of them. Empty: those that are sound.",
+    help: "Ciphers for TLSv1.2 and older, in OpenSSL's cipher list format. Empty: secure defaults.",
   },
   {
     name: "tls-prefer-server-ciphers",
@@ -110,7 +110,7 @@ export const tlsOptions = [
     type: "boolean",
     default: "no",
     when: "runtime",
-    help: "Of the ciphers that both sides know, takes the first of tls-ciphers rather than the client's.",
+    help: "Chooses the cipher by the order of tls-ciphers instead of the client's preference.",
   },
   {
     name: "tls-session-caching",
@@ -118,7 +118,7 @@ export const tlsOptions = [
     type: "boolean",
     default: "yes",
     when: "runtime",
-    help: "Lets a client that comes again go on with the keys it has, which saves both sides most of the handshake. It keeps them itself: they take no memory here.",
+    help: "Lets a reconnecting client resume its TLS session, which skips most of the handshake. Clients store the sessions, so they use no memory on the node.",
   },
   {
     name: "tls-session-cache-timeout",
@@ -129,7 +129,7 @@ export const tlsOptions = [
     unit: "s",
     default: "300",
     when: "runtime",
-    help: "How long such keys are good.",
+    help: "How long a TLS session can be resumed.",
   },
   {
     name: "tls-cluster",
@@ -140,7 +140,7 @@ export const tlsOptions = [
     when: "runtime",
     raft: "shared",
     aliases: ["tls-enabled"],
-    help: "Whether links between nodes are encrypted. yes: both sides show a certificate of an authority that counts, for the host at which the other reaches them, or there is no link. optional: encrypted where the other side can, which is for clusters on their way to yes or back. Where it is not no, port takes encrypted connections too.",
+    help: "Whether connections between nodes use TLS. yes: both nodes must present a certificate from a trusted CA that is valid for their host. optional: TLS is used if the other node supports it; use this while switching a cluster to or from yes. With yes or optional, port also accepts TLS connections.",
   },
   {
     name: "tls-replication",
@@ -148,7 +148,7 @@ export const tlsOptions = [
     type: "boolean",
     default: "no",
     when: "runtime",
-    help: "yes is the same as tls-cluster yes, for the data go over those links; so whoever comes from Redis need not change a line.",
+    help: "yes is the same as tls-cluster yes, because replication uses the connections between nodes. Accepted for compatibility with Redis.",
   },
   {
     name: "tls-client-cert-file",
@@ -156,7 +156,7 @@ export const tlsOptions = [
     type: "path",
     default: "",
     when: "runtime",
-    help: "Certificate that this node shows to nodes that it connects to, when that is another than tls-cert-file.",
+    help: "Certificate that this node presents when it connects to other nodes, if different from tls-cert-file.",
   },
   {
     name: "tls-client-key-file",
@@ -164,7 +164,7 @@ export const tlsOptions = [
     type: "path",
     default: "",
     when: "runtime",
-    help: "Key of that certificate.",
+    help: "Private key for tls-client-cert-file.",
   },
   {
     name: "tls-client-key-file-pass",
@@ -174,7 +174,7 @@ export const tlsOptions = [
     when: "runtime",
     hidden: true,
     secret: true,
-    help: "Password of that key, if it is encrypted.",
+    help: "Password of tls-client-key-file, if it is encrypted.",
   },
 ] as const satisfies readonly OptionRow[];
 

@@ -101,7 +101,7 @@ export class UserLines {
     if (users.length > 0) {
       const [{ place }] = users as [DeclaredUser];
       this.problems.push(
-        `${place}: users are either here or in the aclfile, not in both: Redis refuses that too`,
+        `${place}: define users either in this file or in the aclfile, not in both (as in Redis)`,
       );
     }
     return { users: this.#readFile(file, files, dir), renamed: this.#renamed };
@@ -118,7 +118,7 @@ export class UserLines {
       return this.#usersIn(found, files.read(found));
     } catch (cause) {
       this.problems.push(
-        `${place}: cannot read the aclfile '${found}', so nobody knows who may do what: ${messageOf(cause)}`,
+        `${place}: cannot read the aclfile '${found}', so its users and permissions are unknown: ${messageOf(cause)}`,
       );
       return [];
     }
@@ -134,7 +134,7 @@ export class UserLines {
         const place = `${path}, line ${index + 1}`;
         if (word === "") return [];
         if (word === "user" && name !== "") return [{ place, name, rules }];
-        this.problems.push(`${place}: a line begins with 'user' and a name`);
+        this.problems.push(`${place}: each line must begin with 'user' and a name`);
         return [];
       });
   }

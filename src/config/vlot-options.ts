@@ -15,7 +15,7 @@ export const vlotOptions = [
     max: 65535,
     default: "0",
     when: "start",
-    help: "TCP port for operators, on the addresses of bind: a console for browsers, /metrics for Prometheus, /livez, /readyz and /leader for load balancers and orchestrators. While protected-mode keeps other machines out, it does so here too. With port 0 and a tls-port it speaks HTTPS. 0: none.",
+    help: "HTTP port on the bind addresses: the web console, /metrics for Prometheus, and /livez, /readyz and /leader for load balancers and orchestrators. protected-mode also applies to this port. With port 0 and a tls-port, it uses HTTPS. 0: none.",
   },
   {
     name: "init",
@@ -23,7 +23,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "no",
     when: "start",
-    help: "Makes this node the first of a new cluster, unless its directory already belongs to one. Give it to one node only.",
+    help: "Bootstraps a new cluster with this node, unless its directory already belongs to a cluster. Set it on one node only.",
   },
   {
     name: "join",
@@ -31,7 +31,7 @@ export const vlotOptions = [
     type: "addresses",
     default: "",
     when: "start",
-    help: "Nodes to join, as host:port separated by commas; the port may be left out when it is 6379, or with processes the port of this node. Once the directory belongs to a cluster it only serves to find the other nodes when all have moved, so the same line does for every restart.",
+    help: "Nodes to join, as comma-separated host:port. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
   },
   {
     name: "bootstrap-expect",
@@ -41,7 +41,7 @@ export const vlotOptions = [
     max: 63,
     default: "0",
     when: "start",
-    help: "With join: when this many empty nodes see each other, one of them founds the cluster and the others join it. It must be a majority of the addresses in join. Start all nodes with the same line, in any order. 0: join an existing cluster only.",
+    help: "With join: when this many empty nodes can reach each other, one bootstraps the cluster and the rest join it. Must be a majority of the addresses in join. Start all nodes with the same options, in any order. 0: only join an existing cluster.",
   },
   {
     name: "processes",
@@ -51,7 +51,7 @@ export const vlotOptions = [
     max: 64,
     default: "1",
     when: "start",
-    help: "Nodes to run on this machine, each a process with a core to itself, at port and the ports after it. With the nodes at the same place on the other machines each belongs to a shard of its own, and the shards share the data. Give all machines the same number. Limits such as maxmemory are those of each.",
+    help: "Number of nodes to run on this machine, one process per core, on consecutive ports starting at port. The nth process of every machine forms the nth shard, and the keys are divided among the shards. Use the same number on all machines. Limits such as maxmemory apply per process.",
   },
   {
     name: "new-beside-data",
@@ -59,7 +59,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "no",
     when: "init",
-    help: "Where dir has no data, but is a folder inside a data directory or has one in its folders, it was mostly mistyped: no cluster is founded, joined, restored or imported there. yes: it is meant so.",
+    help: "An empty dir that is inside a data directory, or that contains one, is usually a typo, so vlot refuses to bootstrap, join, restore or import there. yes allows it.",
   },
   {
     name: "repair",
@@ -67,7 +67,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "yes",
     when: "start",
-    help: "A node that finds its files damaged has itself replaced by a new one at the same address, which gets all data from the leader; the damaged files are kept aside. no: it stops with status 4 and says what is damaged.",
+    help: "A node that finds its files corrupt rejoins as a new node at the same address and copies all data from the leader; the corrupt files are kept. no: the node reports the corruption and exits with status 4.",
   },
   {
     name: "cluster-name",
@@ -75,7 +75,7 @@ export const vlotOptions = [
     type: "string",
     default: "",
     when: "start",
-    help: "A cluster takes in, and is founded by, only nodes with its name, which keeps two clusters on one network from mixing.",
+    help: "Only nodes with the same cluster-name can bootstrap or join a cluster together. This keeps two clusters on one network apart.",
   },
   {
     name: "cluster-announce-ip",
@@ -83,7 +83,7 @@ export const vlotOptions = [
     type: "string",
     default: "",
     when: "init",
-    help: "Host under which this node is reached, when it is behind NAT or in a container. addr goes before it; a restart with another value moves a member in the same way.",
+    help: "Host at which this node is reached, when it is behind NAT or in a container. addr overrides it. As with addr, a restart with a new value changes the member's address.",
   },
   {
     name: "cluster-announce-hostname",
@@ -92,7 +92,7 @@ export const vlotOptions = [
     check: checkHostname,
     default: "",
     when: "init",
-    help: "The same as a host name; goes before cluster-announce-ip.",
+    help: "Like cluster-announce-ip, but a host name. Overrides cluster-announce-ip.",
   },
   {
     name: "cluster-announce-port",
@@ -102,7 +102,7 @@ export const vlotOptions = [
     max: 65535,
     default: "0",
     when: "init",
-    help: "Port under which this node is reached, when another than port. 0: port.",
+    help: "Port at which this node is reached, if different from port. 0: port.",
   },
   {
     name: "cluster-announce-client-ipv4",
@@ -121,7 +121,7 @@ export const vlotOptions = [
       text === "" || (isIpv6(text) && !text.includes("%")) ? null : "Invalid IPv6 address",
     default: "",
     when: "runtime",
-    help: "The same for clients that are connected by IPv6.",
+    help: "Like cluster-announce-client-ipv4, for clients that are connected by IPv6.",
   },
   {
     name: "cluster-announce-client-port",
@@ -141,7 +141,7 @@ export const vlotOptions = [
     max: 65535,
     default: "0",
     when: "runtime",
-    help: "The same for clients that use TLS. 0: cluster-announce-tls-port, or else tls-port.",
+    help: "Like cluster-announce-client-port, for clients that use TLS. 0: cluster-announce-tls-port, or else tls-port.",
   },
   {
     name: "cluster-enabled",
@@ -149,7 +149,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "yes",
     when: "start",
-    help: "Whether clients see a node of Redis Cluster. no: they see a Redis by itself, which is the only one that some of them use more than database 0 of; a follower then answers READONLY where it would answer MOVED. The nodes are a cluster either way. Give all the same.",
+    help: "Whether the node presents itself to clients as a Redis Cluster node. no: it presents itself as a standalone Redis, which some clients require for databases other than 0, and a follower answers READONLY instead of MOVED. Replication is not affected. Use the same value on all nodes.",
   },
   {
     name: "cluster-preferred-endpoint-type",
@@ -158,7 +158,7 @@ export const vlotOptions = [
     values: ["ip", "hostname", "unknown-endpoint"],
     default: "ip",
     when: "runtime",
-    help: "What cluster clients are told of where a node is. ip and hostname are the same here: the one address under which the other nodes reach it. unknown-endpoint: its port only, so that they go on with the host that they know, as through a tunnel with a port for each node; ioredis and node-redis cannot do that.",
+    help: "How node addresses are reported to cluster clients. ip and hostname both report the address that other nodes use. unknown-endpoint reports only the port, so clients reuse the host that they connected to, for example through a tunnel with one port per node; ioredis and node-redis do not support this.",
   },
   {
     name: "leader-wait-timeout",
@@ -169,7 +169,7 @@ export const vlotOptions = [
     unit: "ms",
     default: "3000",
     when: "runtime",
-    help: "How long commands are held while no leader is known, before they fail with CLUSTERDOWN. Covers an election, which most clients do not retry by themselves; 0 fails at once.",
+    help: "How long commands wait while no leader is known, before they fail with CLUSTERDOWN. This hides elections from clients, most of which do not retry. 0 fails immediately.",
   },
   {
     name: "leave-on-shutdown",
@@ -177,7 +177,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "no",
     when: "runtime",
-    help: "A node that is stopped first leaves its cluster, unless fewer voters than bootstrap-expect would be left. Its files are archived as those of any removed node, and at its next start it joins as a new one. For nodes that an orchestrator adds and takes away.",
+    help: "On shutdown, the node first leaves its cluster, unless fewer than bootstrap-expect voters would remain. Its files are archived like those of any removed node, and at its next start it joins as a new node. For nodes that an orchestrator adds and removes.",
   },
   {
     name: "shutdown-drain-timeout",
@@ -188,7 +188,7 @@ export const vlotOptions = [
     unit: "ms",
     default: "5000",
     when: "runtime",
-    help: "How long a node that stops keeps answering MOVED after it has handed over leadership, so that clients move without an error. It ends sooner when all have left.",
+    help: "How long a stopping node keeps answering MOVED after it has transferred leadership, so that clients switch without errors. The node exits sooner if all clients have disconnected.",
   },
   {
     name: "max-uncommitted-size",
@@ -198,7 +198,7 @@ export const vlotOptions = [
     max: intMax,
     default: "256mb",
     when: "runtime",
-    help: "Bytes of writes that may wait for a majority; past it new ones are refused before they reach the log. Bounds the memory of a leader whose followers are away.",
+    help: "Maximum bytes of uncommitted writes; above it, new writes are refused before they reach the log. Limits the leader's memory use while followers are unreachable.",
   },
   {
     name: "follower-mode",
@@ -207,7 +207,7 @@ export const vlotOptions = [
     values: ["redirect", "proxy", "auto", "standalone"],
     default: "redirect",
     when: "runtime",
-    help: "What a follower does with commands. redirect: it answers MOVED, by which cluster clients find the leader. proxy: it passes them on to the leader, so that plain clients can talk to any node; with several shards leaders do so as well, with commands whose keys another shard has. auto: it redirects connections on which a cluster client has shown itself (CLUSTER, READONLY, READWRITE or ASKING was sent) and passes on what others send. standalone: as proxy, and the node presents itself as one standalone Redis master; recommended for applications.",
+    help: "How a follower handles commands. redirect: it answers MOVED, which cluster clients follow to the leader. proxy: it forwards commands to the leader, so non-cluster clients can use any node; in a sharded cluster, leaders also forward commands for other shards. auto: redirect for connections that have sent CLUSTER, READONLY, READWRITE or ASKING, and proxy for all other connections. standalone: like proxy, and the node presents itself as a standalone Redis master; recommended for applications.",
   },
   {
     name: "follower-read-max-age",
@@ -218,7 +218,7 @@ export const vlotOptions = [
     unit: "ms",
     default: "10000",
     when: "runtime",
-    help: "How old the data of a follower may be when it answers the reads of a client that has sent READONLY; with older ones it treats them like all commands. As a rule the age is that of the leader's last message (request-timeout). 0: it never answers them itself.",
+    help: "Maximum staleness of the data from which a follower answers reads of a READONLY client. If its data is older, the follower handles the read according to follower-mode. Staleness is normally the time since the leader's last message (see request-timeout). 0 disables follower reads.",
   },
   {
     name: "log-segment-size",
@@ -228,7 +228,7 @@ export const vlotOptions = [
     max: 1024 * 1024 * 1024,
     default: "64mb",
     when: "start",
-    help: "Size of the files that the log consists of. They are filled with zeros ahead of time and removed as a whole: larger means fewer of them and more disk held for longer. At most half of log-max-file-size counts.",
+    help: "Size of each log segment file. Segments are preallocated with zeros and deleted whole, so larger segments mean fewer files but hold disk space longer. Capped at half of log-max-file-size.",
   },
   {
     name: "script-max-steps",
@@ -239,7 +239,7 @@ export const vlotOptions = [
     default: "5000000000",
     when: "runtime",
     scope: "cluster",
-    help: "Work that one script or function may do before it is stopped with an error, in steps: one Lua instruction, or the same amount of work in a command, about 5 to 10 ns. A tenth of it, at most 2,000 million, may pass without a call of a command. A script that was stopped is refused for a minute. All nodes answer nobody while a script runs: the default allows half a minute to a minute. Outside scripts, a write that is known to need more than four times this limit, or four times the default if that is larger, is refused.",
+    help: "Maximum work of one script or function before it is stopped with an error. A step is one Lua instruction or the equivalent work in a command, about 5 to 10 ns. A script may run a tenth of the limit, at most 2,000 million steps, without calling a command. A stopped script is refused for a minute. A running script blocks all nodes; the default allows 30 to 60 seconds. Outside scripts, a write that is known to need more than four times this limit, or four times the default if that is larger, is refused.",
   },
   {
     name: "slowlog-log-waiting-longer-than",
@@ -249,7 +249,7 @@ export const vlotOptions = [
     max: intMax,
     default: "100000",
     when: "runtime",
-    help: "Microseconds of waiting until a majority has stored it past which a write is kept for SLOWLOG, with what it waited for: disks, the network or processors. Of those that wait together the first is kept, and one a second. -1 keeps none.",
+    help: "Commit wait in microseconds above which a write is recorded in SLOWLOG, with the cause: disk, network or CPU. Of writes that wait together only the first is recorded, and at most one per second. -1 records none.",
   },
 ] as const satisfies readonly OptionRow[];
 

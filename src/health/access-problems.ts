@@ -20,12 +20,12 @@ export function accessProblem(nodes: readonly NodeView[]): Finding | null {
   if (problem.startsWith("no TLS"))
     return unknown(
       first,
-      "Check that this is its TLS port, that --cacert names the authority of its certificate, and that the certificate is for this host.",
+      "Check that this is the node's TLS port, that --cacert is the CA that signed its certificate, and that the certificate is valid for this host.",
     );
   if (/connection closed|ECONNRESET|Protocol error/i.test(problem))
     return unknown(
       first,
-      "It accepts connections and closes them. If it expects TLS, add --tls with --cacert, and --cert and --key for a client certificate.",
+      "The node accepts connections and then closes them. If it expects TLS, add --tls with --cacert, and --cert and --key for a client certificate.",
     );
   if (nodes.length > 1) return null;
   return {
@@ -40,7 +40,7 @@ export function accessProblem(nodes: readonly NodeView[]): Finding | null {
 function unknown({ address, problem }: NodeView, advice: string): Finding {
   return {
     severity: "risk",
-    text: `The state of the cluster is not known, as ${address} could not be asked: ${problem}`,
+    text: `The state of the cluster is unknown, because ${address} could not be queried: ${problem}`,
     advice,
     command: "",
   };

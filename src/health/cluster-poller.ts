@@ -152,7 +152,7 @@ function ofMember(answer: NodeAnswer, members: readonly NamedMember[]): NodeAnsw
   if (answer.problem !== null || there.length === 0 || there.some((member) => member.id === id))
     return answer;
   const who = id > 0 ? `node ${id}` : "a node without a cluster";
-  const problem = `${who} is at this address, and not node ${there[0]?.id}`;
+  const problem = `${who} is at this address instead of node ${there[0]?.id}`;
   return { ...answer, problem, isRefusal: false, info: new InfoSections(""), settings: null };
 }
 
@@ -172,5 +172,5 @@ function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string 
   // Before a login a node takes no command with as many arguments as the question.
   if (reply.kind === "error")
     return reply.text.includes("unauthenticated") ? "NOAUTH Authentication required." : reply.text;
-  return info.get("raft_state") === "" ? "it is no vlot node" : null;
+  return info.get("raft_state") === "" ? "not a vlot node" : null;
 }

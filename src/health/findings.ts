@@ -51,7 +51,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
       {
         severity: "down",
         text: "This node belongs to no cluster yet.",
-        advice: "Found one, or join one.",
+        advice: "Bootstrap a new cluster, or join an existing one.",
         command: `redis-cli ${nodes[0] === undefined ? "" : cliAddress(nodes[0])} RAFT.CLUSTER INIT`,
       },
     ];
@@ -61,8 +61,8 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   return [
     {
       severity: "down",
-      text: `There is no majority: ${members.length - away.length} of ${members.length} nodes answer, and it takes ${majority}. Reads and writes fail.`,
-      advice: `Start ${away.map(({ address }) => address).join(", ")}, or mend the network to there. Nothing is lost.${busyNote(away)}`,
+      text: `There is no majority: ${members.length - away.length} of ${members.length} nodes answer, and ${majority} are needed. Reads and writes fail.`,
+      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost.${busyNote(away)}`,
       command: "systemctl start vlot",
     },
   ];
@@ -77,7 +77,7 @@ function busyNote(away: readonly NodeView[]): string {
 
 /** A majority runs, and has not elected a leader yet. */
 function electionPending(members: readonly NodeView[]): Finding {
-  const text = "There is no leader, though a majority of the nodes answers: reads and writes wait.";
+  const text = "There is no leader, although a majority of the nodes answers: reads and writes wait.";
   const slowDisks = members.flatMap(({ address, slowSyncs }) =>
     slowSyncs === null ? [] : [`${slowSyncs.tookMs} ms on ${address}`],
   );
@@ -86,7 +86,7 @@ function electionPending(members: readonly NodeView[]): Finding {
       severity: "down",
       text,
       advice:
-        "An election takes about a second. If this stays, the nodes cannot reach each other: look at their logs, and at the network between them.",
+        "An election takes about a second. If this persists, the nodes cannot reach each other: check their logs and the network between them.",
       command: "",
     };
   return {
@@ -107,8 +107,8 @@ function nodesRefusing(nodes: readonly NodeView[]): readonly Finding[] {
       return [
         {
           severity: "hint",
-          text: `${address} runs, but does not say how it is: ${problem}`,
-          advice: "The same users and passwords on all nodes let one login see them all.",
+          text: `${address} is running, but does not report its state: ${problem}`,
+          advice: "Use the same users and passwords on all nodes, so that one login can query them all.",
           command: "",
         },
       ];
@@ -123,7 +123,8 @@ function mixedVersions(nodes: readonly NodeView[]): readonly Finding[] {
     {
       severity: "hint",
       text: `The nodes run different versions: ${[...versions].sort().join(", ")}.`,
-      advice: "That is how upgrades go, one node after the other. Finish it: new features wait for the last.",
+      advice:
+        "This is normal during a rolling upgrade. Finish the upgrade: new features are enabled only when all nodes have them.",
       command: "vlot status",
     },
   ];
@@ -142,13 +143,13 @@ function clocksApart(nodes: readonly NodeView[]): readonly Finding[] {
     const length = durationText(Math.abs(off) / 1000);
     const effect =
       role === "leader"
-        ? "Keys with a deadline go by it, and certificates are judged by it."
-        : "When it leads, keys with a deadline go by it; certificates are judged by it now.";
+        ? "This affects key expiry and certificate validation."
+        : "This affects certificate validation, and key expiry if the node becomes leader.";
     return [
       {
         severity: "risk",
-        text: `The clock of ${address} is ${length} ${off > 0 ? "ahead of" : "behind"} the others. ${effect}`,
-        advice: "Set it by the network, and keep it so.",
+        text: `The clock of ${address} is ${length} ${off > 0 ? "ahead of" : "behind"} the other nodes. ${effect}`,
+        advice: "Synchronize the clock with NTP.",
         command: "timedatectl set-ntp true",
       },
     ];
@@ -161,15 +162,15 @@ const lagMax = 20_000;
 function followersBehind(nodes: readonly NodeView[]): readonly Finding[] {
   const isNeeded = lacksMajority(nodes, (node) => !node.isAway && !isBehind(node));
   return nodes.filter(isBehind).map(({ address, lag, syncMs }) => {
-    const disk = syncMs === null ? "" : ` A sync of its disk takes ${syncMs.toFixed(1)} ms.`;
+    const disk = syncMs === null ? "" : ` Its disk sync takes ${syncMs.toFixed(1)} ms.`;
     return {
       severity: isNeeded ? "down" : "risk",
       text: isNeeded
-        ? `Writes wait for ${address}, which is too slow: it lacks ${lag} entries of the log, and there is no majority without it.${disk}`
-        : `${address} is too slow: it lacks ${lag} entries of the log. While another node is away, writes wait for it.${disk}`,
+        ? `Writes wait for ${address}, which is too slow: it is ${lag} log entries behind, and there is no majority without it.${disk}`
+        : `${address} is too slow: it is ${lag} log entries behind. If another node goes down, writes will wait for this one.${disk}`,
       advice: isNeeded
-        ? "Bring back the nodes that are away. Then look at its disk, its processor and the network to it."
-        : "Look at its disk, its processor and the network to it. A new node catches up in seconds.",
+        ? "Restart the nodes that are down. Then check the slow node's disk, CPU and network."
+        : "Check the node's disk, CPU and network. A new node catches up in seconds.",
       command: "iostat -x 1",
     };
   });
@@ -189,8 +190,8 @@ function majorityFull(nodes: readonly NodeView[]): readonly Finding[] {
   return [
     {
       severity: "down",
-      text: `Writes fail: there is no majority of nodes with space, as ${places} ${full.length === 1 ? "has" : "have"} a full disk.`,
-      advice: "Free space there, and writes go on by themselves.",
+      text: `Writes fail: fewer than a majority of the nodes have free space, because ${places} ${full.length === 1 ? "has" : "have"} a full disk.`,
+      advice: "Free disk space on those nodes; writes resume automatically.",
       command: "df -h",
     },
   ];
@@ -230,8 +231,8 @@ function differentOptions(answers: readonly NodeAnswer[]): readonly Finding[] {
     return [
       {
         severity: "hint",
-        text: `${name} is ${common === "" ? '""' : common} on most nodes, but ${places.join(" and ")}: the cluster behaves otherwise when another node leads.`,
-        advice: "Set it to the same everywhere, in the files that the nodes start with too.",
+        text: `${name} is ${common === "" ? '""' : common} on most nodes, but ${places.join(" and ")}: the cluster's behaviour depends on which node is the leader.`,
+        advice: "Set the same value on all nodes, and in their configuration files.",
         command: `redis-cli ${cliAddress({ address: odd[0]?.[1][0] ?? "" })} CONFIG SET ${name} ${common}`,
       },
     ];

@@ -44,7 +44,7 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
       severity: "risk",
       text: `${address} has halted: it crashed twice while applying ${halt?.text}.`,
       advice:
-        "Another node has applied that command, and this one takes that node's state by itself. Its log says why it crashed: it may have too little memory.",
+        "Another node has applied that command, and the halted node will copy its state automatically. See the halted node's log for the cause of the crash: it may have too little memory.",
       command: "",
     }));
   const there = halted.filter(({ halt }) => halt?.index === toSkip.index).map(({ address }) => address);

@@ -22,7 +22,7 @@ export function headlineOf(
   const leads =
     shardCount > 1
       ? `${leaders.length} of ${shardCount} shards have a leader`
-      : `${leaders[0]?.address ?? "Nobody"} leads`;
+      : `${leaders[0]?.address ?? "No node"} is the leader`;
   const detail = `${leads}, ${answering} of ${nodes.length} ${nodes.length === 1 ? "node answers" : "nodes answer"}.`;
   const risks = findings.filter(({ severity }) => severity === "risk").length;
   if (findings.some(({ severity }) => severity === "down"))
@@ -32,6 +32,6 @@ export function headlineOf(
       detail,
     };
   if (risks === 0) return { state: "well", text: "Writes work", detail };
-  const threats = risks === 1 ? "one thing threatens them" : `${risks} things threaten them`;
+  const threats = risks === 1 ? "1 risk needs attention" : `${risks} risks need attention`;
   return { state: "risk", text: `Writes work, but ${threats}`, detail };
 }

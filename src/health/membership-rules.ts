@@ -14,15 +14,18 @@ export function nodesAway(
   if (leader === undefined) return [];
   const voters = nodes.filter(({ isVoter }) => isVoter);
   const spare = voters.filter(({ isAway }) => !isAway).length - (Math.floor(voters.length / 2) + 1);
-  const outlook = spare > 0 ? "The cluster can do without it." : "One more such node, and writes fail.";
+  const outlook =
+    spare > 0 ? "The cluster can tolerate one more failure." : "If one more node fails, writes fail.";
   return nodes
     .filter(({ isAway }) => isAway)
     .map((node) => ({
       severity: "risk",
       text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
       advice:
-        `Start it again; it catches up by itself. If its disk is lost, let a new node take its place.${busyNote(node)}` +
-        (node.id === null ? "" : " If it is gone for good, remove it, or it counts against the majority:"),
+        `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyNote(node)}` +
+        (node.id === null
+          ? ""
+          : " If the node is permanently gone, remove it, because it still counts as a member:"),
       command: node.id === null ? "" : `redis-cli ${cliAddress(leader)} RAFT.NODE REMOVE ${node.id}`,
     }));
 }
@@ -38,7 +41,7 @@ export function evenVoters(nodes: readonly NodeView[]): readonly Finding[] {
       text:
         count === 2
           ? "There are two voters: if either fails, reads and writes stop."
-          : `There are ${count} voters, which survive no more failures than ${count - 1}.`,
+          : `There are ${count} voters, which tolerate no more failures than ${count - 1} voters.`,
       advice: `Add a node by starting it with --join ${nodes[0]?.address}${count === 2 ? "" : ", or remove one"}.`,
       command: "",
     },
@@ -62,9 +65,9 @@ export function selfRedirects(answers: readonly NodeAnswer[]): readonly Finding[
     return [
       {
         severity: "down",
-        text: `${formatAddress(address)} redirects clients to ${leader}, which is an address of its own: they never reach the leader.`,
+        text: `${formatAddress(address)} redirects clients to ${leader}, which is its own address, so clients never reach the leader.`,
         advice:
-          "Give each node an address that only it has, with addr or the cluster-announce options. Behind one load balancer, use follower-mode standalone.",
+          "Give each node a unique address, with addr or the cluster-announce options. Behind one load balancer, use follower-mode standalone.",
         command: "",
       },
     ];

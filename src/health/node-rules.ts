@@ -69,8 +69,8 @@ function diskFull({ node }: Subject): Finding | null {
   const leads = node.role === "leader";
   return {
     severity: leads ? "down" : "risk",
-    text: `The disk of ${node.address} is full, so its log takes no commands. ${leads ? "It leads: writes fail." : "While a majority has space, writes go on."}`,
-    advice: "Free space there, and it goes on by itself.",
+    text: `The disk of ${node.address} is full, so the node cannot append to its log. ${leads ? "It is the leader, so writes fail." : "Writes continue while a majority has free space."}`,
+    advice: "Free disk space on that node; it resumes automatically.",
     command: "df -h",
   };
 }
@@ -84,7 +84,7 @@ function diskNearlyFull({ node }: Subject): Finding | null {
   if (diskFreeBytes >= freeShareMin * diskTotalBytes) return null;
   return {
     severity: "risk",
-    text: `The disk of ${address} has ${bytesText(diskFreeBytes)} left of ${bytesText(diskTotalBytes)}. Without space its log takes no commands.`,
+    text: `The disk of ${address} has ${bytesText(diskFreeBytes)} left of ${bytesText(diskTotalBytes)}. When it is full, the node cannot append to its log.`,
     advice: "Free space, or move the data to a larger disk.",
     command: "df -h",
   };
@@ -103,8 +103,8 @@ function slowSyncs({ node }: Subject): Finding | null {
   if (syncMs === null || syncMs <= syncMsMax) return null;
   return {
     severity: "risk",
-    text: `The disk of ${address} takes ${syncMs.toFixed(0)} ms for a sync of the log. Each write waits for those of a majority.`,
-    advice: "Let nothing else write there, or take a faster disk.",
+    text: `The disk of ${address} takes ${syncMs.toFixed(0)} ms to sync the log. Each write waits for a sync on a majority of the nodes.`,
+    advice: "Stop other writers on that disk, or use a faster disk.",
     command: "iostat -x 1",
   };
 }
@@ -115,8 +115,8 @@ function memoryNearlyFull({ node, text }: Subject): Finding | null {
   const policy = text("maxmemory_policy");
   return {
     severity: policy === "noeviction" ? "risk" : "hint",
-    text: `${address} uses ${bytesText(memoryBytes)} of the ${bytesText(memoryMaxBytes)} that maxmemory allows. Past it ${policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`}.`,
-    advice: "Raise it, if the machines have more, or delete what is not needed.",
+    text: `${address} uses ${bytesText(memoryBytes)} of the ${bytesText(memoryMaxBytes)} that maxmemory allows. Above that limit, ${policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`}.`,
+    advice: "Raise maxmemory if the machines have spare memory, or delete unneeded keys.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET maxmemory ${bytesText(memoryMaxBytes * 2)
       .replace(" ", "")
       .toLowerCase()}`,
@@ -133,21 +133,21 @@ function clientsNearlyFull({ node, number }: Subject): Finding | null {
   if (clients >= most) return turnsClientsAway(node);
   return {
     severity: "risk",
-    text: `${address} has ${clients} clients, and may have ${most}. Past that it turns new ones away.`,
+    text: `${address} has ${clients} clients, and the limit is ${most}. At the limit, new connections are refused.`,
     advice: clientsAdvice,
     command: `redis-cli ${cliAddress(node)} CLIENT LIST`,
   };
 }
 
 const clientsAdvice =
-  "Mostly an application opens connections and does not close them: stop that, or restart it. Who is connected already can raise maxclients.";
+  "Usually an application is leaking connections: fix or restart it. A client that is already connected can raise maxclients.";
 
 /** Of a node that has no room for more clients, whoever has found that out. */
 export function turnsClientsAway(node: Pick<NodeView, "address" | "role">): Finding {
   const leads = node.role === "leader";
   return {
     severity: leads ? "down" : "risk",
-    text: `${node.address} has as many clients as it may have, and turns away all others.${leads ? " It leads: they cannot write." : ""}`,
+    text: `${node.address} has reached maxclients and refuses new connections.${leads ? " It is the leader, so new clients cannot write." : ""}`,
     advice: clientsAdvice,
     command: "",
   };
@@ -158,8 +158,8 @@ function unlimitedInContainer({ node, number }: Subject): Finding | null {
   if (limitBytes === null || node.memoryMaxBytes !== 0) return null;
   return {
     severity: "hint",
-    text: `${node.address} runs in a container of ${bytesText(limitBytes)}, and nothing limits its data: the system would kill it when they outgrow that.`,
-    advice: "Set maxmemory to about half of it: snapshots and clients need some, too.",
+    text: `${node.address} has a cgroup memory limit of ${bytesText(limitBytes)} (from a container or systemd, for example) but no maxmemory: the kernel will kill the node if it exceeds the limit.`,
+    advice: "Set maxmemory to about half of the limit: snapshots and clients also need memory.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET maxmemory ${Math.floor(limitBytes / 2)}`,
   };
 }
@@ -168,8 +168,8 @@ function snapshotsFail({ node, text }: Subject): Finding | null {
   if (text("rdb_last_bgsave_status") !== "err") return null;
   return {
     severity: "risk",
-    text: `${node.address} could not make its last snapshot, so its log grows.`,
-    advice: "Its log says why; mostly it is space.",
+    text: `${node.address} failed to write its last snapshot, so its Raft log cannot be compacted.`,
+    advice: "See the node's log messages for the cause; usually the disk is full.",
     command: `redis-cli ${cliAddress(node)} BGSAVE`,
   };
 }
@@ -182,8 +182,8 @@ function certificateExpires({ node, number }: Subject): Finding | null {
   const when = seconds <= 0 ? "has expired" : `expires in ${durationText(seconds)}`;
   return {
     severity: seconds <= 0 ? "down" : "risk",
-    text: `The certificate of ${node.address} ${when}. Then neither clients nor nodes take it.`,
-    advice: "Put a new one in its place: the node notices.",
+    text: `The certificate of ${node.address} ${when}. Clients and nodes reject an expired certificate.`,
+    advice: "Replace the certificate file; the node reloads it automatically.",
     command: "",
   };
 }
@@ -213,9 +213,9 @@ function wanderingLeader({ node, text, number, option }: Subject): Finding | nul
   if (count <= leadersAnHourMax) return null;
   return {
     severity: "risk",
-    text: `The cluster has had ${count} leaders within an hour. Each change costs clients a moment without one.`,
+    text: `The cluster has had ${count} leaders within an hour. Each leader change briefly delays clients.`,
     advice:
-      "The nodes lack processor time, or the network loses messages. Their logs say who gave up and why; a longer election-timeout bears more.",
+      "The nodes are short of CPU time, or the network is losing packets. Their logs show why each leader stepped down. A longer election-timeout tolerates longer stalls.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET election-timeout ${2 * Number(option("election-timeout") ?? 1000)}`,
   };
 }
@@ -224,8 +224,8 @@ function openToAll({ node, option }: Subject): Finding | null {
   if (option("requirepass") !== "" || option("protected-mode") !== "no") return null;
   return {
     severity: "hint",
-    text: `${node.address} takes commands from whoever reaches it: it has no password, and protected-mode is off.`,
-    advice: "Set a password on all nodes, and as cluster-password too.",
+    text: `${node.address} accepts commands from anyone who can reach it: it has no password, and protected-mode is off.`,
+    advice: "Set requirepass and cluster-password on all nodes.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET requirepass "$PASSWORD" cluster-password "$PASSWORD"`,
   };
 }
@@ -236,8 +236,8 @@ function fewOpenFiles({ node, number, option }: Subject): Finding | null {
   if (possible === null || !(wanted > possible)) return null;
   return {
     severity: "hint",
-    text: `${node.address} has room for ${possible} clients and not for the ${wanted} of maxclients: it may have ${number("machine_open_files_max")} files open.`,
-    advice: "Raise the limit on open files where the node is started: LimitNOFILE in a unit of systemd.",
+    text: `${node.address} can accept only ${possible} clients, although maxclients is ${wanted}: its open-file limit is ${number("machine_open_files_max")}.`,
+    advice: "Raise the limit on open files where the node is started: LimitNOFILE in a systemd unit.",
     command: `ulimit -n ${wanted + 128}`,
   };
 }
@@ -246,8 +246,8 @@ function hugePages({ node, text }: Subject): Finding | null {
   if (text("machine_huge_pages") !== "always") return null;
   return {
     severity: "hint",
-    text: `${node.address} gets memory in huge pages whether it asks or not: it takes more of it, and now and then longer.`,
-    advice: "Let processes ask for them.",
+    text: `${node.address} runs with transparent huge pages set to always, which increases memory use and causes latency spikes.`,
+    advice: "Set transparent huge pages to madvise.",
     command: "echo madvise > /sys/kernel/mm/transparent_hugepage/enabled",
   };
 }

@@ -19,8 +19,8 @@ export function vacantSlots(shards: readonly Pick<SlotClaim, "slots">[]): readon
   return [
     {
       severity: "down",
-      text: `Nobody owns the slots ${formatSlots(vacant)}: commands with their keys fail.`,
-      advice: "Give them to a shard, by any of its nodes.",
+      text: `No shard owns the slots ${formatSlots(vacant)}: commands with their keys fail.`,
+      advice: "Assign the slots to a shard by running this on any of its nodes.",
       command: `redis-cli CLUSTER ADDSLOTSRANGE ${vacant.map(({ first, last }) => `${first} ${last}`).join(" ")}`,
     },
   ];
@@ -43,7 +43,7 @@ export function contestedSlots(
           severity: "down",
           text: `The shards of ${one.address} and ${other.address} both claim the slots ${formatSlots(both)}: a key can have two values.`,
           advice:
-            "Stop the shard that was founded or restored last, before clients write to it. To bring back a lost shard, restore the backup of all shards as a new cluster.",
+            "Stop the shard that was bootstrapped or restored last, before clients write to it. To bring back a lost shard, restore the backup of all shards as a new cluster.",
           command: "",
         },
       ];
@@ -60,7 +60,7 @@ export function shardWithoutSlots(node: NodeView): Finding {
   return {
     severity: "hint",
     text: `The shard of ${node.address} owns no slots, so it holds no data.`,
-    advice: "Move slots to it, or remove its nodes.",
+    advice: "Migrate slots to the shard, or remove its nodes.",
     command: `redis-cli --cluster rebalance ${node.address} --cluster-use-empty-masters`,
   };
 }
@@ -74,7 +74,7 @@ export function missingShards(nodes: readonly NodeView[], shardCount: number): r
       severity: "risk",
       text: `${node.address} runs with processes ${node.processes}, but its cluster has ${shardCount === 1 ? "only one shard" : `only ${shardCount} shards`}.`,
       advice:
-        "The shards meet within seconds of having leaders. If this stays, the log of the first shard's leader says why; check that all machines have the same processes and passwords.",
+        "Shards connect within seconds of electing their leaders. If this persists, see the log of the first shard's leader, and check that all machines have the same processes and passwords.",
       command: `redis-cli ${cliAddress(node)} CLUSTER SHARDS`,
     },
   ];

@@ -14,7 +14,7 @@ export function writesWaiting(nodes: readonly NodeView[]): readonly Finding[] {
   return [
     {
       severity: "risk",
-      text: `Writes wait for ${whom}, which is too slow: one took ${totalMs} ms, for the disk ${diskMs}, the network ${networkMs}, processors ${processorMs}.`,
+      text: `Writes wait for ${whom}, which is too slow: one write took ${totalMs} ms (disk ${diskMs}, network ${networkMs}, CPU ${processorMs}).`,
       ...remedyFor(wait, culprit),
     },
   ];
@@ -26,15 +26,18 @@ function remedyFor(
   culprit: NodeView,
 ): Pick<Finding, "advice" | "command"> {
   if (diskMs >= Math.max(networkMs, processorMs))
-    return { advice: "See who else writes to its disk, or give it a quicker one.", command: "iostat -x 1" };
+    return {
+      advice: "Check for other writers on the node's disk, or use a faster disk.",
+      command: "iostat -x 1",
+    };
   if (processorMs >= networkMs)
     return {
-      advice: "See which of its commands take long, and which other processes compete with it.",
+      advice: "Check the node for slow commands, and for other processes that compete for CPU.",
       command: `redis-cli ${cliAddress(culprit)} SLOWLOG GET`,
     };
   return {
     advice:
-      "See whether the way to it loses packets, or is longer than you believe. A node that stands still looks the same.",
+      "Check the network to the node for packet loss and latency. A stalled node has the same symptoms.",
     command: `redis-cli ${cliAddress(culprit)} --latency`,
   };
 }

@@ -18,17 +18,17 @@ export interface Verdict {
  */
 export function readiness(node: JudgedNode, followerMode: OptionValue<"follower-mode">): Verdict {
   const error = node.stateError() ?? node.leaderError();
-  if (error === null) return { isWell: true, text: "ready: this node leads" };
+  if (error === null) return { isWell: true, text: "ready: this node is the leader" };
   if (!error.startsWith("MOVED ")) return { isWell: false, text: `not ready: ${error}` };
   const leader = error.slice(error.lastIndexOf(" ") + 1);
-  const does = followerMode === "redirect" ? "redirects to" : "passes commands on to";
-  return { isWell: true, text: `ready: this node follows and ${does} ${leader}` };
+  const does = followerMode === "redirect" ? "redirects to" : "forwards commands to";
+  return { isWell: true, text: `ready: this node is a follower and ${does} ${leader}` };
 }
 
 /** Whether this is the node that takes writes. */
 export function leadership(node: JudgedNode): Verdict {
   const error = node.stateError() ?? node.leaderError();
   return error === null
-    ? { isWell: true, text: "this node leads" }
-    : { isWell: false, text: `this node does not lead: ${error}` };
+    ? { isWell: true, text: "this node is the leader" }
+    : { isWell: false, text: `this node is not the leader: ${error}` };
 }

@@ -54,11 +54,12 @@ export class Posts {
     const refusal = this.#refusalOf(request.headers);
     if (refusal !== null) return { status: 403, type: plain, text: `${refusal}\n` };
     if (!request.headers.get("content-type")?.startsWith("application/json"))
-      return { status: 415, type: plain, text: "only JSON\n" };
+      return { status: 415, type: plain, text: "the request body must be JSON\n" };
     if (this.#count >= countMax) return { status: 503, type: plain, text: "too many requests at a time\n" };
     this.#count++;
     const body = await this.#bodyOf(request).finally(() => this.#count--);
-    if (body === null) return { status: 400, type: plain, text: "no JSON object, or not in time\n" };
+    if (body === null)
+      return { status: 400, type: plain, text: "the request body is not a JSON object, or timed out\n" };
     const handler = this.#options.handlers[path];
     if (handler === undefined) return { status: 404, type: plain, text: "no such page\n" };
     begun();
@@ -71,7 +72,7 @@ export class Posts {
     const site = headers.get("sec-fetch-site");
     const isSameSite = site === null || site === "same-origin";
     if (!isSameSite || (origin !== null && origin.replace(/^https?:\/\//, "") !== host))
-      return "only pages of this port may ask";
+      return "cross-origin requests are not allowed";
     const { isOpenToAll, hostNames } = this.#options;
     if (
       !isOpenToAll() ||
@@ -79,7 +80,7 @@ export class Posts {
       hostNames().some((name) => name.toLowerCase() === hostNameIn(host ?? "").toLowerCase())
     )
       return null;
-    return "while no password is needed, this port is to be called by an address, as localhost, or by the name of a node";
+    return "while no password is set, open this port by IP address, as localhost, or by a node's host name";
   }
 
   /** Null when it is no object, or does not come in time. */

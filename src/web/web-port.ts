@@ -87,7 +87,7 @@ export class WebPort {
           development: false,
           fetch: (request, server) => this.#answer(request, server),
           error: (error) => {
-            logger.warning(`A page could not be made: ${messageOf(error)}`);
+            logger.warning(`Could not serve an HTTP request on metrics-port: ${messageOf(error)}`);
             return responseTo({ method: "GET" }, { status: 500, type: plain, text: "error\n" });
           },
         }),
@@ -102,7 +102,7 @@ export class WebPort {
       return responseTo(request, {
         status: 403,
         type: plain,
-        text: "protected-mode is on and no password is set: only this machine may look, by an address or as localhost\n",
+        text: "protected-mode is on and no password is set: connect from this machine, by IP address or as localhost\n",
       });
     const path = pathOf(request.url);
     if (request.method === "POST" && posts.has(path)) {
@@ -114,7 +114,7 @@ export class WebPort {
         .finally(() => server.timeout(request, this.#idleSecondsMax));
     }
     if (request.method !== "GET" && request.method !== "HEAD")
-      return responseTo(request, { status: 405, type: plain, text: "only GET and HEAD\n" });
+      return responseTo(request, { status: 405, type: plain, text: "only GET and HEAD are allowed\n" });
     const file = request.method === "GET" ? fileAt(path) : null;
     if (file !== null) {
       server.timeout(request, fetchSecondsMax);

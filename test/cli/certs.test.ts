@@ -78,7 +78,7 @@ describe.skipIf(opensslPath === null)("with a CA from openssl", () => {
     openssl.write("ca.key", openssl.run(["pkey", "-in", "ca.key", "-aes128", "-passout", "pass:secret"]));
     expectRefusal(openssl, "it needs a password in VLOT_CA_KEY_PASS");
     openssl.write("ca.key", folderWith().read("ca.key"));
-    expectRefusal(openssl, "is for the key in");
+    expectRefusal(openssl, "matches the key in");
     rmSync(openssl.path("ca.key"));
     expectRefusal(openssl, "ca.key is missing");
   });

@@ -59,36 +59,39 @@ const bad: readonly (readonly [argv: readonly string[], message: string])[] = [
   [["--port", "1", "2"], "--port: takes one value, not 2"],
   [
     ["--port", "70000"],
-    "--port: '70000' is not a value of 'port': argument must be between 0 and 65535 inclusive",
+    "--port: '70000' is not valid for 'port': argument must be between 0 and 65535 inclusive",
   ],
   [
     ["--raft.log-fsync", "on"],
-    "--log-fsync: 'on' is not a value of 'log-fsync': argument must be 'yes' or 'no'",
+    "--log-fsync: 'on' is not valid for 'log-fsync': argument must be 'yes' or 'no'",
   ],
   [
     ["--loglevel", "loud"],
-    "--loglevel: 'loud' is not a value of 'loglevel': argument(s) must be one of the following: debug, verbose, notice, warning, nothing",
+    "--loglevel: 'loud' is not valid for 'loglevel': argument(s) must be one of the following: debug, verbose, notice, warning, nothing",
   ],
   [
     ["--tls-allowlist", "ann"],
-    "--tls-allowlist: 'tls-allowlist' cannot be used: who has a certificate of tls-ca-cert-file is let in",
+    "--tls-allowlist: 'tls-allowlist' cannot be used: any certificate signed by a CA in tls-ca-cert-file is accepted",
   ],
   [
     ["--unixsocketperm", "780"],
-    "--unixsocketperm: '780' is not a value of 'unixsocketperm': argument couldn't be parsed as an octal number",
+    "--unixsocketperm: '780' is not valid for 'unixsocketperm': argument couldn't be parsed as an octal number",
   ],
   [
     ["--unixsocketperm", "1777"],
-    "--unixsocketperm: '1777' is not a value of 'unixsocketperm': argument must be between 0 and 777 inclusive",
+    "--unixsocketperm: '1777' is not valid for 'unixsocketperm': argument must be between 0 and 777 inclusive",
   ],
   [
     ["--port", "0", "--unixsocket", "/run/vlot.sock"],
-    "with port 0 and a unixsocket nobody is to come by TCP, but nodes do: give a port, and bind 127.0.0.1",
+    "port 0 with a unixsocket disables TCP, but nodes need TCP: set a port, and bind 127.0.0.1",
   ],
-  [["--init", "--join", "a"], "init founds a new cluster and join enters an existing one: give one of them"],
+  [
+    ["--init", "--join", "a"],
+    "init bootstraps a new cluster and join joins an existing one: give only one of them",
+  ],
   [
     ["--bootstrap-expect", "2", "--join", "a,b,c,d"],
-    "bootstrap-expect 2 is not a majority of the 4 addresses in join: two clusters could come of it",
+    "bootstrap-expect 2 is not a majority of the 4 addresses in join: two separate clusters could form",
   ],
   [["--bootstrap-expect", "3"], "bootstrap-expect needs join, the addresses of the nodes to expect"],
 ];
@@ -103,7 +106,7 @@ const badFiles: readonly (readonly [text: string, message: string])[] = [
   ["port 1\n\nprot 2\n", "v.conf, line 3: unknown option 'prot' (did you mean 'port'?)"],
   [
     "port 99999",
-    "v.conf, line 1: '99999' is not a value of 'port': argument must be between 0 and 65535 inclusive",
+    "v.conf, line 1: '99999' is not valid for 'port': argument must be between 0 and 65535 inclusive",
   ],
   ["port 1 2", "v.conf, line 1: 'port' takes one value, not 2"],
   ["port", "v.conf, line 1: 'port' takes one value, not 0"],
@@ -120,26 +123,26 @@ const badFiles: readonly (readonly [text: string, message: string])[] = [
   ["user ann on\nuser ann off", "v.conf, line 2: user 'ann': is defined twice"],
   [
     "dir /d\naclfile gone.acl",
-    "v.conf, line 2: cannot read the aclfile '/d/gone.acl', so nobody knows who may do what: ENOENT: no such file or directory, open '/d/gone.acl'",
+    "v.conf, line 2: cannot read the aclfile '/d/gone.acl', so its users and permissions are unknown: ENOENT: no such file or directory, open '/d/gone.acl'",
   ],
-  ["aclfile /d/users.acl", "/d/users.acl, line 2: a line begins with 'user' and a name"],
+  ["aclfile /d/users.acl", "/d/users.acl, line 2: each line must begin with 'user' and a name"],
   [
     "user ann on\naclfile /d/good.acl",
-    "v.conf, line 1: users are either here or in the aclfile, not in both: Redis refuses that too",
+    "v.conf, line 1: define users either in this file or in the aclfile, not in both (as in Redis)",
   ],
   ["\xff\xfep\0o\0r\0t\0", "the configuration file 'v.conf' is in UTF-16: save it as UTF-8"],
   [
     "# a\rport 1\r",
-    "the configuration file 'v.conf' has line ends that only old Macs know: save it with those of Unix or Windows",
+    "the configuration file 'v.conf' has CR line endings: save it with LF or CRLF line endings",
   ],
   [
     'port x\nfoo 1\nbind "a\ntls-allowlist 1\ninclude other.conf',
     [
       "v.conf, line 3: unbalanced quotes",
-      "v.conf, line 1: 'x' is not a value of 'port': argument couldn't be parsed into an integer",
+      "v.conf, line 1: 'x' is not valid for 'port': argument couldn't be parsed into an integer",
       "v.conf, line 2: unknown option 'foo'",
       "other.conf, line 2: unknown option 'b'",
-      "v.conf, line 4: 'tls-allowlist' cannot be used: who has a certificate of tls-ca-cert-file is let in",
+      "v.conf, line 4: 'tls-allowlist' cannot be used: any certificate signed by a CA in tls-ca-cert-file is accepted",
     ].join("\n"),
   ],
 ];
@@ -211,7 +214,7 @@ test("a flag goes before the file for what has no place here, too", () => {
   const files = { "v.conf": "io-threads 4\ndaemonize yes\naclfile gone.acl\nhz 010" };
   expect(served(argv, files).warnings).toEqual([]);
   expect(served(["v.conf"], { "v.conf": "io-threads 4\n" }).warnings).toEqual([
-    "no effect: io-threads (vlot's process works otherwise than Redis')",
+    "no effect: io-threads (vlot's process model differs from that of Redis)",
   ]);
 });
 
@@ -226,7 +229,7 @@ test("a setting as servers have it when nobody says anything needs no word", () 
   ].join("\n");
   expect(served(["v.conf"], { "v.conf": text }).warnings).toEqual([
     "no effect: search-timeout (vlot loads no modules)",
-    "no effect: oom-score-adj-values (vlot's process works otherwise than Redis')",
+    "no effect: oom-score-adj-values (vlot's process model differs from that of Redis)",
   ]);
 });
 
@@ -270,7 +273,7 @@ test("settings without effect are accepted, with one warning for each reason", (
   });
   expect(warnings).toEqual([
     "no effect: save (every acknowledged write is in the Raft log on disk, and snapshots are made as the log grows)",
-    "no effect: log-max-cache-size (entries are read from the mapped log, so there is no cache of them to limit)",
+    "no effect: log-max-cache-size (entries are read from the memory-mapped log, so there is no entry cache)",
     "no effect: loadmodule (vlot loads no modules, and needs none: RedisRaft's commands and options are built in)",
   ]);
 });
@@ -290,16 +293,16 @@ test("doubtful things are warned of", () => {
   expect(config.get("port")).toBe(6379);
   expect(warnings).toEqual([
     "environment variable VLOT_PROT is not an option of vlot (did you mean VLOT_PORT?)",
-    "VLOT_PORT='tcp://10.0.0.1:6379' is taken for a Kubernetes service link and ignored",
-    "--timeout is given 2 times: the last one, '2', counts",
-    "request-timeout (900 ms) is more than half of election-timeout (1000 ms): one late heartbeat can cost the leader its place",
+    "VLOT_PORT='tcp://10.0.0.1:6379' looks like a Kubernetes service link and is ignored",
+    "--timeout is given 2 times: the last value, '2', is used",
+    "request-timeout (900 ms) is more than half of election-timeout (1000 ms): one late heartbeat can trigger an election",
   ]);
 });
 
 test("a bad environment variable is named", () => {
   const error = failureOf(() => served([], {}, { VLOT_LOG_FSYNC: "perhaps" }));
   expect(error.message).toBe(
-    "environment variable VLOT_LOG_FSYNC: 'perhaps' is not a value of 'log-fsync': argument must be 'yes' or 'no'",
+    "environment variable VLOT_LOG_FSYNC: 'perhaps' is not valid for 'log-fsync': argument must be 'yes' or 'no'",
   );
   expect(error.exitStatus).toBe(1);
 });
@@ -329,7 +332,7 @@ test("a comment may follow the values of an option, and a single value may begin
   const names = ["join", "bind", "timeout", "requirepass"] as const;
   expect(names.map((name) => config.text(name))).toEqual(["127.0.0.1:6379", "127.0.0.1", "5", "#word"]);
   for (const flag of ["--join", "--bind"])
-    expect(() => served([flag, "127.0.0.1 #x"])).toThrow("is not a value of");
+    expect(() => served([flag, "127.0.0.1 #x"])).toThrow("is not valid for");
 });
 
 test("messages show the UTF-8 of a file as text", () => {

@@ -51,39 +51,41 @@ test("without a majority it says who has to come back", async () => {
   const alone = { info: { raft_role: "pre-candidate" } };
   const { findings: found } = await seen([alone, { isAway: true }, { isAway: true }]);
   expect(found.map(({ severity }) => severity)).toEqual(["down"]);
-  expect(found[0]?.text).toContain("1 of 3 nodes answer, and it takes 2");
+  expect(found[0]?.text).toContain("1 of 3 nodes answer, and 2 are needed");
   expect(found[0]?.advice).toContain("10.0.0.1:2, 10.0.0.1:3");
 });
 
 test("a full disk stops writes on the leader, and threatens them elsewhere", async () => {
   const full = { info: { raft_disk_full: "yes" } };
   expect(await findings(full, well, well)).toEqual([
-    "down: The disk of 10.0.0.1:1 is full, so its log takes no commands. It leads: writes fail.",
+    "down: The disk of 10.0.0.1:1 is full, so the node cannot append to its log. It is the leader, so writes fail.",
   ]);
   expect((await findings(well, full, well))[0]).toStartWith("risk: The disk of 10.0.0.1:2 is full");
   expect((await findings(well, full, full))[0]).toStartWith(
-    "down: Writes fail: there is no majority of nodes with space, as 10.0.0.1:2 and 10.0.0.1:3 have a full disk.",
+    "down: Writes fail: fewer than a majority of the nodes have free space, because 10.0.0.1:2 and 10.0.0.1:3 have a full disk.",
   );
 });
 
 test("a clock that is an hour off is that of the odd node, also when it is the first", async () => {
   const ahead = { info: { server_time_usec: (nowMs + 3_600_000) * 1000 } };
   expect((await findings(well, ahead, well))[0]).toStartWith(
-    "risk: The clock of 10.0.0.1:2 is 1 hour ahead of the others.",
+    "risk: The clock of 10.0.0.1:2 is 1 hour ahead of the other nodes.",
   );
   // As seen from its own machine.
   const behind = { info: { server_time_usec: (nowMs - 3_600_000) * 1000 } };
-  expect((await findings(well, behind, behind))[0]).toContain("10.0.0.1:1 is 1 hour ahead of the others");
+  expect((await findings(well, behind, behind))[0]).toContain(
+    "10.0.0.1:1 is 1 hour ahead of the other nodes",
+  );
 });
 
 test("a follower that is too slow is named, and so is one that is away", async () => {
   const slow = { info: { raft_current_index: 10 } };
   expect(await findings(well, slow, well)).toEqual([
-    "risk: 10.0.0.1:2 is too slow: it lacks 99990 entries of the log. While another node is away, writes wait for it.",
+    "risk: 10.0.0.1:2 is too slow: it is 99990 log entries behind. If another node goes down, writes will wait for this one.",
   ]);
   expect(await findings(well, slow, { isAway: true })).toEqual([
-    "down: Writes wait for 10.0.0.1:2, which is too slow: it lacks 99990 entries of the log, and there is no majority without it.",
-    "risk: 10.0.0.1:3 does not answer (ECONNREFUSED). One more such node, and writes fail.",
+    "down: Writes wait for 10.0.0.1:2, which is too slow: it is 99990 log entries behind, and there is no majority without it.",
+    "risk: 10.0.0.1:3 does not answer (ECONNREFUSED). If one more node fails, writes fail.",
   ]);
 });
 
@@ -125,7 +127,7 @@ test("who makes writes wait is named, with what for", async () => {
     well,
   );
   expect(disk).toEqual([
-    "risk: Writes wait for 10.0.0.1:2, which is too slow: one took 512 ms, for the disk 500, the network 10, processors 2.",
+    "risk: Writes wait for 10.0.0.1:2, which is too slow: one write took 512 ms (disk 500, network 10, CPU 2).",
   ]);
   const own = await seen([waiting("node=1,total=300,disk=10,network=0,processor=290,ago=0"), well]);
   expect(own.findings[0]?.text).toStartWith("Writes wait for the leader itself");
@@ -172,12 +174,14 @@ test("a node that is away keeps its id, so that it can be removed", async () => 
 });
 
 test("headlineOf() says whether writes work", async () => {
-  expect(await headline(well, well, well)).toBe("well: Writes work. 10.0.0.1:1 leads, 3 of 3 nodes answer.");
+  expect(await headline(well, well, well)).toBe(
+    "well: Writes work. 10.0.0.1:1 is the leader, 3 of 3 nodes answer.",
+  );
   expect(await headline(well, well, { isAway: true })).toBe(
-    "risk: Writes work, but one thing threatens them. 10.0.0.1:1 leads, 2 of 3 nodes answer.",
+    "risk: Writes work, but 1 risk needs attention. 10.0.0.1:1 is the leader, 2 of 3 nodes answer.",
   );
   expect(await headline({ info: { raft_role: "candidate" } }, { isAway: true })).toBe(
-    "down: Writes fail. Nobody leads, 1 of 2 nodes answer.",
+    "down: Writes fail. No node is the leader, 1 of 2 nodes answer.",
   );
 });
 
@@ -185,13 +189,13 @@ test("a node that turns clients away is not taken for one that is gone", async (
   const follower = { info: { raft_role: "follower", raft_leader_id: 2 } };
   const crowded = { refusal: "ERR max number of clients reached" };
   expect(await findings(follower, crowded, follower)).toEqual([
-    "down: 10.0.0.1:2 has as many clients as it may have, and turns away all others. It leads: they cannot write.",
+    "down: 10.0.0.1:2 has reached maxclients and refuses new connections. It is the leader, so new clients cannot write.",
   ]);
   expect(
     (await findings(withClients(100), well, withClients(90))).map((finding) => finding.slice(0, 34)),
-  ).toEqual(["down: 10.0.0.1:1 has as many clien", "risk: 10.0.0.1:3 has 90 clients, a"]);
+  ).toEqual(["down: 10.0.0.1:1 has reached maxcl", "risk: 10.0.0.1:3 has 90 clients, a"]);
   expect(await findings(follower, { refusal: "WRONGPASS no" }, { isAway: true })).toEqual([
-    "risk: 10.0.0.1:3 does not answer (ECONNREFUSED). One more such node, and writes fail.",
-    "hint: 10.0.0.1:2 runs, but does not say how it is: WRONGPASS no",
+    "risk: 10.0.0.1:3 does not answer (ECONNREFUSED). If one more node fails, writes fail.",
+    "hint: 10.0.0.1:2 is running, but does not report its state: WRONGPASS no",
   ]);
 });

@@ -16,7 +16,7 @@ test("two voters are a risk, four a hint, and neither while a node is joining", 
 
 test.each([
   [{ isAway: true }, "ECONNREFUSED"],
-  [{ info: { raft_node_id: 77 } }, "node 77 is at this address, and not node 3"],
+  [{ info: { raft_node_id: 77 } }, "node 77 is at this address instead of node 3"],
   [{ info: { raft_node_id: 0, raft_state: "uninitialized" } }, "a node without a cluster is at this address"],
 ])("a voter that is gone comes with the command that removes it: %j", async (node, reason) => {
   const [finding, ...others] = await findingsOf([well, well, node]);
@@ -30,7 +30,7 @@ test("a follower that redirects to an address of its own is found", async () => 
   const settings = { "cluster-announce-client-ipv4": "203.0.113.9", "cluster-announce-client-port": "6379" };
   expect(await findingsOf([well, { info, settings }, { info }])).toEqual([
     expect.stringMatching(
-      /^down \| 10.0.0.1:2 redirects clients to 203.0.113.9:6379, which is an address of its own/,
+      /^down \| 10.0.0.1:2 redirects clients to 203.0.113.9:6379, which is its own address/,
     ),
   ]);
   const forwarding = { ...settings, "follower-mode": "proxy" };
@@ -39,6 +39,6 @@ test("a follower that redirects to an address of its own is found", async () => 
 
 test("a refused login is the only finding, and does not say that the cluster is down", async () => {
   expect(await findingsOf([{ refusal: "WRONGPASS invalid username-password pair" }, well, well])).toEqual([
-    expect.stringMatching(/^risk \| The state of the cluster is not known.*WRONGPASS.*--password/),
+    expect.stringMatching(/^risk \| The state of the cluster is unknown.*WRONGPASS.*--password/),
   ]);
 });

@@ -101,7 +101,7 @@ test("each shard has a line, and so have slots on their way", async () => {
     "SHARD  SLOTS            KEYS  MEMORY   LEADER         OTHERS",
     "1      100-8999         7010  1.00 MB  10.0.0.1:7010  10.0.0.1:7000 (lag 10)",
     "2      0-99,9000-16383  7001  1.00 MB  10.0.0.1:7001  10.0.0.1:7011 (lag 10)",
-    "201 slots move from shard 1 to shard 2, 1 of 3 parts are there: 100-300",
+    "201 slots are migrating from shard 1 to shard 2, 1 of 3 parts done: 100-300",
   ]);
   expect(view.cluster.findings.map(({ text }) => text)).toEqual([
     "Slots 100-8999: There are two voters: if either fails, reads and writes stop.",
@@ -118,8 +118,8 @@ test("a shard without a majority is told from the others, and so are slots that 
     "2      8002-16383  -     -        NO MAJORITY (1 of 3)  10.0.0.1:4 (ECONNREFUSED), 10.0.0.1:5 (ECONNREFUSED), 10.0.0.1:6",
   );
   expect(view.cluster.findings.map(({ severity, text }) => `${severity}: ${text}`)).toEqual([
-    "down: Nobody owns the slots 8001: commands with their keys fail.",
-    "down: Slots 8002-16383: There is no majority: 1 of 3 nodes answer, and it takes 2. Reads and writes fail.",
+    "down: No shard owns the slots 8001: commands with their keys fail.",
+    "down: Slots 8002-16383: There is no majority: 1 of 3 nodes answer, and 2 are needed. Reads and writes fail.",
   ]);
 });
 

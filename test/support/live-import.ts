@@ -103,5 +103,5 @@ export function outputOf(place: Place, name: string): string {
 
 /** For `until`. */
 export function saysFollowing(place: Place, name: string): () => boolean {
-  return () => outputOf(place, name).includes("Following redis");
+  return () => outputOf(place, name).includes("Replicating from redis");
 }

@@ -9,10 +9,10 @@ test("a node is ready when it leads, or when there is somebody to send clients t
   expect(readiness(node(null, null), "redirect").isWell).toBe(true);
   expect(readiness(node(null, "MOVED 0 10.0.0.1:6379"), "redirect")).toEqual({
     isWell: true,
-    text: "ready: this node follows and redirects to 10.0.0.1:6379",
+    text: "ready: this node is a follower and redirects to 10.0.0.1:6379",
   });
   expect(readiness(node(null, "MOVED 0 [::1]:6379"), "proxy").text).toEndWith(
-    "passes commands on to [::1]:6379",
+    "forwards commands to [::1]:6379",
   );
   expect(readiness(node(null, "CLUSTERDOWN No Raft leader"), "proxy").isWell).toBe(false);
   expect(readiness(node("LOADING", null), "redirect")).toEqual({ isWell: false, text: "not ready: LOADING" });

@@ -16,12 +16,12 @@ import { DownloadError } from "./snapshot-download.ts";
 
 const usage = `Usage: vlot backup NODE FILE [--rdb] [--quiet]
 
-Writes a snapshot of a running cluster to FILE. It covers every write that was acknowledged before the backup began, and
-holds nobody up. Any node will do: the one that leads is found. A broken connection is taken up again. Of several shards FILE becomes
-a folder, with a snapshot of each.
+Writes a snapshot of a running cluster to FILE. The snapshot includes every write acknowledged before the backup began, and
+does not block clients. Give any node: vlot finds the leader, and resumes if the connection breaks. For a sharded cluster,
+FILE is a directory with one snapshot per shard.
 
-  --rdb        write a file that Redis loads, rather than one for vlot restore
-  --quiet      say nothing unless something is wrong
+  --rdb        write an RDB file that Redis can load, instead of a vlot snapshot
+  --quiet      print errors only
 
 ${connectionUsage}`;
 
@@ -60,13 +60,13 @@ async function writeBackup(
   const path = resolve(file);
   const progress = new Progress(isQuiet);
   const { address, login, format } = source;
-  if (!existsSync(dirname(path))) throw new DownloadError(`the folder ${dirname(path)} does not exist`);
+  if (!existsSync(dirname(path))) throw new DownloadError(`the directory ${dirname(path)} does not exist`);
   const nodes = await shardNodes(address, login);
   if (nodes.length > 0 && format === "rdb")
     throw new DownloadError(
-      "an RDB file holds one shard only: back up without --rdb, and take it of a cluster that vlot restore makes",
+      "an RDB file holds only one shard: back up without --rdb, restore into a single shard, then back up that cluster with --rdb",
     );
-  if (nodes.length > 0 && existsSync(path)) throw new DownloadError(`${file} is there already`);
+  if (nodes.length > 0 && existsSync(path)) throw new DownloadError(`${file} already exists`);
   try {
     if (nodes.length > 0) {
       const snapshots = await backupShards({ nodes, login, folder: path, progress });
@@ -79,7 +79,7 @@ async function writeBackup(
     const disk = new SystemDisk();
     disk.rename(partial, path);
     disk.syncDirectory(dirname(path));
-    return `${file}: all data up to entry ${index}, ${megabytes(sizeBytes)}`;
+    return `${file}: all data up to index ${index}, ${megabytes(sizeBytes)}`;
   } finally {
     progress.clear();
   }

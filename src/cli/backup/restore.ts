@@ -25,11 +25,11 @@ import { unitedData } from "./united-data.ts";
 
 const usage = `Usage: vlot restore FILE|FOLDER --dir DIRECTORY [--port 6379]
 
-Founds a new cluster with the data of a backup that vlot backup has written, with or without --rdb. The directory must have no
-node; afterwards start vlot with it, and let other nodes join it with empty directories. Options of the server, such as --addr
-and --id, are taken as RAFT.CLUSTER INIT would.
+Bootstraps a new cluster from a backup written by vlot backup, with or without --rdb. The directory must not contain a node.
+Afterwards, start vlot on that directory and join other nodes with empty directories. Server options such as --addr
+and --id apply as they do for RAFT.CLUSTER INIT.
 
-  --shard 2/3   found the second of three shards, with its share of the slots and their keys; do the same for the others
+  --shard 2/3   bootstrap the second of three shards, with its slots and their keys; repeat for each shard
   --quiet       show no progress`;
 
 /** Restores; the exit status is one of the table in docs/operations.md. */
@@ -44,7 +44,7 @@ export async function restore(
   }
   const [file] = words;
   if (file === undefined)
-    throw new ConfigError("BAD_ARGUMENTS", "vlot restore takes the file of a backup", usageExitStatus);
+    throw new ConfigError("BAD_ARGUMENTS", "vlot restore takes a backup file", usageExitStatus);
   const path = namedDirectory("restore", config);
   const slots = slotsOfShare(flags.get("shard"));
   return withFailuresTold("restore", async () => {
@@ -91,8 +91,6 @@ function dataOfRdb(file: string, progress: Progress): Data | null {
   const { findings, leftOut, keyspace, point } = importFile(resolve(file), { progress, skipsDamage: false });
   for (const finding of findings) console.log(finding);
   if (leftOut === "") return { keyspace, point };
-  console.error(
-    `vlot restore: there is no place in vlot for ${leftOut}. Nothing has been changed; see vlot import.`,
-  );
+  console.error(`vlot restore: vlot does not support ${leftOut}. Nothing has been changed; see vlot import.`);
   return null;
 }

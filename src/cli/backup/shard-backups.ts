@@ -84,7 +84,7 @@ export async function backupShards({
       }
       if (attempt === attemptsMax)
         throw new DownloadError(
-          `slots ${missing} were on their way between shards each time: try again later`,
+          `slots ${missing} were migrating between shards during every attempt: try again later`,
         );
     } catch (error) {
       rmSync(partial, { recursive: true, force: true });

@@ -55,5 +55,9 @@ function checksumOf(file: DiskFile): number {
 }
 
 function notAsSent(path: string): StorageError {
-  return new StorageError("SNAPSHOT_DAMAGED", path, `${path} does not read back as it was sent: do it again`);
+  return new StorageError(
+    "SNAPSHOT_DAMAGED",
+    path,
+    `${path} does not match the snapshot that was sent: run the command again`,
+  );
 }

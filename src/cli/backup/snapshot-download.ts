@@ -104,7 +104,8 @@ class RunningDownload {
     if (reply.kind === "lost") return this.#askAnother(reply.reason);
     if (reply.kind === "error") return this.#refused(reply.text);
     this.#snapshot = lentSnapshot(this.#address, reply);
-    if (this.#snapshot === null) throw new DownloadError(`${formatAddress(this.#address)} is no vlot node`);
+    if (this.#snapshot === null)
+      throw new DownloadError(`${formatAddress(this.#address)} is not a vlot node`);
     this.#download.begin();
     this.#receivedBytes = 0;
     this.#cameForward();
@@ -125,7 +126,7 @@ class RunningDownload {
         );
       const reply = await asked.shift();
       if (reply?.kind !== "bulk" || reply.text === "") {
-        const reason = reply?.kind === "lost" ? reply.reason : "it lends the snapshot no more";
+        const reason = reply?.kind === "lost" ? reply.reason : "the node stopped exporting the snapshot";
         if (reply?.kind !== "lost" || ++this.#attempts >= attemptsAtLender) this.#snapshot = null;
         return this.#snapshot === null ? this.#askAnother(reason) : reason;
       }
@@ -164,8 +165,9 @@ class RunningDownload {
 }
 
 function reasonOf(error: string): string {
-  if (/^ERR unknown command/i.test(error)) return "is no vlot, or one without backups: try redis-cli --rdb";
-  return `refuses: ${error}${error.startsWith("NOAUTH") ? " Give --password, or VLOT_REQUIREPASS." : ""}`;
+  if (/^ERR unknown command/i.test(error))
+    return "is not a vlot node, or is too old for vlot backup: try redis-cli --rdb";
+  return `refused the backup: ${error}${error.startsWith("NOAUTH") ? " Give --password, or VLOT_REQUIREPASS." : ""}`;
 }
 
 function lentSnapshot(address: Address, reply: ReplyValue): LentSnapshot | null {

@@ -19,7 +19,7 @@ export function unitedData(files: readonly string[], progress: Progress): Omit<F
     throw new StorageError(
       "SNAPSHOT_DAMAGED",
       files[0] ?? "",
-      `slots ${sources} are in none of these files: one is missing`,
+      `slots ${sources} are in none of these files: the file of a shard is missing`,
     );
   const keyspace = new Keyspace(databaseCount);
   let clockMs = 0;

@@ -44,16 +44,19 @@ export async function clusterView(address: Address, login: Credentials | null): 
     const other = await viewFrom(master.address, login);
     if (other.text !== view.text)
       throw unsettled(
-        `${formatAddress(address)} and ${formatAddress(master.address)} do not agree which slots are whose`,
+        `${formatAddress(address)} and ${formatAddress(master.address)} disagree about slot ownership`,
       );
     if (await isMovingSlots(master.address, login))
-      throw unsettled(`${formatAddress(master.address)} has slots on their way`);
+      throw unsettled(`${formatAddress(master.address)} is migrating slots`);
   }
   return view;
 }
 
 function unsettled(finding: string): RedisSourceError {
-  return new RedisSourceError("UNSETTLED", `${finding}: import when redis-cli --cluster check finds nothing`);
+  return new RedisSourceError(
+    "UNSETTLED",
+    `${finding}: import when redis-cli --cluster check reports no problems`,
+  );
 }
 
 /** What the node at `address` alone says. Throws RedisSourceError. */

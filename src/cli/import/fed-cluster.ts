@@ -158,7 +158,7 @@ export class FedCluster {
     // Asked again, it may hear of a later position, if only the answers were lost.
     const reached = textOf(answer);
     if (!this.#underWay.some(({ position }) => position === reached))
-      throw this.#failure(`the data stand at '${reached}', expected '${first.position}'`);
+      throw this.#failure(`the import position is '${reached}', expected '${first.position}'`);
     this.#underWay.shift();
     this.#underWayBytes -= first.sizeBytes;
     first.done();
@@ -207,9 +207,9 @@ export class FedCluster {
 }
 
 const advice: readonly (readonly [code: string, meaning: string])[] = [
-  ["NOTEMPTY", "the cluster has data of its own: FLUSHALL it, or name one without"],
-  ["NOCLUSTER", "the node belongs to no cluster yet: RAFT.CLUSTER INIT founds one"],
-  ["NOAUTH", "it wants a login: --user and --password, or VLOT_REQUIREPASS"],
+  ["NOTEMPTY", "the cluster is not empty: run FLUSHALL on it, or use an empty cluster"],
+  ["NOCLUSTER", "the node belongs to no cluster yet: bootstrap one with RAFT.CLUSTER INIT"],
+  ["NOAUTH", "authentication required: give --user and --password, or VLOT_REQUIREPASS"],
 ];
 
 function problemIn(answer: ReplyValue | Lost): string | null {

@@ -33,7 +33,9 @@ export function importFile(path: string, options: FileImportOptions): Imported {
       const isLast = at === parts.length - 1;
       if (new PartImport({ ...options, data, file, isLast }).run()) continue;
       data.losses.push(
-        ...parts.slice(at + 1).map((later) => `${later} is left out, as it goes on from there`),
+        ...parts
+          .slice(at + 1)
+          .map((later) => `${later} is left out, because it depends on the corrupt file before it`),
       );
       break;
     } finally {
@@ -47,7 +49,7 @@ export function importFile(path: string, options: FileImportOptions): Imported {
 
 function refuseLonelyPart(path: string, { running, history, losses }: DataImport, isAccepted: boolean): void {
   if (!isPartName(path) && (!running.report.isAppendOnlyBase || history.count > 0)) return;
-  const finding = "this is one part of an append-only file, and what the others hold is missing";
+  const finding = "this is one part of an append-only file, and the data of the other parts is missing";
   if (isAccepted) losses.push(`${path}: ${finding}`);
   else throw new RdbError("INCOMPLETE", 0, `${finding}. Name their directory, ${dirname(path)}`, path);
 }
@@ -102,7 +104,7 @@ class PartImport {
       throw error;
     }
     if (!data.history.isInTransaction) return null;
-    return new RdbError("TRUNCATED", file.sizeBytes, "it ends within a transaction");
+    return new RdbError("TRUNCATED", file.sizeBytes, "the file ends within a transaction");
   }
 
   /** No command behind the damage can be trusted: what it changes may depend on what is missing. */
@@ -113,7 +115,7 @@ class PartImport {
     const rest = `${file.sizeBytes - offset} bytes from offset ${offset} on`;
     if (isLast && (error.code === "TRUNCATED" || isZeroFrom(file, recordOffset))) {
       data.findings.push(
-        `${file.path} has a torn end, as after a crash: the last ${rest} are no whole command and left out`,
+        `${file.path} is truncated, as after a crash: the last ${rest} are an incomplete command and are left out`,
       );
       return true;
     }
@@ -129,7 +131,7 @@ class PartImport {
     if (!skipsDamage || record === null) throw error.in(file.path);
     if (error.code === "WRONG_CHECKSUM") {
       data.losses.push(
-        `${file.path}: some byte has changed, and nobody can tell which; all was taken as it is`,
+        `${file.path}: checksum mismatch; the corrupt bytes cannot be located, so all data was imported as is`,
       );
       return { ...record, version: 0, offset: error.offset + checksumBytes };
     }

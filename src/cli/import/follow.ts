@@ -24,21 +24,21 @@ const promotionOutageMsMax = 30_000;
 
 const usage = `Usage: vlot import --follow redis://[user:password@]host:port --into NODE [--promote]
 
-Takes over the data of a running Redis or Valkey into a running cluster without any, and everything that is written there from then
-on. The cluster takes no other writes meanwhile. Interrupted, the same command goes on where it was; a second one takes over from the
-first. The RDB file with which it begins needs room in the directory for temporary files (TMPDIR). Of a Redis Cluster all masters are
-followed. A server that refuses PSYNC and SYNC is copied with SCAN and DUMP, which is not a point-in-time copy.
+Live import: copies a running Redis or Valkey into an empty, running vlot cluster, then replicates every later write. The cluster
+refuses other writes until it is promoted. After an interruption, run the same command to resume; a second import takes over from the
+first. The initial RDB file needs free space in TMPDIR. For a Redis Cluster, all masters are replicated.
+A source that refuses PSYNC and SYNC is copied with SCAN and DUMP, which is not a point-in-time copy.
 
   --into               any node of the cluster
-  --promote            when all has arrived, compare source and cluster, and end following: the cluster takes writes
-  --pause-source       with --promote: have the server hold back all writes, from shortly before that on (Redis 6.2 and later);
-                       CLIENT UNPAUSE there undoes it. Refused if Sentinel monitors the server
+  --promote            catch up, compare source and cluster, and end the import: the cluster then accepts writes
+  --pause-source       with --promote: pause all writes on the source just before the promotion (Redis 6.2 and later);
+                       CLIENT UNPAUSE on the source ends the pause. Refused if Sentinel monitors the source
   --force              with --promote: promote even if the comparison finds differences, or commands that vlot does not have
-  --as-is              with --promote: go on with what the cluster has, as when the server is gone
-  --skip-unsupported   leave out what vlot has no place for; without it the import ends there
+  --as-is              with --promote: promote with the data imported so far, for example if the source is gone
+  --skip-unsupported   leave out data and commands that vlot does not support, instead of failing
   --quiet              show no progress
 
-The login flags and --tls are for the cluster. A source that uses TLS is written rediss://; the certificate flags count for both.
+The login flags and --tls are for the cluster. Use rediss:// for a source with TLS; the certificate flags apply to both.
 ${connectionUsage}`;
 
 const known = [
@@ -71,13 +71,13 @@ export async function followData(
   }
   const [word] = words;
   const into = flags.get("into") ?? "";
-  if (word === undefined || into === "") throw misused("it takes redis://host:port and --into host:port");
+  if (word === undefined || into === "") throw misused("expected redis://host:port and --into host:port");
   const source = redisAddress(word);
-  if (source.database !== null) throw misused("it takes all databases");
+  if (source.database !== null) throw misused("all databases are imported, so the URL must not name one");
   for (const flag of ["pause-source", "force", "as-is"])
-    if (flags.has(flag) && !flags.has("promote")) throw misused(`--${flag} goes with --promote`);
+    if (flags.has(flag) && !flags.has("promote")) throw misused(`--${flag} requires --promote`);
   if (flags.has("as-is") && flags.has("pause-source"))
-    throw misused("--as-is does not connect to the source, so --pause-source does not go with it");
+    throw misused("--as-is does not connect to the source, so --pause-source cannot be used with it");
   const node = nodeTarget(into, flags, env, source.isEncrypted);
   const progress = new Progress(flags.has("quiet"));
   const say = (line: string): void => {
@@ -98,7 +98,7 @@ export async function followData(
       const choices = { pausesSource: flags.has("pause-source"), isForced: flags.has("force") };
       await promote({ ...settings, ...choices, layout, connect });
     }
-    say(`The cluster is on its own: point your clients to ${formatAddress(node.address)}.`);
+    say(`The cluster was promoted: point your clients to ${formatAddress(node.address)}.`);
     return 0;
   });
 }
@@ -118,11 +118,11 @@ async function follow(target: FedShards, layout: SourceLayout, settings: ImportS
     await new Follower(target, layout, settings).run();
     await new Loader(target, layout, settings).scan();
     say(
-      "Later writes do not follow, and the cluster takes no others. --promote copies all data again: stop the clients first, or add --pause-source.",
+      "Later writes on the source are not replicated, and the cluster refuses writes until --promote. --promote copies all data again: stop the clients first, or add --pause-source.",
     );
   } catch (error) {
     if (!(error instanceof TakenOverError)) throw error;
-    say(`This import ends: ${error.message}.`);
+    say(`This import is exiting: ${error.message}.`);
   }
   return 0;
 }
@@ -147,6 +147,6 @@ function misused(text: string): ConfigError {
 /** Data and position belong together at any moment, so there is nothing to put in order. A pause of the source ends by itself. */
 function stop(progress: Progress, isPromoting: boolean): void {
   progress.clear();
-  console.log("Stopped. The same command goes on from here; the cluster takes no writes until --promote.");
+  console.log("Stopped. Run the same command to resume; the cluster refuses writes until --promote.");
   process.exit(isPromoting ? startExitStatus : 0);
 }

@@ -203,7 +203,7 @@ export class FollowedCommands {
     const name = isKnown ? `commands in database ${this.#dbIndex}` : args[0]!.toUpperCase();
     if (!this.#skipsUnsupported)
       throw new FollowError(
-        `there is no place in vlot for ${name}, which the server has run: --skip-unsupported goes on from there without`,
+        `vlot does not support ${name}, which the source ran: use --skip-unsupported to continue without it`,
       );
     this.missing.set(name, (this.missing.get(name) ?? 0) + 1);
   }

@@ -124,7 +124,9 @@ export class Follower {
       });
       await this.#feed.confirm();
       const servers = layout.servers.map(shownAddress).join(", ");
-      say(`Following ${servers}. The cluster takes no other writes until vlot import --follow … --promote.`);
+      say(
+        `Replicating from ${servers}. The cluster refuses other writes until vlot import --follow … --promote.`,
+      );
       await this.#apply(this.#feed);
     }
   }

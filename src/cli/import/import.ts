@@ -17,25 +17,25 @@ const usage = `Usage: vlot import FILE.rdb|FILE.aof|appendonlydir --dir DIRECTOR
        vlot import redis://[user:password@]host:port[/db] --dir DIRECTORY [--port 6379]
        vlot import --follow redis://[user:password@]host:port --into host:port
 
-Founds a new cluster with the data of a Redis or Valkey: out of its RDB file or append-only file, or out of the running server, which
-goes on working. Of a Redis Cluster all masters are asked. With /db only that database is taken. The directory must have no node;
-afterwards start vlot with it. Options of the server, such as --addr and --id, are taken as RAFT.CLUSTER INIT would.
---follow moves an application without stopping it for long: see vlot import --follow --help.
+Bootstraps a new cluster from Redis or Valkey data: an RDB file, an append-only file, or a running server, which keeps serving.
+For a Redis Cluster, all masters are copied. With /db, only that database is imported. The directory must not contain a node;
+afterwards, start vlot on that directory. Server options such as --addr and --id apply as they do for RAFT.CLUSTER INIT.
+--follow runs a live import, to migrate an application with little downtime: see vlot import --follow --help.
 
-  --skip-unsupported   leave out what vlot has no place for; without it nothing is done then
-  --skip-damaged       leave out what is damaged in a file, and list it; without it nothing is done then
-  --shard 2/3          found the second of three shards, with its share of the slots and their keys; do the same for the others
+  --skip-unsupported   leave out data that vlot does not support, instead of failing
+  --skip-damaged       leave out and list the corrupt parts of a file, instead of failing
+  --shard 2/3          bootstrap the second of three shards, with its slots and their keys; repeat for each shard
   --quiet              show no progress
 
-A server that speaks TLS is written rediss://, and these count:
+For a source with TLS, use rediss:// and these flags:
 ${encryptionUsage}`;
 
 /** What can be done about a file, beside having a better one. */
 const advice: Partial<Record<RdbErrorCode, string>> = {
-  DAMAGED: "--skip-damaged takes the rest",
-  INCOMPLETE: "--skip-damaged takes it alone",
-  TRUNCATED: "Copy it again, or take what is there with --skip-damaged",
-  WRONG_CHECKSUM: "--skip-damaged takes all of it as it is",
+  DAMAGED: "--skip-damaged imports the rest",
+  INCOMPLETE: "--skip-damaged imports this part alone",
+  TRUNCATED: "Copy it again, or import the readable part with --skip-damaged",
+  WRONG_CHECKSUM: "--skip-damaged ignores the checksum",
 };
 
 /** Imports; the exit status is one of the table in docs/operations.md. */
@@ -71,12 +71,12 @@ export async function importData(
     const { leftOut, losses } = imported;
     if (leftOut !== "" && !flags.has("skip-unsupported")) {
       console.error(
-        `vlot import: there is no place in vlot for ${leftOut}. Nothing has been changed; --skip-unsupported goes on without.`,
+        `vlot import: vlot does not support ${leftOut}. Nothing has been changed; --skip-unsupported imports the rest.`,
       );
       return startExitStatus;
     }
     if (leftOut !== "") console.log(`Left out: ${leftOut}`);
-    for (const loss of losses) console.log(`Damaged: ${loss}`);
+    for (const loss of losses) console.log(`Corrupt: ${loss}`);
     found(directory, config, { ...imported, slots });
     return 0;
   });

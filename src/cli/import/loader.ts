@@ -114,7 +114,7 @@ export class Loader {
     const { say, skipsUnsupported } = this.#settings;
     if (leftOut !== "" && !skipsUnsupported)
       throw new FollowError(
-        `there is no place in vlot for ${leftOut}; --skip-unsupported goes on without. The cluster has no whole data yet.`,
+        `vlot does not support ${leftOut}; --skip-unsupported imports the rest. The data in the cluster is incomplete.`,
       );
     const writer = writtenBy === "" ? "" : `, ${writtenBy}`;
     say(`${shownAddress(this.#layout.servers[server]!)}${writer}: ${counted(keyCount, "key", "keys")}`);

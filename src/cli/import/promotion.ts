@@ -112,7 +112,7 @@ class Promotion {
     const writes = await this.#writeCounts();
     if (writes !== null && this.#writesBefore !== null && writes !== this.#writesBefore)
       say(
-        "WARNING: the source has changed since, and the cluster does not hear of it: do clients still write there?",
+        "WARNING: the source has changed since the promotion, and those writes are not replicated. Check for clients that still write to the source.",
       );
   }
 
@@ -130,7 +130,7 @@ class Promotion {
     for (const { client, problem, isCutOff } of masters) {
       if (problem !== null && pausesSource)
         throw new FollowError(
-          `${problem}. Only the master can pause writes: follow it, or stop the clients and leave out --pause-source`,
+          `${problem}. Only the master can pause writes: import from the master, or stop the clients and leave out --pause-source`,
         );
       if (problem !== null && isCutOff) findings.push(`${problem}, so writes may be missing`);
       if (pausesSource) await refuseSentinel(client, isForced);
@@ -234,7 +234,7 @@ class Promotion {
     if (findings.length === 0) return;
     if (!this.#options.isForced)
       throw new FollowError(
-        `the comparison of source and cluster failed:\n  ${findings.join("\n  ")}\n${hint}--force promotes in spite of this`,
+        `the comparison of source and cluster failed:\n  ${findings.join("\n  ")}\n${hint}--force promotes anyway`,
       );
     for (const finding of findings) {
       if (!this.#warned.has(finding)) this.#options.say(`WARNING: ${finding}`);

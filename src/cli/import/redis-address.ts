@@ -24,18 +24,19 @@ export function shownAddress({ address, database, isEncrypted }: RedisAddress): 
 /** Reads `redis[s]://[user:password@]host[:port][/db]`, or with `?db=`; a word alone before the @ is a password, as for redis-cli. */
 export function redisAddress(source: string): RedisAddress {
   const url = URL.parse(source);
-  if (url === null || url.hostname === "") throw malformed("this is no address of a Redis");
+  if (url === null || url.hostname === "") throw malformed("not a valid Redis URL");
   const isEncrypted = url.protocol === "rediss:";
   if (!isEncrypted && url.protocol !== "redis:")
-    throw malformed(`'${url.protocol}//' is no address of a Redis`);
+    throw malformed(`'${url.protocol}//' is not a Redis URL scheme`);
   const path = url.pathname.replace(/^\//, "");
   const text = path === "" ? (url.searchParams.get("db") ?? "") : path;
   const database = text === "" ? null : Number(/^\d{1,2}$/.exec(text)?.[0] ?? NaN);
   if (database !== null && !(database < databaseCount))
-    throw malformed(`databases go from 0 to ${databaseCount - 1}`);
+    throw malformed(`the database must be from 0 to ${databaseCount - 1}`);
   const [user, password] = url.password === "" ? ["", url.username] : [url.username, url.password];
   const [userBytes, passwordBytes] = [byteString(user), byteString(password)];
-  if (userBytes === null || passwordBytes === null) throw malformed("a % is written %25 there");
+  if (userBytes === null || passwordBytes === null)
+    throw malformed("a % in the user or password must be encoded as %25");
   const login =
     passwordBytes === "" ? null : { user: userBytes === "" ? "default" : userBytes, password: passwordBytes };
   const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
@@ -43,7 +44,7 @@ export function redisAddress(source: string): RedisAddress {
 }
 
 function malformed(what: string): ConfigError {
-  const text = `${what}: write redis://user:password@host:port/db`;
+  const text = `${what}: use redis://user:password@host:port/db`;
   return new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
 }
 

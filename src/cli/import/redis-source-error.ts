@@ -33,9 +33,9 @@ const advice: Readonly<Record<string, string>> = {
   NOAUTH: "Give a password: redis://:password@host:port, or redis://user:password@host:port.",
   WRONGPASS: "The user or the password is wrong.",
   NOPERM: "See docs/import.md for the permissions that the user needs.",
-  LOADING: "It is still reading its own data: try again when it is ready.",
-  MASTERDOWN: "It is a replica that has lost its master: import from the master.",
-  NOMASTERLINK: "It is a replica that has lost its master: import from the master.",
+  LOADING: "The source is still loading its data: try again when it is ready.",
+  MASTERDOWN: "The source is a replica that has lost its master: import from the master.",
+  NOMASTERLINK: "The source is a replica that has lost its master: import from the master.",
 };
 
 /** The error for a server that answered `command` with the error `text`, without its dash. */
@@ -56,6 +56,6 @@ export function strangeAnswer(command: string, text: string): RedisSourceError {
   const printable = text.slice(0, 60).replace(/[^\x20-\x7e]/g, "?");
   return new RedisSourceError(
     "NO_REDIS",
-    `it answered ${command} with '${printable}', which is not what Redis does`,
+    `it answered ${command} with '${printable}', which is not a valid Redis reply`,
   );
 }

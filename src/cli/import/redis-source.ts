@@ -85,7 +85,7 @@ class RunningDownload implements SourceLink {
       failed: (reason) => this.#finish(new RedisSourceError("UNREACHABLE", `no connection: ${reason}`)),
       drain: () => this.#flush(),
       data: (chunk) => this.#take(chunk),
-      closed: () => this.#interrupt("it closed the connection"),
+      closed: () => this.#interrupt("the source closed the connection"),
     });
   }
 
@@ -126,7 +126,7 @@ class RunningDownload implements SourceLink {
     this.#silence = clock.after(delayMs, () => {
       const leftMs = this.#heardMs + silenceMsMax - clock.monotonicMs();
       if (leftMs > 0) this.#watch(leftMs);
-      else this.#interrupt(`it has been silent for ${silenceMsMax / 1000} seconds`);
+      else this.#interrupt(`the source sent nothing for ${silenceMsMax / 1000} seconds`);
     });
   }
 

@@ -22,7 +22,7 @@ export async function importServer(source: RedisAddress, progress: Progress): Pr
   else await download({ data, source, progress });
   if (isCluster === null)
     data.findings.push(
-      "WARNING: this user may not ask for INFO: if the server is a node of a Redis Cluster, the keys of the others are missing",
+      "WARNING: this user may not run INFO: if the server is a node of a Redis Cluster, the keys of the other masters are missing",
     );
   return data.finish(shownAddress(source));
 }
@@ -37,13 +37,13 @@ async function importCluster(data: DataImport, source: RedisAddress, progress: P
   if ((await clusterView(address, login)).text !== view.text)
     throw new RedisSourceError(
       "UNSETTLED",
-      "slots have moved between the masters meanwhile: import once more",
+      "slots moved between the masters during the import: import again",
     );
   const addresses = view.masters.map((master) => formatAddress(master.address));
-  data.findings.push(`Taken from all masters of the cluster: ${addresses.join(", ")}`);
+  data.findings.push(`Imported from all masters of the cluster: ${addresses.join(", ")}`);
   if (view.unserved > 0)
     data.findings.push(
-      `WARNING: ${view.unserved} of its slots have no master, so that nobody has their keys`,
+      `WARNING: ${view.unserved} slots of the source have no master, so their keys are missing`,
     );
 }
 

@@ -41,7 +41,7 @@ export class SourceLayout {
     if ((await reportOf(named.address, named.login, sourceNetwork)).problem === null)
       throw new RedisSourceError(
         "NO_REDIS",
-        `${formatAddress(named.address)} is a vlot node, which cannot be followed: use vlot backup and vlot restore`,
+        `${formatAddress(named.address)} is a vlot node, which cannot be the source of a live import: use vlot backup and vlot restore`,
       );
     const isCluster = await isOneOfMany(named.address, named.login);
     if (isCluster === false) return new SourceLayout(named, null);
@@ -55,7 +55,7 @@ export class SourceLayout {
         "UNSETTLED",
         `${formatAddress(named.address)}: its cluster has no slots assigned`,
       );
-    const unserved = `WARNING: ${view.unserved} slots of the source have no master, so that their keys are missing`;
+    const unserved = `WARNING: ${view.unserved} slots of the source have no master, so their keys are missing`;
     return new SourceLayout(named, view, view.unserved === 0 ? [] : [unserved]);
   }
 

@@ -31,7 +31,7 @@ export async function masterOf(source: RedisAddress): Promise<SourceMaster> {
       isCutOff,
     });
     if (isCutOff) return failure("its link to the master is down");
-    if (length === chainLengthMax) return failure("its chain of masters has no end");
+    if (length === chainLengthMax) return failure("its chain of masters is too long or circular");
     const master = new SourceClient({ ...source, address });
     try {
       const next = await master.info("replication");
@@ -44,7 +44,7 @@ export async function masterOf(source: RedisAddress): Promise<SourceMaster> {
       [client, info] = [master, next];
     } catch (error) {
       if (!(error instanceof RedisSourceError)) throw error;
-      return failure(`its master cannot be asked: ${error.message}`);
+      return failure(`its master cannot be queried: ${error.message}`);
     }
   }
   return { client, problem: null, isCutOff: false };
@@ -62,6 +62,6 @@ export async function placeOf(server: SourceClient): Promise<StreamPlace> {
 /** The error for a server of which nobody can tell whether all its writes have arrived. */
 export function noOffset(source: RedisAddress): FollowError {
   return new FollowError(
-    `${shownAddress(source)} does not tell its replication offset. Stop its clients, wait until the import shows no lag, and use --promote --as-is`,
+    `${shownAddress(source)} does not report its replication offset. Stop its clients, wait until the import shows no lag, and use --promote --as-is`,
   );
 }

@@ -74,7 +74,7 @@ export class SourcePause {
       return `Writes are paused for a day on ${shown}. CLIENT UNPAUSE there ends the pause.`;
     } catch (error) {
       if (!(error instanceof RedisSourceError)) throw error;
-      return `WARNING: the source may take writes again in ${pauseMs / 1000} seconds: ${error.message}`;
+      return `WARNING: the source may accept writes again in ${pauseMs / 1000} seconds: ${error.message}`;
     }
   }
 

@@ -43,7 +43,7 @@ export async function act({ calls, nodes, body }: ActionCall): Promise<string | 
   }
 }
 
-const unclear = "The page asks for something that this node does not know. Load it again.";
+const unclear = "This node does not recognize the request. Reload the page.";
 
 async function outcomeOf(
   calls: NodeCalls,
@@ -63,7 +63,7 @@ async function join(
   more: readonly string[] = [],
 ): Promise<string | null> {
   const address = typeof typed === "string" ? parseAddress(typed.trim(), null) : null;
-  if (address === null) return "The address of the new node is to be given as host:port.";
+  if (address === null) return "Enter the address of the new node as host:port.";
   const credentials = { user: "default", password: typedText(typeof password === "string" ? password : "") };
   const args = ["RAFT.CLUSTER", "JOIN", formatAddress(leader), ...more];
   const reply = await calls.ask(address, args, { timeoutMs: joinMsMax, credentials });
@@ -74,6 +74,6 @@ async function join(
 function silenceText(address: Address, { reason, isSent }: Unreachable): string {
   const silence = `${formatAddress(address)} does not answer (${reason})`;
   return isSent
-    ? `${silence}, so it may have been done or not. Look at the nodes before you try again.`
+    ? `${silence}, so the outcome is unknown. Check the nodes before you try again.`
     : `Nothing was changed: ${silence}.`;
 }

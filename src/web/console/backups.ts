@@ -84,7 +84,7 @@ function contentOf(backup: Backup): ReadableStream<Uint8Array> {
       const reply = await calls.ask(leader, args, { timeoutMs: readMsMax });
       if (reply.kind !== "bulk" || reply.text === "") {
         // Shorter than announced, the browser takes the file for broken.
-        return controller.error(new Error(`${formatAddress(leader)} lends the backup no more`));
+        return controller.error(new Error(`${formatAddress(leader)} stopped exporting the snapshot`));
       }
       controller.enqueue(bytesOf(reply.text));
       offset += reply.text.length;
@@ -112,5 +112,5 @@ function lentIn(reply: Reply): Pick<Backup, "id" | "sizeBytes"> | null {
 
 function problemIn(reply: Reply): string {
   if (reply.kind === "unreachable") return `The leader does not answer: ${reply.reason}`;
-  return reply.kind === "error" ? shownText(reply.text) : "The leader gives an answer that is none.";
+  return reply.kind === "error" ? shownText(reply.text) : "The leader sent an unexpected reply.";
 }

@@ -45,8 +45,8 @@ const ownQuestions: ReadonlySet<string> = new Set([
 const nothingSeen = {
   headline: {
     state: "risk",
-    text: "This user may not see how the cluster is",
-    detail: "It takes the permission to call INFO. ACL SETUSER gives it with +info.",
+    text: "This user may not view the cluster's status",
+    detail: "The user needs permission to run INFO. Grant it with ACL SETUSER and +info.",
   },
   shardNumber: 0,
   ownShardNumber: 0,

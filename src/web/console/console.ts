@@ -92,7 +92,7 @@ export class Console {
     if (typeof user !== "string" || typeof password !== "string")
       return dataPage(isOpenToAll ? this.#open(defaultLogin, from) : refused(""));
     if (!this.#pace.begin(from.host))
-      return dataPage(refused("That was quick. Wait two seconds before the next attempt."));
+      return dataPage(refused("Too many login attempts. Wait two seconds before the next attempt."));
     const credentials = { user: typedText(user) || "default", password: typedText(password) };
     if (!this.#isRight(credentials)) {
       // As a client, so that it is noted as Redis notes it.
@@ -173,7 +173,7 @@ export class Console {
     };
     // Nodes that are to join are asked as somebody else, so it is for this node to say who may.
     if (typeof body["action"] !== "string" || rights[body["action"]] !== true)
-      return { problem: "This user may not do that.", path: "" };
+      return { problem: "This user does not have permission for this action.", path: "" };
     const { nodes } = await look.look(shardIn(post));
     return { problem: await act({ calls, nodes, body }), path: "" };
   }
@@ -182,7 +182,7 @@ export class Console {
     const { nodes } = await look.look(shardIn(post));
     const leader = parseAddress(nodes.find(({ role }) => role === "leader")?.address ?? "", null);
     if (leader === null)
-      return { problem: "There is no leader now, and it is the leader that writes it.", path: "" };
+      return { problem: "There is no leader to write the backup. Try again when there is one.", path: "" };
     return this.#backups.make(calls, leader);
   }
 }

@@ -23,6 +23,6 @@ export function pageText(name: PageFile): string {
 
 function scriptOf(path: string): string {
   const made = Bun.spawnSync([process.execPath, "build", path, "--target=browser", "--minify"]);
-  if (!made.success) throw new Error(`the page's script cannot be made: ${made.stderr.toString()}`);
+  if (!made.success) throw new Error(`cannot build the console's script: ${made.stderr.toString()}`);
   return made.stdout.toString();
 }

@@ -14,19 +14,19 @@ type Row = readonly [name: string, kind: MetricKind, help: string, value: (statu
 const rows: readonly Row[] = [
   ["leader", "gauge", "1 on the leader.", ({ role }) => flag(role === "leader")],
   ["has_leader", "gauge", "1 while the node knows a leader.", ({ leaderId }) => flag(leaderId !== 0)],
-  ["voting", "gauge", "1 when the node votes.", ({ voting }) => flag(voting === true)],
+  ["voting", "gauge", "1 on a voter, 0 on a learner.", ({ voting }) => flag(voting === true)],
   ["term", "gauge", "The current term: it grows with each election.", ({ currentTerm }) => currentTerm],
   [
     "leader_changes_total",
     "counter",
-    "Elections that this node has seen end with a leader.",
+    "Successful elections that this node has seen.",
     ({ leaders }) => leaders.count,
   ],
   ["nodes", "gauge", "Members of the cluster.", ({ nodeCount }) => nodeCount],
   ["voting_nodes", "gauge", "Members that vote.", ({ votingNodeCount }) => votingNodeCount],
-  ["last_index", "gauge", "The last entry of the node's log.", ({ log }) => log.currentIndex],
-  ["commit_index", "gauge", "The last entry known to be committed.", ({ log }) => log.commitIndex],
-  ["applied_index", "gauge", "The last entry that the data contain.", ({ log }) => log.lastAppliedIndex],
+  ["last_index", "gauge", "Index of the last entry in the node's log.", ({ log }) => log.currentIndex],
+  ["commit_index", "gauge", "Index of the last entry known to be committed.", ({ log }) => log.commitIndex],
+  ["applied_index", "gauge", "Index of the last applied entry.", ({ log }) => log.lastAppliedIndex],
   ["apply_lag_entries", "gauge", "Committed entries that are not applied yet.", applyLag],
   [
     "halted",
@@ -34,33 +34,33 @@ const rows: readonly Row[] = [
     "1 while the node has halted at a command that crashed it twice.",
     ({ halt }) => flag(halt !== null),
   ],
-  ["log_bytes", "gauge", "What the files of the log take.", ({ log }) => log.fileBytes],
+  ["log_bytes", "gauge", "Size of the log files.", ({ log }) => log.fileBytes],
   [
     "disk_full",
     "gauge",
-    "1 while the log takes no commands for want of space.",
+    "1 while the node cannot append to its log because the disk is full.",
     ({ log }) => flag(log.isFull),
   ],
   [
     "pending_proposals",
     "gauge",
-    "Writes of clients here that wait for a majority.",
+    "Writes from this node's clients that are waiting to be committed.",
     ({ log }) => log.clientAttachedEntries,
   ],
   ["snapshot_bytes", "gauge", "Size of the newest snapshot.", ({ snapshot }) => snapshot.sizeBytes],
   [
     "snapshot_index",
     "gauge",
-    "The last entry that the newest snapshot contains.",
+    "Index of the last entry in the newest snapshot.",
     ({ snapshot }) => snapshot.lastIndex,
   ],
   [
     "snapshots_received_total",
     "counter",
-    "Snapshots that came from other nodes.",
+    "Snapshots received from other nodes.",
     ({ snapshot }) => snapshot.received,
   ],
-  ["proxied_requests_total", "counter", "Commands passed to the leader.", ({ proxy }) => proxy.requests],
+  ["proxied_requests_total", "counter", "Commands forwarded to the leader.", ({ proxy }) => proxy.requests],
   [
     "follower_reads_total",
     "counter",
@@ -94,7 +94,7 @@ export function addCertificateMetrics(text: MetricText, { expiresInSeconds }: Ce
 /** Each write waits for one: a disk that fails or is too slow shows here first. */
 function addSyncs(text: MetricText, { log }: RaftStatus): void {
   const name = `${prefix}sync_seconds`;
-  text.begin({ name, kind: "histogram", help: "How long the syncs of the log take." });
+  text.begin({ name, kind: "histogram", help: "Duration of log syncs." });
   for (const [micros, count] of log.syncSteps) text.sample(`${name}_bucket`, count, { le: micros / 1e6 });
   text.sample(`${name}_bucket`, log.syncCount, { le: "+Inf" });
   text.sample(`${name}_sum`, log.syncTotalMicros / 1e6);
@@ -116,7 +116,7 @@ function addPeers(text: MetricText, { peers, role, log }: RaftStatus): void {
   add("peer_lag_entries", "Entries that are not on that member's disk yet.", ({ matchIndex }) =>
     Math.max(0, log.currentIndex - matchIndex),
   );
-  add("peer_disk_full", "1 while that member's log takes no commands.", ({ isFull }) => flag(isFull));
+  add("peer_disk_full", "1 while that member's disk is full.", ({ isFull }) => flag(isFull));
 }
 
 function applyLag({ log }: RaftStatus): number {

@@ -9,24 +9,24 @@ type Row = readonly [field: string, name: string, kind: MetricKind, help: string
 /** Fields that are one number, or a word that stands for one. */
 const rows: readonly Row[] = [
   ["uptime_in_seconds", "uptime_in_seconds", "gauge", "Seconds since the process began to serve."],
-  ["process_id", "process_id", "gauge", "Number of the process."],
+  ["process_id", "process_id", "gauge", "Process id."],
   ["connected_clients", "connected_clients", "gauge", "Clients that are connected."],
   ["cluster_connections", "cluster_connections", "gauge", "Connections that came from other nodes."],
-  ["maxclients", "max_clients", "gauge", "Clients that may be connected at a time."],
+  ["maxclients", "max_clients", "gauge", "Maximum number of connected clients."],
   [
     "client_recent_max_input_buffer",
     "client_recent_max_input_buffer_bytes",
     "gauge",
-    "Largest input that a client has waiting.",
+    "Largest client input buffer.",
   ],
   [
     "client_recent_max_output_buffer",
     "client_recent_max_output_buffer_bytes",
     "gauge",
-    "Largest output that a client has waiting.",
+    "Largest client output buffer.",
   ],
   ["blocked_clients", "blocked_clients", "gauge", "Clients that wait in a blocking command."],
-  ["tracking_clients", "tracking_clients", "gauge", "Clients that are told of changes to what they cache."],
+  ["tracking_clients", "tracking_clients", "gauge", "Clients with CLIENT TRACKING enabled."],
   ["used_memory", "memory_used_bytes", "gauge", "The size of the data, which maxmemory limits."],
   [
     "used_memory_process",
@@ -34,27 +34,27 @@ const rows: readonly Row[] = [
     "gauge",
     "Memory in use: data, buffers, scripts and garbage.",
   ],
-  ["used_memory_rss", "memory_used_rss_bytes", "gauge", "Memory that the process has of the system."],
-  ["used_memory_peak", "memory_used_peak_bytes", "gauge", "The largest size that the data have had."],
-  ["used_memory_startup", "memory_used_startup_bytes", "gauge", "What an empty database counts as."],
+  ["used_memory_rss", "memory_used_rss_bytes", "gauge", "Resident set size of the process."],
+  ["used_memory_peak", "memory_used_peak_bytes", "gauge", "Peak size of the data."],
+  ["used_memory_startup", "memory_used_startup_bytes", "gauge", "Memory counted for an empty database."],
   ["maxmemory", "memory_max_bytes", "gauge", "What maxmemory allows; 0 for no limit."],
   [
     "mem_fragmentation_ratio",
     "mem_fragmentation_ratio",
     "gauge",
-    "Memory of the system for each byte in use.",
+    "Ratio of resident memory to memory in use.",
   ],
-  ["mem_fragmentation_bytes", "mem_fragmentation_bytes", "gauge", "Memory of the system that is not in use."],
-  ["mem_clients_normal", "mem_clients_normal", "gauge", "Bytes that wait for clients or come from them."],
-  ["number_of_cached_scripts", "number_of_cached_scripts", "gauge", "Scripts that EVALSHA finds."],
-  ["number_of_functions", "number_of_functions", "gauge", "Functions that FCALL finds."],
-  ["number_of_libraries", "number_of_libraries", "gauge", "Libraries of functions."],
+  ["mem_fragmentation_bytes", "mem_fragmentation_bytes", "gauge", "Resident memory that is not in use."],
+  ["mem_clients_normal", "mem_clients_normal", "gauge", "Bytes in client input and output buffers."],
+  ["number_of_cached_scripts", "number_of_cached_scripts", "gauge", "Scripts in the script cache."],
+  ["number_of_functions", "number_of_functions", "gauge", "Loaded functions."],
+  ["number_of_libraries", "number_of_libraries", "gauge", "Loaded function libraries."],
   ["loading", "loading_dump_file", "gauge", "1 while the node loads its data."],
   [
     "rdb_changes_since_last_save",
     "rdb_changes_since_last_save",
     "gauge",
-    "Changes that came after the last snapshot; the log has them.",
+    "Changes since the last snapshot; they are durable in the log.",
   ],
   ["rdb_bgsave_in_progress", "rdb_bgsave_in_progress", "gauge", "1 while a snapshot is made."],
   [
@@ -68,13 +68,13 @@ const rows: readonly Row[] = [
     "rdb_last_bgsave_time_sec",
     "rdb_last_bgsave_duration_sec",
     "gauge",
-    "How long the last snapshot took; -1 without one.",
+    "Duration of the last snapshot; -1 if there was none.",
   ],
   [
     "rdb_current_bgsave_time_sec",
     "rdb_current_bgsave_duration_sec",
     "gauge",
-    "How long the snapshot being made has taken; -1 without one.",
+    "Duration so far of the snapshot in progress; -1 if there is none.",
   ],
   ["rdb_saves", "rdb_saves_total", "gauge", "Snapshots that were made."],
   ["aof_enabled", "aof_enabled", "gauge", "1: each write is in the log."],
@@ -82,11 +82,11 @@ const rows: readonly Row[] = [
     "aof_last_write_status",
     "aof_last_write_status",
     "gauge",
-    "0 when the log takes no commands for want of space.",
+    "0 while the node cannot append to its log because the disk is full.",
   ],
   ["total_connections_received", "connections_received_total", "counter", "Connections that were accepted."],
   ["total_commands_processed", "commands_processed_total", "counter", "Commands that were executed."],
-  ["instantaneous_ops_per_sec", "instantaneous_ops_per_sec", "gauge", "Commands a second, lately."],
+  ["instantaneous_ops_per_sec", "instantaneous_ops_per_sec", "gauge", "Recent commands per second."],
   ["total_net_input_bytes", "net_input_bytes_total", "counter", "Bytes that clients have sent."],
   ["total_net_output_bytes", "net_output_bytes_total", "counter", "Bytes that were sent to clients."],
   [
@@ -95,19 +95,19 @@ const rows: readonly Row[] = [
     "counter",
     "Connections refused because of maxclients.",
   ],
-  ["expired_keys", "expired_keys_total", "counter", "Keys whose deadline has come."],
+  ["expired_keys", "expired_keys_total", "counter", "Keys that have expired."],
   ["evicted_keys", "evicted_keys_total", "counter", "Keys removed to stay within maxmemory."],
   [
     "total_eviction_exceeded_time",
     "eviction_exceeded_time_ms_total",
     "counter",
-    "Milliseconds for which the data were beyond maxmemory.",
+    "Total milliseconds for which the data exceeded maxmemory.",
   ],
   [
     "current_eviction_exceeded_time",
     "current_eviction_exceeded_time_ms",
     "gauge",
-    "The same, since it began this time.",
+    "Milliseconds for which the data has currently exceeded maxmemory.",
   ],
   ["keyspace_hits", "keyspace_hits_total", "counter", "Reads that found their key."],
   ["keyspace_misses", "keyspace_misses_total", "counter", "Reads that did not find their key."],
@@ -115,14 +115,9 @@ const rows: readonly Row[] = [
   ["pubsub_patterns", "pubsub_patterns", "gauge", "Patterns with subscribers."],
   ["pubsubshard_channels", "pubsubshard_channels", "gauge", "Shard channels with subscribers."],
   ["tracking_total_keys", "tracking_total_keys", "gauge", "Keys that clients are known to cache."],
-  ["total_error_replies", "total_error_replies", "counter", "Errors that were answered."],
-  ["total_reads_processed", "total_reads_processed", "counter", "Times that input of clients was read."],
-  [
-    "total_writes_processed",
-    "total_writes_processed",
-    "counter",
-    "Times that output was written to clients.",
-  ],
+  ["total_error_replies", "total_error_replies", "counter", "Error replies sent."],
+  ["total_reads_processed", "total_reads_processed", "counter", "Reads from client connections."],
+  ["total_writes_processed", "total_writes_processed", "counter", "Writes to client connections."],
   [
     "client_query_buffer_limit_disconnections",
     "client_query_buffer_limit_disconnections_total",
@@ -140,29 +135,19 @@ const rows: readonly Row[] = [
     "acl_access_denied_cmd",
     "acl_access_denied_cmd_total",
     "counter",
-    "Commands that their user may not call.",
+    "Commands denied by ACL command rules.",
   ],
-  ["acl_access_denied_key", "acl_access_denied_key_total", "counter", "Keys that their user may not use."],
+  ["acl_access_denied_key", "acl_access_denied_key_total", "counter", "Commands denied by ACL key rules."],
   [
     "acl_access_denied_channel",
     "acl_access_denied_channel_total",
     "counter",
-    "Channels that their user may not use.",
+    "Commands denied by ACL channel rules.",
   ],
   ["connected_slaves", "connected_slaves", "gauge", "Followers that the leader is connected to."],
-  [
-    "master_repl_offset",
-    "master_repl_offset",
-    "gauge",
-    "Position in the log up to which the node has applied it.",
-  ],
-  [
-    "used_cpu_sys",
-    "cpu_sys_seconds_total",
-    "counter",
-    "Processor time that the system has spent for the process.",
-  ],
-  ["used_cpu_user", "cpu_user_seconds_total", "counter", "Processor time of the process itself."],
+  ["master_repl_offset", "master_repl_offset", "gauge", "Log position that the node has applied."],
+  ["used_cpu_sys", "cpu_sys_seconds_total", "counter", "System CPU time of the process."],
+  ["used_cpu_user", "cpu_user_seconds_total", "counter", "User CPU time of the process."],
   ["total_system_memory", "total_system_memory_bytes", "gauge", "Memory of the machine."],
   ["cluster_enabled", "cluster_enabled", "gauge", "1 when clients see a node of Redis Cluster."],
 ];
@@ -200,7 +185,7 @@ function addInstance(text: MetricText, info: InfoSections): void {
     labels[name] = info.get(name);
   for (const name of ["tcp_port", "run_id", "process_id", "master_replid"]) labels[name] = info.get(name);
   text.single(
-    { name: "redis_instance_info", kind: "gauge", help: "Always 1; the labels say what it is." },
+    { name: "redis_instance_info", kind: "gauge", help: "Always 1; the labels describe the node." },
     1,
     labels,
   );
@@ -226,7 +211,7 @@ function addFollowers(text: MetricText, info: InfoSections): void {
   const followers = [...replication].filter(([field]) => /^slave\d+$/.test(field));
   if (followers.length === 0) return;
   const name = "redis_connected_slave_offset_bytes";
-  text.begin({ name, kind: "gauge", help: "Position in the log up to which the follower has stored it." });
+  text.begin({ name, kind: "gauge", help: "Log position that the follower has stored." });
   for (const [, value] of followers) {
     const parts = partsOf(value);
     const labels = {
@@ -246,12 +231,12 @@ function addDatabases(text: MetricText, info: InfoSections): void {
     for (const { db, parts } of databases) text.sample(name, valueOf(parts), { db });
   };
   add("redis_db_keys", "Keys in the database.", (parts) => Number(parts.get("keys")));
-  add("redis_db_keys_expiring", "Keys in the database that have a deadline.", (parts) =>
+  add("redis_db_keys_expiring", "Keys in the database that have a TTL.", (parts) =>
     Number(parts.get("expires")),
   );
   add(
     "redis_db_avg_ttl_seconds",
-    "About how long those have left, on average.",
+    "Estimated average TTL of the keys that have one.",
     (parts) => Number(parts.get("avg_ttl")) / 1000,
   );
 }
@@ -270,7 +255,7 @@ function addCommands(text: MetricText, info: InfoSections): void {
   add("redis_commands_total", "Calls of the command.", "calls");
   add(
     "redis_commands_duration_seconds_total",
-    "Time spent in the command; waiting for other nodes is not in it.",
+    "Time spent executing the command, excluding waits for other nodes.",
     "usec",
     1e6,
   );
@@ -306,7 +291,7 @@ function addErrors(text: MetricText, info: InfoSections): void {
   const errors = info.section("Errorstats");
   if (errors.size === 0) return;
   const name = "redis_errors_total";
-  text.begin({ name, kind: "counter", help: "Errors that were answered, by their first word." });
+  text.begin({ name, kind: "counter", help: "Error replies, by error code." });
   for (const [field, value] of errors)
     text.sample(name, Number(partsOf(value).get("count")), { err: field.slice("errorstat_".length) });
 }

@@ -6,7 +6,7 @@ import type { MetricText } from "./metric-text.ts";
 export function addSlowCommands(text: MetricText, slowLog: SlowLogPort): void {
   const [newest] = slowLog.newest(1);
   text.single(
-    { name: "redis_slowlog_length", kind: "gauge", help: "Calls that the slow log holds." },
+    { name: "redis_slowlog_length", kind: "gauge", help: "Entries in the slow log." },
     slowLog.length,
   );
   if (newest === undefined) return;
@@ -14,7 +14,7 @@ export function addSlowCommands(text: MetricText, slowLog: SlowLogPort): void {
     {
       name: "redis_slowlog_last_id",
       kind: "gauge",
-      help: "Number of the last slow call; it counts all there were.",
+      help: "Id of the latest slow log entry; it increases with each entry.",
     },
     newest.id,
   );

@@ -103,7 +103,7 @@ test("waits for a leader, and gives up at once where waiting does not help", asy
   for (const [answer, said] of [
     ["-ERR unknown command 'RAFT.SNAPSHOT'\r\n", "redis-cli --rdb"],
     ["-NOAUTH Authentication required.\r\n", "--password"],
-    ["+OK\r\n", "is no vlot node"],
+    ["+OK\r\n", "is not a vlot node"],
   ] as const) {
     const failure = await download(fakeNode(() => answer)).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(DownloadError);

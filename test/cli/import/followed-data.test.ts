@@ -48,7 +48,7 @@ describe("FollowedCommands", () => {
   });
 
   test("names what has no place in vlot, or leaves it out", () => {
-    expect(() => linesOf(["VADD v"])).toThrow("there is no place in vlot for VADD");
+    expect(() => linesOf(["VADD v"])).toThrow("vlot does not support VADD");
     expect(() => linesOf(["SELECT 16", "SET a 1"])).toThrow("commands in database 16");
     expect(() => linesOf(["RAFT.FOLLOW BEGIN a"])).toThrow("RAFT.FOLLOW");
     const { calls, missing } = linesOf(["VADD v", "SET a 1", "vadd v"], { skips: true });

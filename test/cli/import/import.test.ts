@@ -21,7 +21,7 @@ test.each([
 
 test.each([
   ["http://h", "http://"],
-  ["redis://", "no address"],
+  ["redis://", "not a valid Redis URL"],
   ["redis://h/16", "from 0 to 15"],
   ["redis://h/x", "from 0 to 15"],
   ["redis://h?db=16", "from 0 to 15"],

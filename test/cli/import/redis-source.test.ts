@@ -45,7 +45,7 @@ test("downloadRdb() fails when the connection is cut before the end", async () =
   network.openConnections[0]?.cut();
   expect(await outcome).toMatchObject({
     code: "INTERRUPTED",
-    message: "redis:6379: it closed the connection after 5 bytes of its data",
+    message: "redis:6379: the source closed the connection after 5 bytes of its data",
   });
 });
 
@@ -57,7 +57,7 @@ test("downloadRdb() waits a minute for the next byte", async () => {
   expect(network.openConnections).toEqual([]);
   expect(await outcome).toMatchObject({
     code: "INTERRUPTED",
-    message: "redis:6379: it has been silent for 60 seconds after 5 bytes of its data",
+    message: "redis:6379: the source sent nothing for 60 seconds after 5 bytes of its data",
   });
 });
 

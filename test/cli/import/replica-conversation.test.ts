@@ -131,7 +131,7 @@ describe("ReplicaConversation", () => {
     [["-MASTERDOWN Link with MASTER is down\r\n"], "import from the master"],
     [
       [...untilSync, "-NOMASTERLINK Can't SYNC\r\n"],
-      "it refused PSYNC: NOMASTERLINK Can't SYNC. It is a replica",
+      "it refused PSYNC: NOMASTERLINK Can't SYNC. The source is a replica",
     ],
     [[...untilSync, "-NOPERM no psync\r\n-NOPERM no sync\r\n"], "it refused PSYNC and SYNC: NOPERM no sync"],
     [[...untilSync, "-ERR unknown command\r\n-LOADING\r\n"], "it refused SYNC: LOADING"],

@@ -58,7 +58,7 @@ const scoreCommands = [
 const expectedDifferences: readonly ExpectedDifference[] = [
   {
     commands: ["function|dump"],
-    reason: "The sources of libraries are not compressed.",
+    reason: "Library source code is not compressed.",
     isLasting: true,
     accepts: (ours, theirs) => {
       const [left, right] = [ours, theirs].map((reply) => librarySources(bytesOf(bulkOf(reply) ?? "")));
@@ -68,86 +68,84 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   ...streamDifferences,
   {
     commands: ["ttl", "expiretime"],
-    reason: "The two sides run the commands at different milliseconds.",
+    reason: "The two servers run the commands at different milliseconds.",
     accepts: (ours, theirs) => areClose(ours, theirs, toleranceMs / 1000n),
   },
   {
     commands: ["pttl", "pexpiretime"],
     reason:
-      "As TTL; and deadlines after the year 287396 (2^53 ms) are kept to the nearest double, which is at most 1024 ms off.",
+      "Same as TTL. Also, expiry times after the year 287396 (2^53 ms) are rounded to the nearest double, which is at most 1024 ms off.",
     accepts: (ours, theirs) => areClose(ours, theirs, toleranceMs),
   },
   {
     commands: ["httl", "hexpiretime"],
-    reason: "As TTL.",
+    reason: "Same as TTL.",
     accepts: (ours, theirs) => areAllClose(ours, theirs, toleranceMs / 1000n),
   },
   {
     commands: ["hpttl", "hpexpiretime"],
-    reason: "As TTL.",
+    reason: "Same as TTL.",
     accepts: (ours, theirs) => areAllClose(ours, theirs, toleranceMs),
   },
   {
     commands: ["acl|setuser"],
-    reason: "A user must have a name.",
+    reason: "A user name must not be empty.",
     isLasting: true,
     accepts: (ours, _, args) => args[2] === "" && ours === `-${errors.userNameLength}\r\n`,
   },
   {
     commands: ["acl|deluser"],
     reason:
-      "As ACL SETUSER; and users outlive the FLUSHALL with which a run begins, so Redis has those of the last run.",
+      "Same as ACL SETUSER. Also, users survive the FLUSHALL that starts a test run, so Redis still has the previous run's users.",
     accepts: (ours, theirs) => (integerOf(ours) ?? 1n) < (integerOf(theirs) ?? 0n),
   },
   {
     commands: ["keys"],
-    reason: "Keys come in the order of their creation; in Redis, in that of its hash table.",
+    reason: "Keys are returned in creation order; Redis uses hash table order.",
     isLasting: true,
     accepts: sameElements,
   },
   {
     commands: ["hkeys", "hvals"],
-    reason:
-      "The fields of a large hash come in the order of their creation; in Redis, in that of its hash table.",
+    reason: "The fields of a large hash are returned in creation order; Redis uses hash table order.",
     isLasting: true,
     accepts: sameElements,
   },
   {
     commands: ["hgetall"],
-    reason: "As HKEYS.",
+    reason: "Same as HKEYS.",
     isLasting: true,
     accepts: samePairs,
   },
   {
     commands: ["hrandfield"],
     reason:
-      "More than a million picks with repetition are refused, where Redis fills its memory. Otherwise chance.",
+      "Results are random. A negative count of more than a million is refused; Redis attempts it and can run out of memory.",
     isLasting: true,
     accepts: sameCount,
   },
   {
     commands: ["smembers", "sunion", "sinter", "sdiff"],
-    reason:
-      "The members of a large set come in the order of their arrival; in Redis, in that of its hash table.",
+    reason: "The members of a large set are returned in insertion order; Redis uses hash table order.",
     isLasting: true,
     accepts: sameElements,
   },
   {
     commands: scoreCommands,
     reason:
-      "A score has the shortest text that reads back as the same number; Redis prints other last digits for about one in 500.",
+      "A score is printed as the shortest text that parses back to the same number; Redis prints different last digits for about one score in 500.",
     accepts: sameBesideDigits,
   },
   {
     commands: ["spop", "srandmember", "zrandmember"],
-    reason: "As HRANDFIELD.",
+    reason: "Same as HRANDFIELD.",
     isLasting: true,
     accepts: sameCount,
   },
   {
     commands: ["sort", "sort_ro"],
     reason:
-      "What is equal keeps the order of the set, which in Redis is that of its hash table; and without STORE, Redis compares texts up to the first zero byte.",
+      "Elements that compare equal keep the set's order, which in Redis is hash table order. Without STORE, Redis compares strings only up to the first NUL byte.",
     isLasting: true,
     accepts: (ours, theirs, args) =>
       (hasSortTies(args) || (ours + theirs).includes("\0")) &&
@@ -156,20 +154,20 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   {
     commands: ["scan", "hscan", "sscan", "zscan"],
     reason:
-      "Cursors are each server's own; only walks that end at once can be compared, whole walks are elsewhere.",
+      "Cursor values differ between the servers. Only scans that finish in one call are compared here; other tests cover full iterations.",
     accepts: acceptsScan,
   },
   {
     commands: ["geodist", ...searches],
     reason:
-      "A distance about half-way between two of four decimals becomes either: the last bit of a sine differs from one C library to the next.",
+      "A distance about halfway between two four-decimal values may round either way, because the last bit of a sine differs between C libraries.",
     accepts: (ours, theirs) =>
       haveCloseDistances(ours, theirs) && ours.replace(distances, "") === theirs.replace(distances, ""),
   },
   {
     commands: searches,
     reason:
-      "Of members at the same distance, COUNT takes the first ones found; in Redis, others with every count.",
+      "Among members at the same distance, COUNT returns the first ones found; in Redis the choice varies with the count.",
     isLasting: true,
     accepts: (ours, theirs, args) =>
       args.some((arg) => arg.toLowerCase() === "count") &&
@@ -179,27 +177,28 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   {
     commands: ["dbsize"],
     reason:
-      "Keys whose deadline has passed count until the next entry of the log; in Redis, until it comes across them.",
+      "Expired keys are counted until the next log entry is applied; Redis counts them until it finds and deletes them.",
     isLasting: true,
     accepts: (ours, theirs) => (integerOf(ours) ?? 1n) < (integerOf(theirs) ?? 0n),
   },
   {
     commands: ["memory|usage"],
     reason:
-      "It returns the key's share of the size that `maxmemory` limits, which vlot counts in its own way; `SAMPLES` has no effect.",
+      "Returns the key's share of the size that `maxmemory` limits, which vlot calculates differently from Redis; `SAMPLES` has no effect.",
     isLasting: true,
     accepts: (ours, theirs) => !isError(ours) && integerOf(theirs) !== null,
   },
   {
     commands: ["dump"],
     reason:
-      "Each type is written in the oldest form that holds all of it, which every Redis reads that has the type.",
+      "Each value is written in the oldest encoding that can represent it, so any Redis version that has the type can read it.",
     isLasting: true,
     accepts: haveSameContent,
   },
   {
     commands: ["dump", ...scoreCommands],
-    reason: "The last bit of a distance that GEOSEARCHSTORE has stored: as that of a sine with GEODIST.",
+    reason:
+      "The last bit of a distance stored by GEOSEARCHSTORE may differ, for the same reason as with GEODIST.",
     accepts: (ours, theirs, args) => {
       const content = contentOfDump(ours);
       // Copies may have any name. Whether a score is right to the last bit is seen in the other replies.
@@ -209,18 +208,18 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   },
   {
     commands: ["randomkey"],
-    reason: "Chance.",
+    reason: "Results are random.",
     accepts: (ours, theirs) => bulkOf(ours) !== null && bulkOf(theirs) !== null,
   },
   {
     commands: ["object|refcount"],
-    reason: "The copy that COPY makes of a small integer shares its object, as the original does.",
+    reason: "COPY of a small integer uses the shared integer object, as the original does.",
     isLasting: true,
     accepts: (ours, theirs) => integerOf(ours) === sharedReferences && integerOf(theirs) === 1n,
   },
   {
     commands: ["object|encoding"],
-    reason: "An integer beyond 2^53 made by INCRBYFLOAT is kept in the same form as one made by SET.",
+    reason: "An integer beyond 2^53 made by INCRBYFLOAT has the same encoding as one written by SET.",
     accepts: (ours, theirs) => bulkOf(ours) === "int" && bulkOf(theirs) === "embstr",
   },
   {
@@ -232,8 +231,7 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   },
   {
     commands: ["object|idletime"],
-    reason:
-      "Each key has a time of access of its own; in Redis, keys that hold the same small integer share it.",
+    reason: "Each key has its own access time; in Redis, keys that hold the same small integer share one.",
     isLasting: true,
     accepts: (ours, theirs) => integerOf(ours) !== null && integerOf(theirs) !== null,
   },

@@ -91,7 +91,7 @@ scenario("restore refuses a directory that has a node, and a file that is no bac
   await node.ask("SET", "k", "v".repeat(1000));
   expect((await runVlot(place, ["backup", node.address, "b"])).status).toBe(0);
   const taken = await runVlot(place, ["restore", "b", "--dir", node.directory]);
-  expect([taken.status, taken.errors]).toEqual([3, expect.stringContaining("belongs to a node already")]);
+  expect([taken.status, taken.errors]).toEqual([3, expect.stringContaining("already contains a node")]);
 
   const bytes = readFileSync(join(place.folder, "b"));
   const at = bytes.indexOf("vvvv");

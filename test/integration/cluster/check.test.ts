@@ -113,7 +113,7 @@ scenario("check reads snapshots to their end, and says what a start says", 30, a
   await node.kill();
   const sound = await runVlot(place, ["check", node.directory]);
   expect([sound.status, sound.errors]).toEqual([0, ""]);
-  expect(sound.output).toMatch(/snapshot: everything up to entry \d+ of term 1, in \d+ bytes/);
+  expect(sound.output).toMatch(/snapshot: up to index \d+ of term 1, in \d+ bytes/);
 
   const snapshots = join(node.directory, "node", "snapshots");
   const path = join(snapshots, readdirSync(snapshots)[0] ?? "");

@@ -60,7 +60,7 @@ async function lookAt(site, choice) {
   expect(doctor.output).toStartWith(all);
   expect(doctor.output).not.toContain("DOWN");
   expect(skip.errors).toContain("no node has halted");
-  expect(noLogin.output).toMatch(/is not known.*NOAUTH[^]*--password/);
+  expect(noLogin.output).toMatch(/is unknown.*NOAUTH[^]*--password/);
   expect(noTls.output).toContain(choice.tls ? "add --tls" : "--password");
   expect(noLogin.output + noTls.output).not.toMatch(/DOWN|systemctl/);
   const post = await site.openConsole();
@@ -114,7 +114,7 @@ async function backUpAndRestore(place, site, choice) {
   const missing = await site.run("backup", site.ports[1], "missing/b");
   expect(missing).toMatchObject({
     status: 1,
-    errors: expect.stringMatching(/^vlot backup: the folder .* does not exist\n$/),
+    errors: expect.stringMatching(/^vlot backup: the directory .* does not exist\n$/),
   });
   await expectSuccess(site.runByUrl("backup", site.ports[1], "backup"), "all data");
   const restored = await founded(place, "restored", ["restore", "backup"]);

@@ -140,7 +140,7 @@ scenario(
     const lines = errors.trim().split("\n");
     expect(lines.map((line) => line.replace(`${place.folder}/`, "").slice(0, 40))).toEqual([
       "vlot: vlot.conf, line 5: cannot read the",
-      "vlot: vlot.conf, line 1: 'soon' is not a",
+      "vlot: vlot.conf, line 1: 'soon' is not v",
       "vlot: vlot.conf, line 2: 'tls-allowlist'",
       "vlot: vlot.conf, line 3: cannot read the",
     ]);

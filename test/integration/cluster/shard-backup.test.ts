@@ -32,7 +32,7 @@ scenario("a backup of two shards holds all keys, for as many shards as one likes
   expect([backup.status, backup.errors]).toEqual([0, ""]);
   expect(backup.output).toStartWith("whole: all data of 2 shards, ");
   const again = await runVlot(place, ["backup", two.address, "whole"]);
-  expect([again.status, again.errors]).toEqual([1, "vlot backup: whole is there already\n"]);
+  expect([again.status, again.errors]).toEqual([1, "vlot backup: whole already exists\n"]);
 
   const alone = await foundedNode(place, "r1", ["restore", "whole"]);
   expect(await contentsOf(alone.port)).toEqual(contents);

@@ -75,7 +75,7 @@ scenario("demo runs a cluster until it is interrupted, and takes it up again", 6
     );
     // The nodes are processes of the demo's, which a demo that was killed leaves behind.
     place.atEnd(() => demoNodes(place, port).forEach((pid) => process.kill(pid, "SIGKILL")));
-    await untilPrinted(demo.stdout, "Ctrl-C ends it.");
+    await untilPrinted(demo.stdout, "Ctrl-C stops the cluster.");
     await until(
       "a leader and two followers",
       async () => (await runVlot(place, ["status", String(port)])).status === 0,
@@ -105,7 +105,7 @@ scenario("demo runs several shards, which share the slots", 60, async (place) =>
       ...{ cwd: place.folder, stdin: "ignore", stdout: "pipe", stderr: "inherit" },
     }),
   );
-  await untilPrinted(demo.stdout, "Ctrl-C ends it.");
+  await untilPrinted(demo.stdout, "Ctrl-C stops the cluster.");
   // All slots are in their places by then.
   const slots = await (await place.connect(port)).ask("CLUSTER", "SLOTS");
   expect(slots).toMatchObject([
@@ -129,7 +129,7 @@ scenario("demo runs several shards, which share the slots", 60, async (place) =>
   demo.kill("SIGKILL");
   await until("the end of the nodes", () => demoNodes(place, port).length === 0);
   const alone = await runVlot(place, line);
-  expect(alone).toMatchObject({ status: 1, errors: expect.stringContaining("has data of more shards") });
+  expect(alone).toMatchObject({ status: 1, errors: expect.stringContaining("holds data of more shards") });
 });
 
 /** Reads on until `text` has come. */

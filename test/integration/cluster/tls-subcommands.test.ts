@@ -82,7 +82,7 @@ scenario(
     const careless = { NODE_TLS_REJECT_UNAUTHORIZED: "0" };
     expect((await runVlot(place, other, careless)).output).toContain("not of an authority that counts here");
     const idle = await runVlot(place, ["status", address, ...client]);
-    expect([idle.status, idle.errors.trim()]).toEqual([2, "vlot: --cacert is for connections with --tls"]);
+    expect([idle.status, idle.errors.trim()]).toEqual([2, "vlot: --cacert requires --tls"]);
     writeFileSync(join(place.folder, "empty"), "");
     const unreadable = await runVlot(place, ["status", address, "--tls", "--cacert", "empty"]);
     expect([unreadable.status, unreadable.errors.trim()]).toEqual([

@@ -55,7 +55,7 @@ scenario("a cluster is upgraded node by node under load, and nobody notices", 30
   const status = await runVlot(place, ["status", first.address]);
   const behind = [oldLeader, second].map(({ address }) => address);
   expect(status.output).toContain(
-    `Mixed cluster: it runs at feature level ${releasedLevel} until these are upgraded: `,
+    `Mixed versions: the cluster runs at feature level ${releasedLevel} until these nodes are upgraded: `,
   );
   expect(status.output.trimEnd().split(": ").at(-1)?.split(", ").toSorted()).toEqual(behind.toSorted());
 

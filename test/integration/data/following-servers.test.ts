@@ -163,7 +163,7 @@ else {
         "  database 0: the source has 3 keys (2 with a TTL), the cluster 3 (1)",
         "  database 2, key 'new': missing in the cluster",
         "  database 2: the source has 1 key (0 with a TTL), the cluster 0 (0)",
-        "--force promotes in spite of this. The cluster was not promoted.",
+        "--force promotes anyway. The cluster was not promoted.",
         "vlot import: the comparison of source and cluster failed:",
       ]);
       expect(await redis.ask("SET", "unpaused", "1")).toBe("OK");

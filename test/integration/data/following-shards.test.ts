@@ -92,7 +92,7 @@ else {
     for (const at of imports.keys())
       await until(
         "it has loaded again",
-        () => outputOf(place, `import${at}`).split("Following").length === 3,
+        () => outputOf(place, `import${at}`).split("Replicating from").length === 3,
       );
     for (const client of clients)
       await client.askAll([
@@ -209,7 +209,7 @@ if (process.env["IMPORT_FAULTS"] !== undefined) {
     await first.client.ask("SHUTDOWN", "NOSAVE", "NOW").catch(() => null);
     await until(
       "it follows the new master",
-      () => outputOf(place, "import").includes(`Following redis://127.0.0.1:${replica.port}`),
+      () => outputOf(place, "import").includes(`Replicating from redis://127.0.0.1:${replica.port}`),
       30_000,
     );
     expect(String(await replica.client.ask("INFO", "stats"))).toContain("sync_full:0\r\n");
@@ -228,7 +228,7 @@ if (process.env["IMPORT_FAULTS"] !== undefined) {
       await third.client.ask("MIGRATE", "127.0.0.1", String(second.port), "", "0", "5000", "KEYS", ...keys),
     ).toBe("OK");
     const early = await runVlot(place, ["import", "--follow", ...args, "--promote"]);
-    expect([early.status, early.errors]).toEqual([1, expect.stringContaining("slots on their way")]);
+    expect([early.status, early.errors]).toEqual([1, expect.stringContaining("is migrating slots")]);
     for (const { client } of [second, third, replica])
       await client.ask("CLUSTER", "SETSLOT", slot, "NODE", ids[1]!);
     await second.client.ask("INCR", "{0}count");

@@ -139,7 +139,7 @@ else {
     await until("the second import follows", saysFollowing(place, "second"), 30_000);
     const promotion = await runVlot(place, ["import", "--follow", ...args, "--promote", "--pause-source"]);
     expect([promotion.errors, promotion.status]).toEqual(["", 0]);
-    expect(promotion.output).toContain("The cluster is on its own");
+    expect(promotion.output).toContain("The cluster was promoted");
     expect(await second.exited).toBe(0);
     // What it has under way is held back, and never runs.
     writer.close();
@@ -182,11 +182,11 @@ else {
     const args = ["import", "--follow", `redis://127.0.0.1:${port}`, "--into", node.address];
     const moved = await runVlot(place, [...args, "--promote"]);
     expect([moved.errors, moved.status]).toEqual(["", 0]);
-    expect(moved.output).toEndWith(`The cluster is on its own: point your clients to ${node.address}.\n`);
+    expect(moved.output).toEndWith(`The cluster was promoted: point your clients to ${node.address}.\n`);
     expect(await contentsOf(node.port)).toEqual(await contentsOf(port));
 
     const refused = await runVlot(place, args);
-    expect([refused.status, refused.errors]).toEqual([1, expect.stringContaining("has data of its own")]);
+    expect([refused.status, refused.errors]).toEqual([1, expect.stringContaining("is not empty")]);
 
     await node.ask("FLUSHALL");
     const running = follow(place, "running", args.slice(2));

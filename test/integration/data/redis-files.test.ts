@@ -111,7 +111,7 @@ else {
     const target = String(await second.client.ask("CLUSTER", "MYID"));
     await first.client.ask("CLUSTER", "SETSLOT", "0", "MIGRATING", target);
     const moving = await runVlot(place, ["import", source, "--dir", "moving", "--port", "1"]);
-    expect([moving.status, moving.errors]).toEqual([1, expect.stringContaining("slots on their way")]);
+    expect([moving.status, moving.errors]).toEqual([1, expect.stringContaining("is migrating slots")]);
   });
 }
 

@@ -54,7 +54,7 @@ scenario("the console names the wrong clock, and the full disks that stop writes
   const [, second, third] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
   if (clocks !== null) {
     clocks.set("n2", 3600);
-    await page.untilItSays(`The clock of ${second.address} is 1 hour ahead of the others.`);
+    await page.untilItSays(`The clock of ${second.address} is 1 hour ahead of the other nodes.`);
     clocks.set("n2", 0);
   }
 
@@ -63,7 +63,7 @@ scenario("the console names the wrong clock, and the full disks that stop writes
     String(await (await cluster.leader()).ask("SET", `key:${Math.random()}`, "x".repeat(200_000))) === "OK";
   await until("writes are refused", async () => !(await write()));
   await page.untilItSays("Writes fail");
-  await page.untilItSays("Free space there");
+  await page.untilItSays("Free disk space on");
   for (const node of cluster.nodes.slice(1)) disks.get(node.name)?.clear(node);
   await until("writes go on", write);
   await page.untilItSays("Writes work");

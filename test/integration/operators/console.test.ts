@@ -34,32 +34,32 @@ if (chromiumPath !== null)
     await Bun.sleep(waitMs);
     await logIn(page, password);
     await says("Writes work");
-    await says(`${dead.address} leads, 3 of 3 nodes answer.`);
+    await says(`${dead.address} is the leader, 3 of 3 nodes answer.`);
     await says(hostileKey);
 
     await dead.kill();
     await says(/^Writes work, but/);
-    await says(`${dead.address} does not answer (ECONNREFUSED). One more such node, and writes fail.`);
+    await says(`${dead.address} does not answer (ECONNREFUSED). If one more node fails, writes fail.`);
 
     const added = await cluster.grow();
-    await choose(page, dead, "Put a new node in its place");
+    await choose(page, dead, "Replace it with a new node");
     await page.getByLabel("Address of the new node").fill(added.address);
     await page.getByLabel("Its password").fill(password);
     await page.getByRole("button", { name: "Replace" }).click();
-    await says(/^127\.0\.0\.1:\d+ leads, 3 of 3 nodes answer\.$/);
+    await says(/^127\.0\.0\.1:\d+ is the leader, 3 of 3 nodes answer\.$/);
     await says(added.address);
     expect(await page.getByText(dead.address, { exact: true }).count()).toBe(0);
 
     const leader = await cluster.leader();
     const next = leader === asked ? other : asked;
     await choose(page, next, "Make it the leader");
-    await page.getByRole("button", { name: "Hand over" }).click();
-    await says(`${next.address} leads, 3 of 3 nodes answer.`);
+    await page.getByRole("button", { name: "Transfer leadership" }).click();
+    await says(`${next.address} is the leader, 3 of 3 nodes answer.`);
 
     await choose(page, added, "Remove it");
-    await says("Then 2 nodes are left, and writes fail as soon as one of them does.");
+    await says("Then 2 nodes are left, and writes fail if any node fails.");
     await page.getByRole("button", { name: "Remove", exact: true }).click();
-    await says(`${next.address} leads, 2 of 2 nodes answer.`);
+    await says(`${next.address} is the leader, 2 of 2 nodes answer.`);
 
     const download = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download a backup" }).click();
@@ -72,7 +72,7 @@ if (chromiumPath !== null)
 
     await other.kill();
     await says("Writes fail");
-    await says("There is no majority: 1 of 2 nodes answer, and it takes 2. Reads and writes fail.");
+    await says("There is no majority: 1 of 2 nodes answer, and 2 are needed. Reads and writes fail.");
     expect(await page.getByRole("button", { name: "Change" }).count()).toBe(0);
     expect(complaints).toEqual([]);
   });

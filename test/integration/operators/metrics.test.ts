@@ -42,7 +42,9 @@ scenario("metrics and health say who leads, before and after the leader is kille
   for (const name of asked) expect(text + theirs).toContain(`\n${name}`);
 
   const doctor = (at: VlotProcess): Promise<RunResult> => runVlot(place, ["doctor", at.address]);
-  expect((await doctor(follower)).output).toStartWith(`3 of 3 nodes answer, ${leader.address} leads.`);
+  expect((await doctor(follower)).output).toStartWith(
+    `3 of 3 nodes answer, ${leader.address} is the leader.`,
+  );
   const top = await runVlot(place, ["top", follower.address, "--count", "1"]);
   expect(top.output).toMatch(new RegExp(`\n${leader.address}\\s+leader`));
 
@@ -58,6 +60,6 @@ scenario("metrics and health say who leads, before and after the leader is kille
   expect((await page(next, "/livez")).status).toBe(200);
   const report = await doctor(next);
   expect(report.status).toBe(1);
-  expect(report.output).toContain("DOWN  There is no majority: 1 of 3 nodes answer, and it takes 2.");
+  expect(report.output).toContain("DOWN  There is no majority: 1 of 3 nodes answer, and 2 are needed.");
   expect(report.output).toContain(leader.address);
 });

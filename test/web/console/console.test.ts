@@ -56,7 +56,7 @@ test("a user sees and does what ACL allows, until it is gone", async () => {
   });
   for (const action of ["remove", "add", "replace", "constructor"]) {
     const outcome = await (await page.post("act", token, { action, id: 7, address: "127.0.0.1:1" })).json();
-    expect(outcome).toEqual({ problem: "This user may not do that.", path: "" });
+    expect(outcome).toEqual({ problem: "This user does not have permission for this action.", path: "" });
   }
   expect(page.serving.cluster.asked).toEqual([]);
   await admin.ask("ACL", "DELUSER", typedText("Zoë"));

@@ -24,12 +24,12 @@ function expectWords(text: string, ...words: readonly string[]): void {
 
 test("no majority: who has to be started", async () => {
   const page = await read({ info: { raft_role: "pre-candidate" } }, { isAway: true }, { isAway: true });
-  expectWords(page, "Writes fail", "no majority", "Start 10.0.0.1:2, 10.0.0.1:3", "Nothing is lost");
+  expectWords(page, "Writes fail", "no majority", "Start 10.0.0.1:2, 10.0.0.1:3", "No data is lost");
 });
 
 test("a full disk: whose, and that space is enough", async () => {
   const full = { info: { raft_disk_full: "yes" } };
-  const advice = ["Free space there", "df -h"];
+  const advice = ["Free disk space on", "df -h"];
   expectWords(await read(full, well, well), "Writes fail", "disk of 10.0.0.1:1 is full", ...advice);
   expectWords(await read(well, full, full), "Writes fail", "10.0.0.1:2 and 10.0.0.1:3", ...advice);
 });
@@ -37,7 +37,7 @@ test("a full disk: whose, and that space is enough", async () => {
 test("a clock that is an hour off: whose, and how to set it", async () => {
   const wrong = { info: { server_time_usec: (nowMs + 3_600_000) * 1000 } };
   const page = await read(wrong, well, well);
-  expectWords(page, "clock of 10.0.0.1:1 is 1 hour ahead", "deadline", "timedatectl set-ntp true");
+  expectWords(page, "clock of 10.0.0.1:1 is 1 hour ahead", "key expiry", "timedatectl set-ntp true");
 });
 
 test("a follower that is too slow: that writes wait for it, and why", async () => {
@@ -45,5 +45,11 @@ test("a follower that is too slow: that writes wait for it, and why", async () =
     info: { raft_current_index: 10, raft_fsync_count: 100, raft_fsync_total_microseconds: 9_000_000 },
   };
   const page = await read(well, slow, { isAway: true });
-  expectWords(page, "Writes fail", "Writes wait for 10.0.0.1:2, which is too slow", "90.0 ms", "Bring back");
+  expectWords(
+    page,
+    "Writes fail",
+    "Writes wait for 10.0.0.1:2, which is too slow",
+    "90.0 ms",
+    "Restart the nodes that are down",
+  );
 });

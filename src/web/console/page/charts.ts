@@ -38,9 +38,9 @@ type Chart = readonly [
 ];
 
 const charts: readonly Chart[] = [
-  ["Commands a second", "all nodes", ({ commandsPerSecond }) => commandsPerSecond, countText],
-  ["Execution of a command", "on the leader", ({ commandMs }) => commandMs, msText],
-  ["Disk sync", "of the leader; each write waits for one", ({ syncMs }) => syncMs, msText],
+  ["Commands per second", "all nodes", ({ commandsPerSecond }) => commandsPerSecond, countText],
+  ["Command execution time", "on the leader", ({ commandMs }) => commandMs, msText],
+  ["Disk sync", "on the leader; each write waits for a sync", ({ syncMs }) => syncMs, msText],
 ];
 
 /** All three, up to the last of these moments. */
@@ -62,7 +62,7 @@ export function chartsView(moments: readonly Moment[]): Piece {
           "p",
           null,
           h("strong", null, value === null ? "–" : text(value)),
-          h("small", null, most === 0 ? "" : `most ${text(most)}`),
+          h("small", null, most === 0 ? "" : `max ${text(most)}`),
         ),
         h(
           "div",

@@ -27,7 +27,7 @@ export function slowCommandsView({ slowCommands, atMs }: ConsoleView): Piece | n
 
 /** With how far the search has come. */
 export function largestKeysView({ keys, seen }: LargestKeys): Piece {
-  const progress = seen < 1 ? `Looked at ${Math.floor(seen * 100)} % of the keys so far.` : "";
+  const progress = seen < 1 ? `Scanned ${Math.floor(seen * 100)} % of the keys so far.` : "";
   return section("Largest keys", keys.length === 0 && seen === 1 ? "There are no keys." : progress, [
     ...keys.map(({ key, bytes, type, database }) =>
       h(

@@ -24,7 +24,7 @@ export function loginView({ problem, isBusy, logIn }: LoginOptions): Piece {
       },
     },
     h("h1", null, "Log in"),
-    h("p", null, "As a user of the cluster, the way clients do."),
+    h("p", null, "Use an ACL user and password, as a Redis client does."),
     h(
       "label",
       null,
@@ -46,7 +46,7 @@ export function loginView({ problem, isBusy, logIn }: LoginOptions): Piece {
       h(
         "p",
         { class: "note" },
-        "This connection is not encrypted: whoever is on the way can read the password.",
+        "This connection is not encrypted: anyone on the network path can read the password.",
       ),
   );
 }

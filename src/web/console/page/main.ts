@@ -142,7 +142,7 @@ class ConsolePage {
       if (outcome.path !== "") location.assign(outcome.path);
     } catch {
       problem =
-        "This node does not answer any more, so nobody knows whether it was done. Look before you try again.";
+        "This node stopped answering, so the outcome is unknown. Check the cluster before you try again.";
     }
     // Somebody may have gone on to something else.
     if (this.#question !== question) return;
@@ -176,7 +176,7 @@ class ConsolePage {
       return [loginView({ ...this.#login, logIn: (login) => void this.#logIn(login) })];
     const view = this.#view;
     if (view === null)
-      return [h("p", { class: "note" }, this.#isLost ? "The node does not answer." : "Looking…")];
+      return [h("p", { class: "note" }, this.#isLost ? "The node does not answer." : "Loading…")];
     const { addNodes, backup } = view.may;
     const canChange = hasLeader(view);
     const button = (text: string, kind: "add" | "backup"): Child =>

@@ -8,12 +8,12 @@ import { countText, msText, sizeText, spanText } from "./words.ts";
 type Column = readonly [title: string, of: (node: NodeView) => string];
 
 const columns: readonly Column[] = [
-  ["Behind", ({ lag, role }) => (role === "leader" ? "" : orNothing(lag, countText))],
+  ["Lag", ({ lag, role }) => (role === "leader" ? "" : orNothing(lag, countText))],
   ["Disk sync", ({ syncMs }) => orNothing(syncMs, msText)],
   ["Disk free", diskText],
   ["Memory", ({ memoryBytes }) => orNothing(memoryBytes, sizeText)],
   ["Clients", ({ clients }) => orNothing(clients, countText)],
-  ["Up", ({ uptimeSeconds }) => orNothing(uptimeSeconds, spanText)],
+  ["Uptime", ({ uptimeSeconds }) => orNothing(uptimeSeconds, spanText)],
 ];
 
 export interface NodeTableOptions {
@@ -77,8 +77,8 @@ export function hasLeader({ nodes }: ConsoleView): boolean {
 
 function roleText({ role, problem, isAway }: NodeView): string {
   if (problem === null) return role;
-  if (!isAway) return `${role === "leader" ? "leader, " : ""}does not say how it is`;
-  return problem === "ECONNREFUSED" ? "does not run" : `does not answer: ${problem}`;
+  if (!isAway) return `${role === "leader" ? "leader, " : ""}state unknown`;
+  return problem === "ECONNREFUSED" ? "not running" : `does not answer: ${problem}`;
 }
 
 function diskText({ diskFreeBytes, isDiskFull }: NodeView): string {

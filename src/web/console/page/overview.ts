@@ -29,11 +29,7 @@ export function findingsView(findings: readonly Finding[]): Child[] {
           h(
             "details",
             { class: "hints" },
-            h(
-              "summary",
-              null,
-              hints.length === 1 ? "1 thing could be better" : `${hints.length} things could be better`,
-            ),
+            h("summary", null, hints.length === 1 ? "1 suggestion" : `${hints.length} suggestions`),
             h("ul", { class: "findings" }, hints.map(findingView)),
           ),
         ]),
@@ -68,11 +64,7 @@ export function lostView(view: ConsoleView, secondsAgo: number): Piece {
   return h(
     "div",
     { class: "lost", role: "alert" },
-    h(
-      "p",
-      { class: "what" },
-      `${view.here} does not answer any more. What you see is ${secondsAgo} seconds old.`,
-    ),
+    h("p", { class: "what" }, `${view.here} stopped answering. The data shown is ${secondsAgo} seconds old.`),
     others.length > 0 && h("p", null, "See the cluster from another node: ", others),
   );
 }

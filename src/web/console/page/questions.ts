@@ -104,12 +104,12 @@ function choices(node: NodeView, { view, ask, close }: QuestionOptions): Child[]
   const canLead = handOver && node.problem === null && node.role === "follower";
   return [
     h("h2", { id: "question" }, node.address),
-    canLead && choice("lead", "Make it the leader", "Before work on the machine that leads now."),
+    canLead && choice("lead", "Make it the leader", "Before maintenance on the current leader's machine."),
     addNodes &&
       removeNodes &&
       node.problem !== null &&
-      choice("replace", "Put a new node in its place", "When this machine or its disk is lost."),
-    removeNodes && choice("remove", "Remove it", "When the cluster is to be smaller for good."),
+      choice("replace", "Replace it with a new node", "When this machine or its disk is lost."),
+    removeNodes && choice("remove", "Remove it", "To shrink the cluster permanently."),
     h("div", { class: "buttons" }, h("button", { type: "button", click: close }, "Cancel")),
   ].filter((piece) => piece !== false);
 }
@@ -123,13 +123,13 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
       return {
         title: `Make ${question.node.address} the leader?`,
         text: [
-          `${leader} hands over when the other has all entries, and follows from then on. Writes wait for that, mostly less than a tenth of a second.`,
+          `${leader} transfers leadership once the new leader has all log entries, and becomes a follower. Writes pause meanwhile, usually for less than a tenth of a second.`,
         ],
-        button: "Hand over",
+        button: "Transfer leadership",
       };
     case "remove":
       return {
-        title: `Remove ${question.node.address} for good?`,
+        title: `Remove ${question.node.address} permanently?`,
         text: [removalText(question.node), sparesText(count - 1)],
         button: "Remove",
         isGrave: true,
@@ -138,7 +138,7 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
       return {
         title: `Replace ${question.node.address}?`,
         text: [
-          `The new node gets all data from the others and takes its place. ${question.node.address} is a member no more and cannot come back.`,
+          `The new node copies all data from the cluster. ${question.node.address} is then removed and cannot rejoin.`,
           "First start vlot on the new machine, with an empty directory.",
         ],
         button: "Replace",
@@ -149,7 +149,7 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
       return {
         title: "Add a node?",
         text: [
-          `It gets all data from the others, and votes once it has them. ${sparesText(count + 1)}`,
+          `The new node joins as a learner, copies all data, and then becomes a voter. ${sparesText(count + 1)}`,
           "First start vlot on the new machine, with an empty directory.",
         ],
         button: "Add",
@@ -160,8 +160,8 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
       return {
         title: "Download a backup?",
         text: [
-          `${leader} writes all data, as they are now, to a file on its disk and goes on serving. Then this browser fetches it.`,
-          "vlot restore makes a cluster of it.",
+          `${leader} writes a snapshot to its disk while it continues to serve clients. The browser then downloads the snapshot.`,
+          "Use vlot restore to bootstrap a cluster from the file.",
         ],
         button: "Download",
       };
@@ -182,16 +182,16 @@ function shardBackupWording({ shardNumber, shards }: ConsoleView, leader: string
 
 function removalText({ role, problem }: NodeView): string {
   if (problem !== null)
-    return "It does not answer now. Should it start again, it finds that it was removed, and ends.";
-  const first = role === "leader" ? "It hands over first, then its process ends." : "Its process ends.";
-  return `${first} Its data stay in its directory.`;
+    return "The node does not answer. If it starts again, it will learn that it was removed and exit.";
+  const first = role === "leader" ? "The node transfers leadership, then exits." : "The node exits.";
+  return `${first} Its data stays in its directory.`;
 }
 
 /** How many nodes may fail among so many. */
 function sparesText(count: number): string {
-  if (count === 0) return "It is the last one: then there is no cluster any more.";
+  if (count === 0) return "This is the last node: removing it shuts down the cluster.";
   const spare = Math.floor((count - 1) / 2);
   const nodes = count === 1 ? "1 node is" : `${count} nodes are`;
-  if (spare === 0) return `Then ${nodes} left, and writes fail as soon as one of them does.`;
-  return `Then there are ${count} nodes, and writes go on while ${spare === 1 ? "one of them is" : `${spare} of them are`} away.`;
+  if (spare === 0) return `Then ${nodes} left, and writes fail if any node fails.`;
+  return `Then there are ${count} nodes, and writes continue while ${spare === 1 ? "one of them is" : `${spare} of them are`} down.`;
 }

@@ -62,8 +62,11 @@ export function certs(args: readonly string[]): Promise<number> {
 }
 
 function checkHosts(hosts: readonly (readonly string[])[]): void {
+  for (const [name = ""] of hosts)
+    if (name.startsWith("*"))
+      refuse(`'${name}' cannot name a file: put another name first, as in node,${name}`);
   for (const host of hosts.flat()) {
-    if (!/^[\w.:-]+$/.test(host)) refuse(`'${host}' is not a valid host`);
+    if (!/^(\*\.)?[\w.:-]+$/.test(host)) refuse(`'${host}' is not a valid host`);
     if (/^[\w.-]+:\d+$/.test(host)) refuse(`'${host}' is not a valid host: leave out the port`);
   }
   // Some file systems ignore case.

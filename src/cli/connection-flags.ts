@@ -15,7 +15,7 @@ export const connectionFlags = ["user", "password", ...encryptionFlags] as const
 export const connectionUsage = `NODE is any node of the cluster: host:port (default 127.0.0.1:6379), redis://user:password@host:port, or rediss://... for TLS.
 
   --user       ACL user to log in as, if not default
-  --password   the user's password; safer to set in VLOT_REQUIREPASS or REDISCLI_AUTH
+  --password   the user's password; safer to set in VLOT_REQUIREPASS, or else REDISCLI_AUTH
 ${encryptionUsage}`;
 
 /** A node to connect to. */

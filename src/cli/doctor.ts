@@ -2,6 +2,7 @@
 
 import type { Finding, Severity } from "../health/finding.ts";
 import type { WholeView } from "../health/shards-poller.ts";
+import { isEncrypting } from "./encryption.ts";
 import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
@@ -38,7 +39,11 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
       : `${leaders[0]?.address ?? "no node"} is the leader`;
   const head = `${answering.length} of ${nodes.length} nodes answer, ${leads}.`;
   if (findings.length === 0) return `${head} No problems found.`;
-  return [head, ...findings.map(paragraphOf)].join("\n\n");
+  const needsFlags = isEncrypting() && findings.some(({ command }) => /^(redis-cli|vlot) /.test(command));
+  const reminder = needsFlags
+    ? ["Add your TLS flags and login to the redis-cli and vlot commands above."]
+    : [];
+  return [head, ...findings.map(paragraphOf), ...reminder].join("\n\n");
 }
 
 function paragraphOf({ severity, text, advice, command }: Finding): string {

@@ -31,6 +31,8 @@ export function subcommandFlags(
       );
     }
     const takesValue = !switches.has(flag);
+    if (takesValue && values.length === 0)
+      throw new ConfigError("BAD_VALUE", `--${flag} needs a value`, usageExitStatus);
     texts.set(flag, takesValue ? (values[0] ?? "") : "");
     rest.push(...values.slice(takesValue ? 1 : 0));
   }

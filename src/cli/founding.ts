@@ -137,7 +137,10 @@ export function found(
   console.log(
     `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,
   );
-  console.log(`Start it: vlot --dir ${directory.path} --port ${config.get("port")}`);
+  const ports = `--port ${config.get("port")}${config.get("tls-port") === 0 ? "" : ` --tls-port ${config.get("tls-port")}`}`;
+  console.log(
+    `Start it, with your usual addresses, passwords and certificates: vlot --dir ${directory.path} ${ports}`,
+  );
   console.log("Join other nodes to it with empty directories.");
   if (slots !== null)
     console.log(

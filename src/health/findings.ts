@@ -51,7 +51,8 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
       {
         severity: "down",
         text: "This node belongs to no cluster yet.",
-        advice: "Bootstrap a new cluster, or join an existing one.",
+        advice:
+          "If it was started with --join, its log says which nodes it is waiting for, and why. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
         command: `redis-cli ${nodes[0] === undefined ? "" : cliAddress(nodes[0])} RAFT.CLUSTER INIT`,
       },
     ];
@@ -62,7 +63,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     {
       severity: "down",
       text: `There is no majority: ${members.length - away.length} of ${members.length} nodes answer, and ${majority} are needed. Reads and writes fail.`,
-      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost.${busyNote(away)}`,
+      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. If their disks are gone for good, see vlot recover --help.${busyNote(away)}`,
       command: "systemctl start vlot",
     },
   ];

@@ -177,11 +177,11 @@ function moveView(
   return [{ ...way, slots, partsDone: sum(({ partsDone }) => partsDone), parts: sum(({ parts }) => parts) }];
 }
 
-/** Those that name no node say which shard they are about. */
+/** A finding says which shard it is about if it names no node, or if the shard is down. */
 function findingsOf({ findings, nodes, slots }: ShardView): readonly Finding[] {
   const place = slots === "" ? "A shard without slots" : `Slots ${slots}`;
   return findings.map((finding) =>
-    nodes.some(({ address }) => finding.text.includes(address))
+    finding.severity !== "down" && nodes.some(({ address }) => finding.text.includes(address))
       ? finding
       : { ...finding, text: `${place}: ${finding.text}` },
   );

@@ -98,8 +98,8 @@ withRedis("downloadRdb()", () => {
         expect.stringContaining("The user or the password is wrong."),
       ]);
       expect(await failureOf(port, { user: "reader", password: "word" })).toEqual([
-        "REFUSED",
-        expect.stringContaining("+psync +replconf +ping"),
+        "NO_REPLICATION",
+        expect.stringContaining("it refused PSYNC and SYNC: NOPERM"),
       ]);
     });
   });

@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { freePorts } from "./free-ports.ts";
 import { runVlot } from "./run-vlot.ts";
 import type { Place } from "./scenario.ts";
+import { until } from "./until.ts";
 import { VlotProcess } from "./vlot-process.ts";
 
 /** `command` is `restore` or `import` with what belongs to it, but for the directory and the port. */
@@ -17,5 +18,6 @@ export async function foundedNode(
   const run = await runVlot(place, [...command, "--dir", node.directory, "--port", String(port)]);
   expect([run.status, run.errors]).toEqual([0, ""]);
   await node.start();
+  await until("its data to be loaded", async () => (await node.field("state")) === "up");
   return node;
 }

@@ -32,9 +32,16 @@ const slotCount = 16_384;
 export async function isOneOfMany(address: Address, login: Credentials | null): Promise<boolean | null> {
   const info = await askNode(address, login, ["INFO", "cluster"], sourceNetwork);
   if (info.kind !== "bulk") return null;
-  // Each node of a vlot has all keys.
   if (!info.text.includes("cluster_enabled:1")) return false;
-  return (await reportOf(address, login, sourceNetwork)).problem !== null;
+  if ((await reportOf(address, login, sourceNetwork)).problem !== null) return true;
+  // A vlot node has all keys of its shard.
+  const shards = await askNode(address, login, ["CLUSTER", "SHARDS"], sourceNetwork);
+  if (shards.kind !== "array") return null;
+  if (shards.items.length < 2) return false;
+  throw new RedisSourceError(
+    "NO_REDIS",
+    `${formatAddress(address)} is a node of a sharded vlot cluster: use vlot backup and vlot restore, which cover all shards`,
+  );
 }
 
 /** The cluster of the node at `address`. Throws RedisSourceError when its masters do not agree, or do not answer. */

@@ -207,7 +207,10 @@ export class FedCluster {
 }
 
 const advice: readonly (readonly [code: string, meaning: string])[] = [
-  ["NOTEMPTY", "the cluster is not empty: run FLUSHALL on it, or use an empty cluster"],
+  [
+    "NOTEMPTY",
+    "the cluster has data and is not a target of a live import. If it was promoted earlier, there is nothing left to do; otherwise, use an empty cluster",
+  ],
   ["NOCLUSTER", "the node belongs to no cluster yet: bootstrap one with RAFT.CLUSTER INIT"],
   ["NOAUTH", "authentication required: give --user and --password, or VLOT_REQUIREPASS"],
 ];

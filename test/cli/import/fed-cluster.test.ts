@@ -68,5 +68,5 @@ test("FedCluster ends when another import takes over, or a command fails", async
 test("FedCluster says what is wrong with a cluster that cannot follow", async () => {
   const { data, cluster } = start(() => undefined);
   data.run("SET own 1");
-  expect(cluster.begin()).rejects.toThrow("the cluster is not empty");
+  expect(cluster.begin()).rejects.toThrow("the cluster has data and is not a target of a live import");
 });

@@ -186,7 +186,10 @@ else {
     expect(await contentsOf(node.port)).toEqual(await contentsOf(port));
 
     const refused = await runVlot(place, args);
-    expect([refused.status, refused.errors]).toEqual([1, expect.stringContaining("is not empty")]);
+    expect([refused.status, refused.errors]).toEqual([
+      1,
+      expect.stringContaining("has data and is not a target"),
+    ]);
 
     await node.ask("FLUSHALL");
     const running = follow(place, "running", args.slice(2));

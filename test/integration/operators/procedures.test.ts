@@ -123,6 +123,8 @@ procedure("redis-cli creates, grows and shrinks shards, which are restored as tw
   expect(await manage("del-node", a.address, to)).not.toContain("ERR");
   expect(await valuesAt(b)).toEqual(keys);
 
+  const imported = await site.vlot("import", `rediss://:secret@${a.address}`, "--dir", "part");
+  expect(imported).toMatchObject({ status: 1, errors: expect.stringContaining("sharded vlot cluster") });
   expect(await site.vlot("backup", a.address, "backup", "--tls")).toMatchObject({ status: 0 });
   const halves = [site.node("first"), site.node("second")];
   for (const [at, node] of halves.entries()) {

@@ -199,7 +199,7 @@ class ServingProcess {
       this.#web?.renew();
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
-      this.#logger.warning(`The port for operators could not be opened again: ${error.message}`);
+      this.#logger.warning(`Could not reopen the HTTP port (console, metrics, health): ${error.message}`);
     }
   }
 
@@ -216,7 +216,7 @@ class ServingProcess {
     const possible = clientsFor(this.#openFilesMax);
     if (wanted <= possible) return;
     this.#logger.warning(
-      `The limit on open files (ulimit -n) is ${this.#openFilesMax}: of maxclients ${wanted} no more than ${possible} can be connected`,
+      `The limit on open files (ulimit -n) is ${this.#openFilesMax}: maxclients is ${wanted}, but only ${possible} clients can connect. Raise the limit`,
     );
   }
 
@@ -275,7 +275,7 @@ class ServingProcess {
         left: () => this.#exit(okExitStatus),
         ended: () => this.#exit(okExitStatus),
         failed: (error) => {
-          this.#logger.warning(`Stopping at once: ${error.message}`);
+          this.#logger.warning(`Exiting immediately: ${error.message}`);
           if (error instanceof CommandFailure) this.#logStacks(error.cause);
           this.#exit(statusOf(error));
         },
@@ -296,7 +296,7 @@ class ServingProcess {
   #startHeartbeats(memory: SharedArrayBuffer): Worker {
     // Found beside this file, in the executable too (build.ts).
     const worker = new Worker(new URL("./heartbeat-worker.ts", import.meta.url));
-    worker.onerror = ({ message }) => this.#logger.warning(`The heartbeat thread has ended: ${message}`);
+    worker.onerror = ({ message }) => this.#logger.warning(`The heartbeat thread has exited: ${message}`);
     worker.onmessage = ({ data }: MessageEvent<unknown>) => this.#logger.notice(String(data));
     worker.postMessage(memory);
     worker.unref();

@@ -47,11 +47,7 @@ export function hostLinkOf(argv: readonly string[]): HostLink | null {
   if (argv[0] !== hostedCommand) return null;
   const count = Number(argv[1]);
   if (process.connected !== true || !(count >= 0))
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      `vlot ${hostedCommand} is for the program's own use`,
-      usageExitStatus,
-    );
+    throw new ConfigError("BAD_ARGUMENTS", `vlot ${hostedCommand} is for internal use only`, usageExitStatus);
   return {
     siblings: count === 0 ? undefined : siblingsByMessage(count),
     firstSlots: count === 0 ? [] : undefined,

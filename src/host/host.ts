@@ -119,7 +119,7 @@ export class Host {
     }
     if (!becomesReady) return;
     this.#isReady = true;
-    logger.notice(`Ready, and ${supervisor} knows`);
+    logger.notice(`Notified ${supervisor} that the server is ready`);
     if (supervisor === "upstart") pause();
   }
 }

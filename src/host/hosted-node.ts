@@ -132,13 +132,13 @@ export class HostedNode {
     const { clock, logger } = this.#options;
     this.lastStatus = status;
     if (this.#isStopping || status === 0) return this.#endWith(status);
-    const what = `The node on port ${this.port} has ended with ${how}`;
+    const what = `The node on port ${this.port} exited with ${how}`;
     if (lastingStatuses.includes(status)) {
-      logger.warning(`${what}, and is not started again: its last words say what to mend`);
+      logger.warning(`${what} and will not be restarted; see its last log lines`);
       return this.#endWith(status);
     }
-    logger.warning(`${what}; it is started again in ${this.#pauseMs / 1000} s`);
-    this.state = "Waiting to be started again";
+    logger.warning(`${what}; restarting it in ${this.#pauseMs / 1000} s`);
+    this.state = "Waiting to be restarted";
     this.#restart = clock.after(this.#pauseMs, () => this.start());
     this.#pauseMs = Math.min(pauseMaxMs, this.#pauseMs * 2);
     this.#options.changed();

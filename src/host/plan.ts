@@ -83,7 +83,7 @@ function refuseSharedPorts(config: Config, count: number): void {
     const other = used.find((one) => one !== name && config.get(one) >= first && config.get(one) <= last);
     if (other !== undefined)
       throw conflict(
-        `processes ${count} takes the ports ${first} to ${last} for ${name}: give another ${other}`,
+        `processes ${count} uses the ports ${first} to ${last} for ${name}: choose a different ${other}`,
       );
   }
 }
@@ -111,7 +111,7 @@ function nodeDirectories(config: Config, count: number, disk: Disk): readonly No
     throw new ConfigError(
       "CONFLICT",
       `${folderOf(root, Math.max(...surplus))} has data of a shard that processes ${count} would leave without this node. ` +
-        `Start with processes ${Math.max(...surplus)}; to do with fewer, move its slots to others and take it out with redis-cli --cluster del-node first`,
+        `Start with processes ${Math.max(...surplus)}; to run fewer, migrate that shard's slots to other shards and remove it with redis-cli --cluster del-node first`,
       foreignExitStatus,
     );
   const isTaken = hasNode(disk, root);

@@ -50,7 +50,7 @@ export function serveSeveral(options: SeveralOptions): void {
             listening();
           },
     ended: (status, lastWords) => {
-      logger.notice("All nodes have ended, bye bye...");
+      logger.notice("All nodes have exited, bye bye...");
       if (status !== 0 && isWaitedFor) LineOutput.over(standardErrorFd).write(`vlot: ${lastWords}\n`);
       pidFile.remove();
       process.exit(status);
@@ -62,7 +62,7 @@ export function serveSeveral(options: SeveralOptions): void {
   );
   for (const name of ["SIGINT", "SIGTERM"] as const)
     process.on(name, () => {
-      logger.notice(`Received ${name}, passed on to all nodes`);
+      logger.notice(`Received ${name}, forwarded to all nodes`);
       if (options.supervisor === "systemd") notify("STOPPING=1\n");
       host.signal(name);
     });

@@ -128,7 +128,7 @@ export class FrozenKeys {
 
   /** A value was changed in place: nothing could be kept of it now. */
   noteChange(entry: KeyEntry): void {
-    if (this.#isOwed(entry)) this.#moment.lose(`${entry.key} was changed unannounced`);
+    if (this.#isOwed(entry)) this.#moment.lose(`${entry.key} was changed without copy-on-write`);
   }
 
   /** It is as it was, will be read, and was not kept yet. */

@@ -134,7 +134,7 @@ export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<voi
 
 function* readDepartures(first: PartReader, shard: Shard): PartSteps<PartReader> {
   let reader = first;
-  for (let count = reader.integer("count of moves", 0, MAX_SAFE_INTEGER); count > 0; count--) {
+  for (let count = reader.integer("count of slot migrations", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const epoch = anyInteger(reader, "epoch");
     const begunMs = anyInteger(reader, "time");
@@ -163,7 +163,7 @@ function* readDepartures(first: PartReader, shard: Shard): PartSteps<PartReader>
 
 function* readArrivals(first: PartReader, shard: Shard): PartSteps<void> {
   let reader = first;
-  for (let count = reader.integer("count of moves", 0, MAX_SAFE_INTEGER); count > 0; count--) {
+  for (let count = reader.integer("count of slot migrations", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const epoch = anyInteger(reader, "epoch");
     const begunMs = anyInteger(reader, "time");
@@ -200,6 +200,6 @@ function nodeIn(text: string, reader: PartReader): ShardNode {
 
 function readSlots(reader: PartReader): readonly SlotRange[] {
   const slots = parseSlots(reader.text());
-  if (slots === null) throw reader.damage("a move of no slots");
+  if (slots === null) throw reader.damage("a slot migration without slots");
   return slots;
 }

@@ -56,7 +56,7 @@ export function* writeEditions({ editions }: Keyspace, writer: PartWriter): Gene
 export function* readEditions(first: PartReader, keyspace: Keyspace): PartSteps<void> {
   const editions = new Editions();
   let reader = first;
-  for (let count = reader.integer("count of editions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
+  for (let count = reader.integer("count of versions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const kind = sharedKinds[reader.integer("kind of definition", 0, sharedKinds.length - 1)] ?? "user";
     const atMs = anyInteger(reader, "time");
@@ -176,9 +176,9 @@ export function* writeWaiters({ waiters }: Keyspace, writer: PartWriter): Genera
 
 /** Reads what `writeWaiters` wrote into a keyspace in which nobody waits. */
 export function* readWaiters(first: PartReader, { waiters, databases }: Keyspace): PartSteps<void> {
-  waiters.term = first.integer("term of who waits", 0, MAX_SAFE_INTEGER);
+  waiters.term = first.integer("term of a waiter", 0, MAX_SAFE_INTEGER);
   let reader = first;
-  for (let count = first.integer("count of who waits", 0, MAX_SAFE_INTEGER); count > 0; count--) {
+  for (let count = first.integer("count of waiters", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     // Below feature level 9 ids pass 2^53 at log index 2^33, and neighbours are rounded to the same.
     const id = reader.integer("number of a waiter", 1, Number.MAX_VALUE);

@@ -43,7 +43,7 @@ export class SnapshotFormatError extends Error {
   readonly code: SnapshotFormatErrorCode;
 
   constructor(code: SnapshotFormatErrorCode, finding: string, cause?: unknown) {
-    super(code === "newer" ? `snapshot of a newer version: ${finding}` : `damaged snapshot: ${finding}`, {
+    super(code === "newer" ? `snapshot of a newer version: ${finding}` : `corrupt snapshot: ${finding}`, {
       cause,
     });
     this.code = code;
@@ -140,7 +140,7 @@ export class LongTexts {
 
   /** To be called when no chunk is to come: each text must have found its place. */
   end(): void {
-    if (this.#missing !== 0 || this.#complete.length > 0) throw damaged("a long text belongs nowhere");
+    if (this.#missing !== 0 || this.#complete.length > 0) throw damaged("an unreferenced long text");
   }
 
   take(): string {
@@ -225,6 +225,6 @@ function unpacked(chunk: Uint8Array): unknown {
   try {
     return unpackr.unpack(chunk);
   } catch (error) {
-    throw damaged("a chunk that is no msgpack", error);
+    throw damaged("a chunk that is not valid msgpack", error);
   }
 }

@@ -232,7 +232,7 @@ export class KeyspaceLoader {
 
   /** To be called after the last chunk; throws a {@link SnapshotFormatError} when it was not the last. */
   finish(): void {
-    if (this.#head === null || !this.#hasEnded) throw damaged("it has no end");
+    if (this.#head === null || !this.#hasEnded) throw damaged("the end marker is missing");
     const { clockMs, revision, lastSequences } = this.#head;
     this.#keyspace.resume(clockMs, revision, lastSequences);
     if (this.#keyspace.shard !== null) this.#keyspace.shard.pastSinceMs = clockMs;
@@ -271,7 +271,7 @@ export class KeyspaceLoader {
 
   #loadPart({ kind, read }: StatePart, reader: ChunkReader): void {
     const begun = this.#part;
-    if (begun === null && this.#partsRead.has(kind)) throw damaged(`"${kind}" is there twice`);
+    if (begun === null && this.#partsRead.has(kind)) throw damaged(`"${kind}" appears twice`);
     if (begun !== null && begun.kind !== kind) throw damaged(`"${begun.kind}" has no end`);
     this.#partsRead.add(kind);
     const steps = begun?.steps ?? read(reader, this.#keyspace);
@@ -337,5 +337,5 @@ interface PartialKey extends LoadingKey {
 }
 
 function restore({ database, key, accessedMs }: LoadingKey): void {
-  if (!database.restore(key, accessedMs)) throw damaged("a key is there twice");
+  if (!database.restore(key, accessedMs)) throw damaged("duplicate key");
 }

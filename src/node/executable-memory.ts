@@ -9,8 +9,8 @@ export function demandExecutableMemory(): void {
   if (platform.mayExecuteMemory()) return;
   throw new ConfigError(
     "CONFLICT",
-    "this process may not execute memory that it writes, as the JavaScript engine has to: " +
-      "take MemoryDenyWriteExecute out of the unit of the service",
+    "this process is not allowed to map writable, executable memory, which the JavaScript engine needs: " +
+      "remove MemoryDenyWriteExecute from the systemd unit",
     startExitStatus,
   );
 }

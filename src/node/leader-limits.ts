@@ -75,7 +75,7 @@ export class LeaderLimits {
     if (clock.monotonicMs() < this.#nextReportMs) return;
     this.#isReportedFull = isFull;
     this.#nextReportMs = clock.monotonicMs() + reportIntervalMs;
-    const figures = `the data take ${humanBytes(usedMemory(keyspace))}, maxmemory is ${humanBytes(limits.memoryBytes)}`;
+    const figures = `used memory is ${humanBytes(usedMemory(keyspace))}, maxmemory is ${humanBytes(limits.memoryBytes)}`;
     if (!isFull) return logger.notice(`Accepting all commands again: ${figures}`);
     logger.warning(
       `Refusing commands that need memory: ${figures}, and ${config.get("maxmemory-policy")} leaves no key to evict. Delete keys or raise maxmemory.`,

@@ -48,7 +48,7 @@ export class MemberReactions {
       files.snapshots.noteChecksum(outcome.size.checksum);
       stateMachine.restore(outcome);
       this.#followUsers();
-      logger.notice(`Loaded the snapshot at entry ${snapshot.point.index}`);
+      logger.notice(`Loaded the snapshot at index ${snapshot.point.index}`);
       this.#member.settle();
     });
   }

@@ -110,7 +110,7 @@ export class NodeLife {
     if (damage !== null || replacement !== null) return this.#startReplacement(this.#directory);
     if (files !== null) {
       for (const { path: file, offset, reason } of files.recovery.cuts) {
-        logger.warning(`Cut the unacknowledged end off ${file} at offset ${offset}: ${reason}`);
+        logger.warning(`Truncated the unacknowledged tail of ${file} at offset ${offset}: ${reason}`);
       }
       this.#openMember();
       return;
@@ -122,7 +122,7 @@ export class NodeLife {
     if (config.get("init")) this.#found(undefined, this.#options.firstSlots);
     else if (joinsOthers) this.#startBootstrap(addresses);
     else if (misplaced !== null)
-      logger.warning(`No cluster yet, and none is begun here: ${misplaced.message}`);
+      logger.warning(`No cluster yet, and this node will not create one: ${misplaced.message}`);
     else
       logger.notice(
         "No cluster yet: start one with RAFT.CLUSTER INIT, or join one with RAFT.CLUSTER JOIN host:port",
@@ -136,7 +136,7 @@ export class NodeLife {
     member.administration.transferLeadership(noNode, (error) => {
       if (error !== null)
         this.#options.logger.warning(
-          `Leadership could not be handed over (${error}): the others will elect a leader`,
+          `Leadership could not be handed over (${error}): the remaining nodes will elect a leader`,
         );
       done();
     });
@@ -222,7 +222,7 @@ export class NodeLife {
     if (this.isLeaving) return;
     this.isLeaving = true;
     const { clock, logger, events } = this.#options;
-    const next = this.#left === null ? "it ends" : "it may join another";
+    const next = this.#left === null ? "it exits" : "it can join another cluster";
     logger.warning(`This node is no longer a member of its cluster: its files are archived, then ${next}`);
     const hasOthers = (this.#member?.members.length ?? 0) > 1;
     // Replies to the command that removed it, and the commit index for the others, leave first.
@@ -306,7 +306,7 @@ export class NodeLife {
     const founder = { id: nodeId, ...address, voting: true };
     const firstSlots = slots ?? firstSlotsOf(this.#options.config);
     this.#becomeMember({ clusterId: id, nodeId, founder, address }, firstSlots);
-    this.#options.logger.notice(`Founded cluster ${id} as node ${nodeId} at ${formatAddress(address)}`);
+    this.#options.logger.notice(`Bootstrapped cluster ${id} as node ${nodeId} at ${formatAddress(address)}`);
     return id;
   }
 

@@ -72,7 +72,7 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
     removedFromCluster: (by, index) => {
       // Each of the others says so, again and again.
       if (!isRemovalLogged)
-        logger.notice(`Node ${by} says that this node was removed from the cluster (entry ${index})`);
+        logger.notice(`Node ${by} says that this node was removed from the cluster (index ${index})`);
       isRemovalLogged = true;
       events.removed();
     },
@@ -107,7 +107,7 @@ function linkLost(options: PeerListenerOptions, id: NodeId, channel: Channel, di
   if (direction === "outgoing") {
     raft.peerUnreachable(id);
   } else if (channel === "control" && id === raft.leaderId) {
-    logger.notice(`The connection from the leader, node ${id}, is lost`);
+    logger.notice(`Lost the connection from the leader, node ${id}`);
     raft.leaderUnreachable(clock.monotonicMs());
     ticks.hurry();
   }

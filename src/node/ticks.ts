@@ -200,7 +200,7 @@ export class Ticks {
   #stoodStill(): boolean {
     if (!this.#isLate) return false;
     this.#options.logger.warning(
-      `This process stood still for ${Math.round(this.#lateMs)} ms: a long command, an overloaded machine, or a pause?`,
+      `This process stalled for ${Math.round(this.#lateMs)} ms. Possible causes: a slow command, an overloaded machine, a suspended process`,
     );
     return true;
   }

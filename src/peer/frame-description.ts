@@ -26,7 +26,7 @@ export function describeEncodedFrame(bytes: Uint8Array): string {
   const parser = new FrameParser(encodedBytesMax);
   parser.push(bytes);
   const frame = parser.next();
-  if (frame === null) return `no frame: ${parser.error}`;
+  if (frame === null) return `invalid frame: ${parser.error}`;
   return describeFrame({ type: frame.type, fields: frame.fields, body: [frame.body] });
 }
 
@@ -37,9 +37,9 @@ export function describeEncodedFrame(bytes: Uint8Array): string {
 export function describeFrame({ type, fields, body }: FrameParts, requestTerm: Term = 0): string {
   switch (type) {
     case frameType.alive:
-      return "sign of life";
+      return "keepalive";
     case frameType.removed:
-      return `notice of removal by entry ${fields[0]}`;
+      return `removal notice, index ${fields[0]}`;
     case frameType.proxyRequests:
       return describeRequests(fields, body);
     case frameType.proxyResponses:
@@ -80,7 +80,7 @@ function describeMessage(message: FramedMessage, requestTerm: Term): string {
     }
     case "RequestVote": {
       const { preVote, lastLogIndex, lastLogTerm, leadershipTransfer } = message;
-      const why = leadershipTransfer ? ", asked to by the leader" : "";
+      const why = leadershipTransfer ? ", leadership transfer" : "";
       return `${head}${preVote ? ", pre-vote" : ""}, last entry ${lastLogIndex}@${lastLogTerm}${why}`;
     }
     case "RequestVoteResponse":
@@ -94,19 +94,19 @@ function describeMessage(message: FramedMessage, requestTerm: Term): string {
 
 function describeRejection(response: AppendEntriesResponse, requestTerm: Term): string {
   const { term, rejectedIndex, hintIndex, hintTerm } = response;
-  const what = `rejects what follows ${rejectedIndex}`;
-  if (requestTerm > 0 && requestTerm < term) return `${what}: term ${requestTerm} is over`;
-  const why = requestTerm === 0 ? "" : ": it has another entry there, or none";
+  const what = `rejects entries after ${rejectedIndex}`;
+  if (requestTerm > 0 && requestTerm < term) return `${what}: term ${requestTerm} is stale`;
+  const why = requestTerm === 0 ? "" : ": its entry at that index differs or is missing";
   return `${what}${why}, the logs may agree up to ${hintIndex}@${hintTerm}`;
 }
 
 function describeRequests(fields: readonly HeaderField[], body: readonly Uint8Array[]): string {
   const items = decodeRequests(fields, wholeOf(body));
-  if (typeof items === "string") return malformed("commands of clients", items);
+  if (typeof items === "string") return malformed("client commands", items);
   const ids = items.flatMap((item) => (item.kind === "request" ? [item.requestId] : []));
   const parts = [];
-  if (ids.length > 0) parts.push(`${countOf(ids.length, "command")} of clients, ${requestsOf(ids)}`);
-  if (ids.length < items.length) parts.push(`${countOf(items.length - ids.length, "client")} gone`);
+  if (ids.length > 0) parts.push(`${countOf(ids.length, "client command")}, ${requestsOf(ids)}`);
+  if (ids.length < items.length) parts.push(`${countOf(items.length - ids.length, "client")} disconnected`);
   return `${parts.join(", ")}, ${bytesOf(body)} bytes`;
 }
 
@@ -119,13 +119,13 @@ function describeResponses(fields: readonly HeaderField[], body: readonly Uint8A
   };
   const others = `${part("notExecuted", "not executed")}${part("unknownOutcome", "of unknown outcome")}${part("waits", "waiting")}`;
   const ids = responses.map(({ requestId }) => requestId);
-  return `${countOf(ids.length, "answer")} to clients, ${requestsOf(ids)}${others}, ${bytesOf(body)} bytes`;
+  return `${countOf(ids.length, "response")} to clients, ${requestsOf(ids)}${others}, ${bytesOf(body)} bytes`;
 }
 
 function describeQuestion(fields: readonly HeaderField[], bodyBytes: number): string {
   const question = decodeQuestion(fields, bodyBytes);
-  if (typeof question === "string") return malformed("question for a read index", question);
-  return `question ${question.number} for a read index, term ${question.term}`;
+  if (typeof question === "string") return malformed("read index request", question);
+  return `read index request ${question.number}, term ${question.term}`;
 }
 
 function describeAnswer(fields: readonly HeaderField[], bodyBytes: number): string {
@@ -133,24 +133,24 @@ function describeAnswer(fields: readonly HeaderField[], bodyBytes: number): stri
   if (typeof answer === "string") return malformed("read index", answer);
   const { number, index, term } = answer;
   return index === 0
-    ? `no read index for question ${number}`
-    : `read index ${index}@${term} for question ${number}`;
+    ? `no read index for request ${number}`
+    : `read index ${index}@${term} for request ${number}`;
 }
 
 function describeChunk(fields: readonly HeaderField[], bodyBytes: number): string {
   const chunk = decodeChunk(fields, bodyBytes);
-  if (typeof chunk === "string") return malformed("piece of a snapshot", chunk);
+  if (typeof chunk === "string") return malformed("snapshot chunk", chunk);
   const { term, run, id, offset } = chunk;
   const snapshot = `snapshot ${id.index}@${id.term}`;
-  if (bodyBytes === 0) return `question how far ${snapshot} is, term ${term}, run ${run}`;
+  if (bodyBytes === 0) return `progress request for ${snapshot}, term ${term}, run ${run}`;
   return `${snapshot}, bytes ${offset} to ${offset + bodyBytes} of ${id.sizeBytes}, term ${term}, run ${run}`;
 }
 
 function describeProgress(fields: readonly HeaderField[], bodyBytes: number): string {
   const progress = decodeProgress(fields, bodyBytes);
-  if (typeof progress === "string") return malformed("progress of a snapshot", progress);
+  if (typeof progress === "string") return malformed("snapshot progress", progress);
   const { term, run, state, offset } = progress;
-  return `snapshot ${state}, ${offset} bytes here, term ${term}, run ${run}`;
+  return `snapshot ${state}, ${offset} bytes received, term ${term}, run ${run}`;
 }
 
 function malformed(what: string, error: string): string {

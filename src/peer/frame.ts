@@ -222,7 +222,7 @@ export class FrameParser {
 
   #decode(bytes: Uint8Array): Frame | null {
     if (crc32(bytes, checksumStart, bytes.length) !== readUint32(bytes, 4)) {
-      this.error = "the checksum of a frame is wrong";
+      this.error = "frame checksum mismatch";
       return null;
     }
     const headerEnd = framePrefixBytes + (bytes[10]! | (bytes[11]! << 8));

@@ -128,7 +128,7 @@ export function readHelloAnswer(bytes: Uint8Array, okCount: number): HelloAnswer
     const end = bytes.indexOf(0x0a, offset);
     if (end < 0 || end >= answerBytesMax) {
       if (bytes.length < answerBytesMax) return incomplete;
-      return { kind: "refused", reason: "an endless answer to the hello" };
+      return { kind: "refused", reason: "the answer to the hello is too long" };
     }
     const text = byteStringOf(bytes.subarray(offset, end)).replace(/\r$/, "");
     if (text.startsWith("-")) return { kind: "refused", reason: text.slice(1) };

@@ -162,7 +162,7 @@ export class Link implements ConnectionHandlers {
     if (!this.usable || ++this.#silentLooks < silentLooksMin) return;
     const silenceMs = this.#clock.monotonicMs() - this.#lastHeardMs;
     const patience = this.#parser.collectedBytes >= largeFrameBytes ? patienceWithinFrame : 1;
-    if (silenceMs >= silenceMaxMs * patience) this.close(`nothing heard for ${Math.round(silenceMs)} ms`);
+    if (silenceMs >= silenceMaxMs * patience) this.close(`no data received for ${Math.round(silenceMs)} ms`);
   }
 
   /**

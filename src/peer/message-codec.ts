@@ -106,7 +106,7 @@ export function decodeMessage(
 }
 
 function readMessage(type: number, reader: FieldReader, bodyBytes: number): FramedMessage | null {
-  if (type !== frameType.appendEntries && bodyBytes > 0) reader.fail("a body where none belongs");
+  if (type !== frameType.appendEntries && bodyBytes > 0) reader.fail("unexpected frame body");
   switch (type) {
     case frameType.appendEntries:
       return readAppendEntries(reader, bodyBytes);

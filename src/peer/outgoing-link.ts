@@ -205,7 +205,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   /** The other node has been added and is about to take up its place: nothing is wrong. */
   #notYet(reason: string): void {
     this.#state = "disconnected";
-    this.#environment.logger.verbose(`${this.#name} waits: ${reason}`);
+    this.#environment.logger.verbose(`${this.#name} is waiting: ${reason}`);
     this.#pause();
   }
 

@@ -216,7 +216,7 @@ export function decodeResponses(
   return reader.error ?? responses;
 }
 
-const badCount = "no proper number of items";
+const badCount = "invalid number of items";
 
 /** How many items the header announces; 0 when it announces none or more than the body could hold. */
 function itemCount(fields: readonly HeaderField[], body: Uint8Array): number {
@@ -318,7 +318,7 @@ class BodyReader {
 
   #has(length: number): boolean {
     if (length <= this.#body.length - this.#offset) return true;
-    this.fail("an item is cut off");
+    this.fail("an item is truncated");
     return false;
   }
 }

@@ -40,7 +40,7 @@ export function decodeQuestion(
     term: reader.integer("term", 0, Number.MAX_SAFE_INTEGER),
   };
   reader.end();
-  if (bodyBytes > 0) reader.fail("a body where none belongs");
+  if (bodyBytes > 0) reader.fail("unexpected frame body");
   return reader.error ?? question;
 }
 
@@ -55,10 +55,10 @@ export function decodeAnswer(fields: readonly HeaderField[], bodyBytes: number):
   const answer: ReadIndexAnswer = {
     number: reader.integer("number", 1, Number.MAX_SAFE_INTEGER),
     index: reader.integer("index", 0, Number.MAX_SAFE_INTEGER),
-    term: reader.integer("term there", 0, Number.MAX_SAFE_INTEGER),
+    term: reader.integer("term at the read index", 0, Number.MAX_SAFE_INTEGER),
     wallMs: reader.integer("wall clock", 0, Number.MAX_SAFE_INTEGER),
   };
   reader.end();
-  if (bodyBytes > 0) reader.fail("a body where none belongs");
+  if (bodyBytes > 0) reader.fail("unexpected frame body");
   return reader.error ?? answer;
 }

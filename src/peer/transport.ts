@@ -486,7 +486,7 @@ export class Transport {
     const reader = new FieldReader(frame.fields);
     const index = reader.integer("index", 0, Number.MAX_SAFE_INTEGER);
     reader.end();
-    if (reader.error !== null || frame.body.length > 0) return "malformed notice of removal";
+    if (reader.error !== null || frame.body.length > 0) return "malformed removal notice";
     this.#listener.removedFromCluster(from, index);
     return null;
   }
@@ -507,7 +507,7 @@ export class Transport {
 
   #readIndexAsked(incoming: IncomingLink, frame: Frame): string | null {
     const question = decodeQuestion(frame.fields, frame.body.length);
-    if (typeof question === "string") return `malformed question for a read index: ${question}`;
+    if (typeof question === "string") return `malformed read index request: ${question}`;
     this.#listener.readIndexAsked(incoming, question);
     return null;
   }
@@ -571,7 +571,7 @@ export class Transport {
 }
 
 function checkAlive(frame: Frame): string | null {
-  return frame.fields.length === 0 && frame.body.length === 0 ? null : "malformed sign of life";
+  return frame.fields.length === 0 && frame.body.length === 0 ? null : "malformed keepalive";
 }
 
 function misplaced(frame: Frame, channel: Channel): string {

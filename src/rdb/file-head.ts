@@ -16,18 +16,18 @@ const rdbHead = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/;
 
 /** What else a file may be by its first bytes, and what to do about it. */
 const otherFiles: readonly (readonly [start: string, finding: string])[] = [
-  ["\x1f\x8b", "this is packed by gzip: unpack it first (gunzip)"],
-  ["\x28\xb5\x2f\xfd", "this is packed by zstd: unpack it first (unzstd)"],
-  ["\xfd7zXZ", "this is packed by xz: unpack it first (unxz)"],
-  ["BZh", "this is packed by bzip2: unpack it first (bunzip2)"],
-  ["\x04\x22\x4d\x18", "this is packed by lz4: unpack it first (unlz4)"],
+  ["\x1f\x8b", "this file is compressed with gzip: decompress it first (gunzip)"],
+  ["\x28\xb5\x2f\xfd", "this file is compressed with zstd: decompress it first (unzstd)"],
+  ["\xfd7zXZ", "this file is compressed with xz: decompress it first (unxz)"],
+  ["BZh", "this file is compressed with bzip2: decompress it first (bunzip2)"],
+  ["\x04\x22\x4d\x18", "this file is compressed with lz4: decompress it first (unlz4)"],
   ["PK\x03\x04", "this is a zip archive: unpack it first (unzip)"],
-  ["vlotsnap", "this is a backup of vlot: give it to vlot restore"],
+  ["vlotsnap", "this is a vlot backup: use vlot restore"],
   [
     "\xef\xbb\xbf",
-    "it begins with a byte order mark, so a program for text has written it: copy the original again, as it is",
+    "the file starts with a byte order mark, so it was converted as text: copy the original again in binary mode",
   ],
-  ["\xff\xfe", "it is in UTF-16, so a program for text has written it: copy the original again, as it is"],
+  ["\xff\xfe", "the file is in UTF-16, so it was converted as text: copy the original again in binary mode"],
 ];
 
 /** Reads the head of an RDB file. Throws RdbError for any other. */

@@ -181,7 +181,7 @@ export class KeyspaceImport {
     if (database.size === size) {
       // Zeros in a damaged file read as keys without name and value.
       if (key === "") database.remove(key);
-      const text = `key ${shownKey(key)} of database ${index} for the second time`;
+      const text = `duplicate key ${shownKey(key)} in database ${index}`;
       throw new RdbError("DAMAGED", this.#reader.offset, text);
     }
     if (expireAtMs !== null) database.setExpiry(entry, expireAtMs);

@@ -24,7 +24,7 @@ const zero = 0x30;
 const digitsMax = 10;
 
 const textFinding =
-  "its line ends have changed, so a program for text has had it in its hands: copy the original again, as it is";
+  "the file's line endings have changed, so it was converted as text: copy the original again in binary mode";
 
 /** Whether commands or notes begin with this byte; null is the end. */
 export function beginsCommands(byte: number | null): boolean {

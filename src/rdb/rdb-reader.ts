@@ -138,7 +138,7 @@ export class RdbReader {
     }
     this.isAtCommands = beginsCommands(yield* input.peek());
     if (this.isAtCommands) return yield* readCommands(input);
-    input.part = "what is behind its end";
+    input.part = "the data after the end marker";
     // No server that writes these leaves anything there.
     if (version > 0 && version < checksumVersion && !(yield* input.atEnd())) throw input.damage("nothing");
     while (!(yield* input.atEnd())) yield* input.skip(1);
@@ -240,12 +240,12 @@ export class RdbReader {
 }
 
 function* readKeyMetadata(input: RdbInput): Records {
-  input.part = "what modules keep about a key";
+  input.part = "module metadata of a key";
   for (const module of yield* skipKeyMetadata(input)) yield { kind: "moduleData", module };
 }
 
 function* readSlotImport(input: RdbInput): Records {
-  input.part = "slots on their way";
+  input.part = "slot import state";
   yield* skipString(input);
   for (let ranges = yield* readLength(input); ranges > 0; ranges--) {
     const from = yield* readLength(input);
@@ -261,6 +261,6 @@ function* checkEnd(input: RdbInput, version: number, isWhole: boolean): Steps<vo
   const [storedLow, storedHigh] = [stored.readInt32LE(0), stored.readInt32LE(4)];
   const isComputed = storedLow !== 0 || storedHigh !== 0;
   if (!isWhole || !isComputed || (storedLow === low && storedHigh === high)) return;
-  const text = "the checksum is another: some byte before has changed";
+  const text = "checksum mismatch: the data before this offset is corrupt";
   throw new RdbError("WRONG_CHECKSUM", input.offset - 8, text);
 }

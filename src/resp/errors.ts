@@ -210,15 +210,16 @@ export const errors = {
 
   // ---- data that follow another server's
   following: "READONLY The data follow those of another server: writes go there until vlot import --promote",
-  followingNobody: "NOFOLLOW The data follow those of no other server, or another import brings them now",
-  followingNeedsRoom: "NOTEMPTY The data of another server can only be followed where there are none yet",
-  followingNotPermitted: "NOPERM Only a user who may do everything can bring the data of another server",
+  followingNobody: "NOFOLLOW No live import is running, or another import process has taken over",
+  followingNeedsRoom: "NOTEMPTY A live import needs an empty cluster",
+  followingNotPermitted: "NOPERM A live import needs a user with all permissions",
 
   // ---- scripts and functions
   keyCountNegative: "ERR Number of keys can't be negative",
   noScript: "NOSCRIPT No matching script. Please use EVAL.",
   noScriptRuns: "NOTBUSY No scripts in execution right now.",
-  noScriptDebugger: "ERR scripts cannot be debugged here, as every node runs them: use a Redis for that",
+  noScriptDebugger:
+    "ERR vlot has no script debugger, because scripts run on every node: debug the script on a Redis server",
   scriptDebugMode: "ERR Use SCRIPT DEBUG YES/SYNC/NO",
   scriptFlushOption: "ERR SCRIPT FLUSH only support SYNC|ASYNC option",
   scriptLineInvalid: "ERR Invalid script shebang",
@@ -254,10 +255,10 @@ export const errors = {
   protocolPushIn2: "ERR RESP2 is not supported by this command",
   protocolTypeUnknown:
     "ERR Wrong protocol type name. Please use one of the following: string|integer|double|bignum|null|array|set|map|attrib|push|verbatim|true|false",
-  reloadOptions: "ERR DEBUG RELOAD takes no options here: the log decides what the data are",
+  reloadOptions: "ERR DEBUG RELOAD takes no options in vlot: the data always comes from the Raft log",
   digestOvertaken:
-    "TRYAGAIN the data have changed meanwhile: ask while nobody writes, or ask for the digests of single keys",
-  alwaysExpiring: "ERR expired keys are always freed: all nodes do it at the same position of the log",
+    "TRYAGAIN the data changed while the digest was computed: retry when there are no writes, or use DEBUG DIGEST-VALUE",
+  alwaysExpiring: "ERR active expiry cannot be disabled: all nodes free expired keys at the same log index",
   slowLogCountInvalid: "ERR count should be greater than or equal to -1",
   shutdownFailed: "ERR Errors trying to SHUTDOWN. Check logs.",
   shutdownNone: "ERR No shutdown in progress.",
@@ -284,9 +285,9 @@ export const errors = {
 
   // ---- replication
   replicationRefused:
-    "ERR REPLICAOF not allowed in cluster mode: RAFT.CLUSTER JOIN makes a node part of a cluster, where it follows the leader; RAFT.NODE REMOVE takes it out",
+    "ERR REPLICAOF not allowed in cluster mode: use RAFT.CLUSTER JOIN to add a node to a cluster, and RAFT.NODE REMOVE to remove it",
   promotionRefused:
-    "ERR REPLICAOF not allowed in cluster mode: the nodes elect their master themselves; FAILOVER on that one hands its place on",
+    "ERR REPLICAOF not allowed in cluster mode: the nodes elect their master; run FAILOVER on the master to transfer leadership",
   failoverNotAborted: "ERR FAILOVER cannot be aborted: it ends by itself within an election timeout",
   failoverTimeoutNotPositive: "ERR FAILOVER timeout must be greater than 0",
   failoverForceAlone: "ERR FAILOVER with force option requires both a timeout and target HOST and IP.",
@@ -300,15 +301,15 @@ export const errors = {
   migrateKeyNotEmpty: "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string",
   migrationTooEarly: "ERR 'migrate' works once all nodes of the cluster are upgraded",
   migrationOvertaken:
-    "TRYAGAIN keys have changed each time before they could be deleted here: they are on both sides",
+    "TRYAGAIN the keys kept changing before they could be deleted here, and now exist on both servers",
 
   // ---- Raft: what any command may get
   noCluster: "NOCLUSTER No Raft Cluster",
   noClusterJoining: "NOCLUSTER No Raft Cluster (joining now)",
-  replacing: "CLUSTERDOWN This node has damaged files and waits to be replaced: ask another node",
+  replacing: "CLUSTERDOWN This node has corrupt files and is waiting to be replaced: use another node",
   loading: "LOADING Raft module is loading data",
   clusterDown: "CLUSTERDOWN No raft leader",
-  throttled: "THROTTLED too many writes wait for a majority of the nodes",
+  throttled: "THROTTLED too many writes are waiting for a majority of the nodes",
   timeoutNotCommitted: "TIMEOUT not committed yet",
   timeoutNoQuorum: "TIMEOUT no quorum for read",
   timeoutNoReply: "TIMEOUT no reply from leader",
@@ -325,28 +326,28 @@ export const errors = {
   clusterSupports: "RAFT.CLUSTER supports INIT / JOIN only",
   joinFailed: "ERR failed to connect to cluster for join, please check log",
   nodeAddressInvalid: "ERR invalid node address",
-  otherClusterName: "ERR this cluster has another cluster-name",
-  otherClusterId: "ERR this cluster has another id",
+  otherClusterName: "ERR this cluster has a different cluster-name",
+  otherClusterId: "ERR this cluster has a different id",
   nodeIdInvalid: "ERR invalid node id",
   nodeIdUsed: "ERR node id has already been used in this cluster",
   nodeIdUnknown: "ERR node id does not exist",
   nodeIdRemoved: "ERR node id has been removed from this cluster",
-  founderRefused: "ERR this node has promised to join another founder, or is in a cluster already",
-  lastVoter: "ERR the last voting node cannot be removed while others have yet to become voters",
+  founderRefused: "ERR this node gave its bootstrap vote to another node, or is already in a cluster",
+  lastVoter: "ERR the last voting node cannot be removed while learners are waiting for promotion",
   linkNotEncrypted:
-    "ERR tls-cluster: this node takes links by TLS only, from nodes that show a certificate of its authority",
+    "ERR tls-cluster: this node accepts peer connections only over TLS, with a certificate from a trusted CA",
   nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE only",
   transferTargetInvalid: "ERR invalid target node id",
   invalidArgument: "ERR invalid argument",
   compactAsyncInvalid: "ERR invalid compact async value",
-  snapshotNotByAll: "ERR no snapshots before every node of the cluster has been upgraded",
+  snapshotNotByAll: "ERR snapshots are unavailable until every node of the cluster is upgraded",
   snapshotFailed: "ERR the snapshot failed, please check log",
   snapshotsLent: "ERR too many clients are reading snapshots, try again later",
-  snapshotNotLent: "ERR no snapshot of this id, or it was not read for too long: have another one made",
+  snapshotNotLent: "ERR no exported snapshot has this id, or the export has expired: request a new snapshot",
   snapshotCount: "ERR count must be between 1 and 1048576",
   // By this code a Redis knows that it should ask again only after a while.
   noRedisReplicas:
-    "NOMASTERLINK a Redis cannot be a replica of vlot: take all data once with redis-cli --rdb, or start more nodes of vlot",
+    "NOMASTERLINK a Redis cannot be a replica of vlot: copy the data once with redis-cli --rdb, or add vlot nodes",
   debugSubcommandInvalid: "ERR invalid debug subcommand",
   traceInvalid: "ERR the number of entries to trace must be between 0 and 100000",
   debugExecFailed: "Bad command or failed to execute",
@@ -513,7 +514,7 @@ export const errorFor = {
   /** To CLUSTER commands that name a node; `name` as the client typed it. */
   unknownNode: (name: string): string => `ERR Unknown node ${whole(name)}`,
   /** Redis Cluster has `command`, and a cluster under Raft has no use for it. */
-  notInRaft: (command: string, why: string): string => `ERR ${command} is not for vlot: ${why}`,
+  notInRaft: (command: string, why: string): string => `ERR ${command} is not supported by vlot: ${why}`,
   /**
    * The leader is elsewhere; `host` is an IPv6 address without brackets, an IPv4 address or a name, or "" for the host that
    * the client has asked.
@@ -528,7 +529,7 @@ export const errorFor = {
   raftParameterInvalid: (name: string, reason: string): string => `ERR invalid '${name}' value: ${reason}`,
   /** RAFT.CONFIG RESET of an option that is not the cluster's. */
   raftParameterOfNode: (name: string): string =>
-    `ERR '${name}' is each node's own: there is nothing to give back`,
+    `ERR '${name}' is a per-node option: there is no cluster-wide value to reset`,
   /** RAFT.CLUSTER INIT and JOIN where others have data; `finding` says where, and what to do. */
   dataNearby: (finding: string): string => `ERR ${finding}`,
   /** RAFT.NODE ADD with the address of a member. */
@@ -536,15 +537,15 @@ export const errorFor = {
     `ERR node ${nodeId} has this address: remove it first (RAFT.NODE REMOVE ${nodeId})`,
   /** The same while that member is silent, but was heard of just now. */
   addressInDoubt: (nodeId: number): string =>
-    `TRYAGAIN node ${nodeId} has this address and was heard of just now: if it is gone, ask again`,
+    `TRYAGAIN node ${nodeId} has this address and was recently active: if that node is gone, retry`,
   /** RAFT.NODE MOVE to where another member answers. */
   addressTaken: (nodeId: number): string => `ERR node ${nodeId} answers at this address`,
   /** Instead of `clusterDown`, to a node that wants to join. */
   noMajority: (here: number, voters: number): string =>
-    `CLUSTERDOWN No raft leader: ${here} of ${voters} voting nodes can be reached, and no node is taken in or replaced without ${Math.floor(voters / 2) + 1}`,
+    `CLUSTERDOWN No raft leader: ${here} of ${voters} voting nodes can be reached, and adding or replacing a node needs ${Math.floor(voters / 2) + 1}`,
   /** To whoever would remove or replace a voter without which nothing could be committed. */
   nodeNeeded: (nodeId: number, here: number, voters: number): string =>
-    `TRYAGAIN node ${nodeId} is needed: of the ${voters} voting nodes left without it ${here} can be reached, which is no majority. Start the others again, or remove those that are gone first`,
+    `TRYAGAIN node ${nodeId} is needed: only ${here} of the ${voters} remaining voting nodes can be reached, which is not a majority. Restart the unreachable nodes, or remove them first`,
   electionFailed: (reason: string): string => `ERR failed to start an election: ${reason}`,
   /** `text` is one of the parser's, such as `too big inline request`. */
   protocol: (text: string): string => `ERR Protocol error: ${text}`,

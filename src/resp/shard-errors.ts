@@ -16,21 +16,21 @@ export const shardErrors = {
   targetIsThisNode: "ERR Target node can not be this node.",
   epochTooLate: "ERR The user can assign a config epoch only when the node does not know any other node.",
   noMigrations: "ERR No migrations ongoing",
-  slotStays: "ERR the move of the slot was given up",
+  slotStays: "ERR the slot migration was cancelled",
   setSlotInvalid: "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP",
-  bothAreSharded: "ERR both clusters have slots, and share the others already: empty one of them first",
-  otherTooOld: "ERR the other cluster has to be upgraded before others with slots of their own can join it",
+  bothAreSharded: "ERR both clusters are already sharded and own slots: empty one of them first",
+  otherTooOld: "ERR the other cluster must be upgraded before a cluster that owns slots can join it",
   /** Of the other cluster or the shard that has founded its sharded cluster; passes. */
   shardedClusterForming: "TRYAGAIN this cluster is about to become part of another one",
-  introductionOld: "TRYAGAIN a node has yet to hear what its cluster owns now",
-  founderUnknown: "TRYAGAIN this node has yet to hear of the shard that hands out slots",
-  hasLeft: "ERR this node has left its cluster: CLUSTER RESET makes it a new one",
+  introductionOld: "TRYAGAIN a node's view of its cluster's slots is out of date",
+  founderUnknown: "TRYAGAIN this node does not yet know the shard that assigns unowned slots",
+  hasLeft: "ERR this node has left its cluster: run CLUSTER RESET to reuse it as a new node",
   /** REPLICATE and RESET, as Redis has them. */
   replicaNotEmpty: "ERR To set a master the node must be empty and without assigned slots.",
   resetWithKeys: "ERR CLUSTER RESET can't be called with master nodes containing keys",
   shardNeeded:
     "ERR this shard owns slots, moves some, or is the one that hands out those that nobody owns: give them to others first",
-  shardHasSlots: "ERR that shard has slots, or is about to get some: move them to others first",
+  shardHasSlots: "ERR that shard owns slots or is importing some: migrate them to other shards first",
   /** CLUSTER MIGRATION, as Redis has them. */
   ownSlotRange: "ERR this node is already the owner of the slot range",
   severalSources: "ERR slots belong to different source nodes",
@@ -39,16 +39,16 @@ export const shardErrors = {
   linkAddressInvalid: "ERR invalid address/port specified",
   shardGroupSupports: "ERR RAFT.SHARDGROUP supports GET and LINK only",
   slotsFromOutside:
-    "ERR shards own their slots by their logs, and hand them over by CLUSTER MIGRATESLOTS, SETSLOT or MIGRATION",
+    "ERR slot ownership cannot be set directly: migrate slots with CLUSTER MIGRATESLOTS, SETSLOT or MIGRATION",
   notTheFounder: "ERR this shard has become part of another cluster",
-  slotWaits: "TRYAGAIN the slot is on its way to another shard, which does not answer",
+  slotWaits: "TRYAGAIN the slot is migrating to another shard, which does not answer",
   slotNotServed: "CLUSTERDOWN Hash slot not served",
   /** Of a script or function; the same on every node, as it may find its way into the data. */
   keyOfOtherShard: "ERR Script attempted to access a non local key in a cluster node",
-  notListening: "TRYAGAIN this shard has yet to note which of its users and functions are the newest",
-  libraryTooNew: "ERR a function library is for a newer build than that of this shard",
-  notOneOfSeveral: "ERR this cluster is not one of several shards",
-  importIntoShard: "ERR the data of another server cannot be followed by one of several shards",
+  notListening: "TRYAGAIN this shard has not yet recorded the versions of its ACL users and functions",
+  libraryTooNew: "ERR a function library needs a newer vlot than this shard runs: upgrade this shard",
+  notOneOfSeveral: "ERR this cluster is not sharded",
+  importIntoShard: "ERR a live import into a sharded cluster is not supported",
   importDuringMigration:
     "ERR a live import cannot begin while slots migrate: wait until the migration has ended",
   migrationDuringImport: "ERR slots cannot migrate during a live import: promote the cluster first",
@@ -73,7 +73,7 @@ export const shardErrors = {
     `ERR Invalid node address specified: ${host}:${port}`,
   /** `answer` is the error that came back, if any did. */
   nobodyToMeet: (host: string, port: number, answer: string): string =>
-    `ERR no node of another cluster answers at ${host}:${port}${answer === "" ? "" : `, but: ${answer}`}`,
+    `ERR no node of another cluster answers at ${host}:${port}${answer === "" ? "" : `; the reply was: ${answer}`}`,
   slotRangeReversed: (first: number, last: number): string =>
     `ERR Start slot number ${first} is greater than end slot number ${last}.`,
   slotAlreadyMoving: (slot: number): string => `ERR I am already migrating slot ${slot}.`,

@@ -52,7 +52,7 @@ export function listenOnAll<Socket extends BoundSocket>(options: BindOptions<Soc
         port = socket.port ?? port;
       }
       if (opened.size === 0 && options.bind.length > 0)
-        throw new ListenError(tcpPlace("-", options.port), "no address of bind is available");
+        throw new ListenError(tcpPlace("-", options.port), "none of the bind addresses is available");
       return opened;
     } catch (error) {
       for (const socket of opened.values()) socket.stop(true);

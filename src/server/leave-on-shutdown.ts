@@ -29,7 +29,7 @@ export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, do
     timer.cancel();
     if (!hasLeft)
       logger.warning(
-        `This node stays a member: ${problem}. If it is not started again, run RAFT.NODE REMOVE ${nodeId}.`,
+        `This node could not leave the cluster: ${problem}. If you will not restart it, run RAFT.NODE REMOVE ${nodeId}.`,
       );
     done();
   };

@@ -83,7 +83,7 @@ export class Supervision {
     if (!this.#isAtRest) clock.after(lookMs, () => this.#look());
     if (this.#isReady || !this.#isAtRest) return;
     this.#isReady = true;
-    if (supervisor !== "host") logger.notice(`Ready, and ${supervisor} knows`);
+    if (supervisor !== "host") logger.notice(`Notified ${supervisor} that the server is ready`);
     if (supervisor === "upstart") pause();
   }
 
@@ -115,12 +115,12 @@ function isServing({ state, leaderId, loading, halt }: RaftStatus): boolean {
 function describe({ state, role, leaderId, loading, halt }: RaftStatus): string {
   if (halt !== null)
     return `Halted at a command that crashed it twice (log index ${halt.index}): see vlot doctor`;
-  if (state === "uninitialized") return "Ready to accept connections; belongs to no cluster yet";
+  if (state === "uninitialized") return "Ready to accept connections; not in a cluster yet";
   if (state === "joining") return "Joining a cluster";
-  if (state === "replacing") return "Files are damaged: waiting to be replaced";
+  if (state === "replacing") return "Files are corrupt: waiting to be replaced";
   if (loading !== null && loading.loadedBytes < loading.totalBytes)
     return `Loading data: ${Math.floor((100 * loading.loadedBytes) / loading.totalBytes)} %`;
   if (leaderId === 0) return "Waiting for a leader";
-  if (loading !== null) return "Waiting for what is new since the last start";
-  return `Ready to accept connections; ${role === "leader" ? "leads" : `follows node ${leaderId}`}`;
+  if (loading !== null) return "Catching up with the leader";
+  return `Ready to accept connections; ${role === "leader" ? "leader" : `follower of node ${leaderId}`}`;
 }

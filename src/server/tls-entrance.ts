@@ -91,7 +91,7 @@ export class TlsEntrance {
     const address = formatAddress({ host: plainAddress(host), port: socket.remotePort });
     const encrypted = acceptHandshake(socket, upgrade, this.#handlers, { data: null, received });
     const timer = clock.after(handshakeMsMax, () => {
-      this.#drop(encrypted, "its handshake took too long");
+      this.#drop(encrypted, "the TLS handshake timed out");
       encrypted.terminate();
     });
     this.#newcomers.set(encrypted, { address, timer });
@@ -109,7 +109,7 @@ export class TlsEntrance {
     }
     const { remoteAddress, remotePort } = socket;
     const address = formatAddress({ host: plainAddress(remoteAddress), port: remotePort });
-    this.#tell(address, "it came by TLS to the port without");
+    this.#tell(address, "the client used TLS on a plaintext port");
     return null;
   }
 
@@ -156,7 +156,7 @@ export class TlsEntrance {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#linesSinceMs >= 1000) {
       const untold = this.#lines - linesPerSecondMax;
-      if (untold > 0) logger.notice(`And ${untold} more encrypted connections ended like that`);
+      if (untold > 0) logger.notice(`${untold} more encrypted connections failed and were not logged`);
       this.#linesSinceMs = nowMs;
       this.#lines = 0;
     }

@@ -467,6 +467,6 @@ function locked(disk: Disk, path: string): StorageError {
   return new StorageError(
     "DIRECTORY_LOCKED",
     path,
-    `${path} is in use by ${/^\d+$/.test(holder) ? `process ${holder}` : "another process"}. Stop that one, or give this one a directory of its own.`,
+    `${path} is in use by ${/^\d+$/.test(holder) ? `process ${holder}` : "another process"}. Stop that process, or start this node with a different --dir.`,
   );
 }

@@ -112,7 +112,7 @@ export class LogDamagedError extends StorageError {
     super(
       "LOG_DAMAGED",
       place.path,
-      `the log is damaged: entry ${place.index} at offset ${place.offset} of ${place.path} ${finding}. ${rejoinAdvice}`,
+      `the log is corrupt: entry ${place.index} at offset ${place.offset} of ${place.path} ${finding}. ${rejoinAdvice}`,
     );
     this.offset = place.offset;
     this.index = place.index;
@@ -127,7 +127,7 @@ export class HardStateDamagedError extends StorageError {
     super(
       "HARD_STATE_DAMAGED",
       path,
-      `term and vote are damaged: both copies in ${path}, at offsets 0 and 4096, are bad, and voting without them could ` +
+      `term and vote are corrupt: both copies in ${path}, at offsets 0 and 4096, are bad, and voting without them could ` +
         "elect two leaders. " +
         rejoinAdvice,
     );
@@ -139,8 +139,8 @@ export function hardStateOutdated(path: string, currentTerm: Term, logTerm: Term
   return new StorageError(
     "HARD_STATE_OUTDATED",
     path,
-    `term and vote in ${path} are of term ${currentTerm}, but the log has entries of term ${logTerm}: an older copy was put ` +
-      `back, and voting with it could elect two leaders. ${rejoinAdvice}`,
+    `term and vote in ${path} are of term ${currentTerm}, but the log has entries of term ${logTerm}: an older copy was ` +
+      `restored, and voting with it could elect two leaders. ${rejoinAdvice}`,
   );
 }
 
@@ -149,7 +149,7 @@ export function newerFormat(path: string, offset: number, version: number): Stor
   return new StorageError(
     "NEWER_FORMAT",
     path,
-    `${path}, at offset ${offset}, has format version ${version}: it was written by a newer vlot. Start that one, nothing has been changed.`,
+    `${path}, at offset ${offset}, has format version ${version}: it was written by a newer vlot. Start the newer version; nothing has been changed.`,
   );
 }
 
@@ -163,8 +163,8 @@ export function logDiverged(directory: string, index: LogIndex): StorageError {
   return new StorageError(
     "LOG_DIVERGED",
     directory,
-    `entry ${index} from a peer does not continue the log in ${directory}, although index and term fit: one of the two ` +
-      "logs has been changed behind Raft's back. Nothing has been written. Let `vlot check` look at the directories of both " +
+    `entry ${index} from a peer does not continue the log in ${directory}, although index and term match: one of the two ` +
+      "logs was modified outside Raft. Nothing has been written. Run `vlot check` on the directories of both " +
       `nodes. ${rejoinAdvice}`,
   );
 }
@@ -175,6 +175,6 @@ export function stateDiverged({ index, position }: CommandPosition): StorageErro
     "STATE_DIVERGED",
     "",
     `this node has applied the command at log index ${index}, position ${position}, which an operator has skipped: its data ` +
-      `differ from those of the cluster. ${rejoinAdvice}`,
+      `differs from the cluster's. ${rejoinAdvice}`,
   );
 }

@@ -22,9 +22,9 @@ export function nearbyData(disk: Disk, path: string): StorageError | null {
   if (around === null && below.length === 0) return null;
   const finding =
     around === null
-      ? `${here} holds no data itself, but a folder in it does: ${below.join(", ")}`
-      : `${here} is a part of the data directory ${around}`;
-  const wayOut = `Start with --dir ${around ?? below[0]}, or set new-beside-data yes to begin anew here`;
+      ? `${here} holds no data itself, but a subdirectory does: ${below.join(", ")}`
+      : `${here} is inside the data directory ${around}`;
+  const wayOut = `Start with --dir ${around ?? below[0]}, or set new-beside-data yes to start an empty node here`;
   return new StorageError("DATA_NEARBY", here, `${finding}. ${wayOut}`);
 }
 

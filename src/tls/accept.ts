@@ -30,22 +30,22 @@ const sentences: readonly (readonly [RegExp, string])[] = [
   // The first is what OpenSSL does by TLSv1.3: its word of it cannot be read.
   [
     /BAD_PACKET_LENGTH|disconnected before secure TLS/i,
-    "it broke off the handshake: perhaps it does not take this node's certificate",
+    "the remote end aborted the handshake: it may have rejected this node's certificate",
   ],
-  [/BAD_RECORD_MAC|BAD_DECRYPT/, "what it sent cannot be decrypted"],
-  [/WRONG_VERSION_NUMBER|HTTP_REQUEST|HTTPS_PROXY_REQUEST/, "it does not speak TLS"],
-  [/PEER_DID_NOT_RETURN_A_CERTIFICATE/, "it showed no certificate"],
-  [/CERT_HAS_EXPIRED|certificate has expired/, "its certificate has expired"],
-  [/CERT_NOT_YET_VALID/, "its certificate is not valid yet"],
+  [/BAD_RECORD_MAC|BAD_DECRYPT/, "the received data cannot be decrypted"],
+  [/WRONG_VERSION_NUMBER|HTTP_REQUEST|HTTPS_PROXY_REQUEST/, "the remote end does not use TLS"],
+  [/PEER_DID_NOT_RETURN_A_CERTIFICATE/, "the remote end presented no certificate"],
+  [/CERT_HAS_EXPIRED|certificate has expired/, "the remote certificate has expired"],
+  [/CERT_NOT_YET_VALID/, "the remote certificate is not valid yet"],
   [
     /UNABLE_TO_(VERIFY|GET)|SELF_SIGNED|CERT_SIGNATURE_FAILURE/,
-    "its certificate is not of an authority that counts here",
+    "the remote certificate is not signed by a trusted CA",
   ],
-  [/UNSUPPORTED_PROTOCOL/, "it speaks none of tls-protocols"],
-  [/NO_SHARED_CIPHER/, "it knows none of tls-ciphers"],
-  [/ALERT_UNKNOWN_CA/, "it does not know the authority of this node's certificate"],
-  [/ALERT_(BAD_CERTIFICATE|CERTIFICATE_UNKNOWN)/, "it does not take this node's certificate"],
-  [/ALERT_CERTIFICATE_EXPIRED/, "it finds this node's certificate expired"],
+  [/UNSUPPORTED_PROTOCOL/, "the remote end supports none of tls-protocols"],
+  [/NO_SHARED_CIPHER/, "the remote end supports none of tls-ciphers"],
+  [/ALERT_UNKNOWN_CA/, "the remote end does not trust the CA of this node's certificate"],
+  [/ALERT_(BAD_CERTIFICATE|CERTIFICATE_UNKNOWN)/, "the remote end rejected this node's certificate"],
+  [/ALERT_CERTIFICATE_EXPIRED/, "the remote end rejected this node's certificate as expired"],
 ];
 
 /** Whether the runtime reports what was wrong with an encrypted connection, rather than an error of ours. */

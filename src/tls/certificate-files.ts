@@ -66,7 +66,7 @@ export function readKeyPair(place: KeyPairPlace): KeyPair {
   if (certificate === undefined) throw noCertificateIn(certFile);
   const key = readPrivateKey(keyFile, password);
   if (!certificate.checkPrivateKey(key))
-    throw new CertificateError(`the certificate in ${certFile} is not for the key in ${keyFile}`);
+    throw new CertificateError(`the certificate in ${certFile} does not match the key in ${keyFile}`);
   return {
     ...place,
     chain: entries.map(({ pem }) => `${pem}\n`).join(""),
@@ -86,7 +86,7 @@ export function readPrivateKey(path: string, password: string, passwordPlace = "
     const aboutPassword = password === "" ? `it needs a password${passwordPlace}` : "the password is wrong";
     const about = key.includes("ENCRYPTED")
       ? aboutPassword
-      : `it is no private key in PEM format (${messageOf(error)})`;
+      : `it is not a private key in PEM format (${messageOf(error)})`;
     throw new CertificateError(`the key in ${path} cannot be read: ${about}`, { cause: error });
   }
 }
@@ -150,7 +150,7 @@ function entriesIn(path: string): Entry[] {
       return { certificate, pem: certificate.toString().trim(), trust: trust?.content };
     });
   } catch (error) {
-    throw new CertificateError(`a certificate in ${path} is damaged`, { cause: error });
+    throw new CertificateError(`a certificate in ${path} is corrupt`, { cause: error });
   }
 }
 

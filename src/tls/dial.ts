@@ -57,7 +57,7 @@ export function beginHandshake(
       },
       close: (closed, error) => {
         if (state === "open") void handlers.close?.(closed, error);
-        else fail("it closed the connection during the handshake");
+        else fail("the remote end closed the connection during the handshake");
       },
       error: (failed, error) => {
         if (state === "open") void handlers.error?.(failed, error);
@@ -79,7 +79,7 @@ function faultOf(
   const certificate = socket.getPeerX509Certificate();
   const proven = isIpAddress(name) ? certificate.checkIP(name) : certificate.checkHost(name);
   if (isAboutName(error) || (socket.authorized && proven === undefined))
-    return `its certificate is not for ${name}, but for ${certificate.subjectAltName ?? certificate.subject}`;
+    return `the remote certificate is not for ${name}, but for ${certificate.subjectAltName ?? certificate.subject}`;
   return socket.authorized ? null : handshakeFault(error);
 }
 

@@ -64,7 +64,7 @@ export function makeUpgrade(wish: ContextWish): Upgrade {
   } catch (error) {
     const isNoCipher = messageOf(error).includes("NO_CIPHER_MATCH");
     throw new CertificateError(
-      isNoCipher ? `tls-ciphers names none that is known: ${ciphers}` : messageOf(error),
+      isNoCipher ? `tls-ciphers contains no known cipher: ${ciphers}` : messageOf(error),
       {
         cause: error,
       },

@@ -193,7 +193,9 @@ export class Security {
     } catch (error) {
       if (!(error instanceof CertificateError)) throw error;
       if (error.message !== this.#problem) {
-        logger.warning(`The certificate in use stays, as the new one cannot be used: ${error.message}`);
+        logger.warning(
+          `Keeping the current certificate, because the new one cannot be used: ${error.message}`,
+        );
       }
       this.#problem = error.message;
     }
@@ -240,7 +242,7 @@ export class Security {
     if (!this.#hasBegun || this.#materials === null) return;
     const { logger } = this.#options;
     for (const { certFile, expiresAtMs } of this.#materials.keyPairs)
-      logger.notice(`The certificate in ${certFile} is in use, which is valid until ${dayOf(expiresAtMs)}`);
+      logger.notice(`Using the certificate in ${certFile}, valid until ${dayOf(expiresAtMs)}`);
     const faults = this.#faultsOf(this.#materials).filter(({ kind }) => kind !== "expired");
     for (const text of new Set(faults.map((fault) => fault.text)))
       logger.warning(`TLS connections may fail: ${text}`);
@@ -262,7 +264,9 @@ export class Security {
       const days = Math.floor((expiresAtMs - clock.wallMs()) / dayMs);
       const day = dayOf(expiresAtMs);
       if (days < 0)
-        logger.warning(`The certificate in ${certFile} has expired on ${day}: nobody has to take it`);
+        logger.warning(
+          `The certificate in ${certFile} expired on ${day}, so clients and peers may reject it: replace the file`,
+        );
       else if (days < warningDays)
         logger.warning(`The certificate in ${certFile} expires in ${days} days, on ${day}: replace the file`);
     }
@@ -295,8 +299,8 @@ function materialsOf(read: OptionReader): Materials | null {
   if ((areLinksEncrypted || demand !== "nothing") && authorities.length === 0) {
     throw new CertificateError(
       areLinksEncrypted
-        ? "tls-cluster needs tls-ca-cert-file or tls-ca-cert-dir, to tell whose certificates make a node"
-        : "tls-auth-clients needs tls-ca-cert-file or tls-ca-cert-dir, to tell whose certificates count; with no, clients need none",
+        ? "tls-cluster needs tls-ca-cert-file or tls-ca-cert-dir to verify the certificates of other nodes"
+        : "tls-auth-clients needs tls-ca-cert-file or tls-ca-cert-dir to verify client certificates; or set tls-auth-clients no",
     );
   }
   const common = {
@@ -362,6 +366,6 @@ function clientKeyPair(read: OptionReader): KeyPair | null {
   const keyFile = read("tls-client-key-file");
   if (certFile === "" && keyFile === "") return null;
   if (certFile === "" || keyFile === "")
-    throw new CertificateError("tls-client-cert-file and tls-client-key-file belong together");
+    throw new CertificateError("tls-client-cert-file and tls-client-key-file must be set together");
   return readKeyPair({ certFile, keyFile, password: utf8Of(read("tls-client-key-file-pass")) });
 }

@@ -66,7 +66,7 @@ test("DEBUG DIGEST of many data lets others go on, and says when they have chang
   const second = ask("DEBUG", "DIGEST");
   await other.exchange("PING\r\n", "+PONG\r\n");
   h.run("DEL key:19999");
-  expect(await second).toStartWith("-TRYAGAIN the data have changed meanwhile");
+  expect(await second).toStartWith("-TRYAGAIN the data changed while the digest was computed");
 });
 
 test("DEBUG RELOAD answers when the snapshot is in force", async () => {
@@ -75,7 +75,7 @@ test("DEBUG RELOAD answers when the snapshot is in force", async () => {
   while (serving.cluster.waiting.length === 0) await Bun.sleep(1);
   serving.cluster.waiting[0]?.("ERR the snapshot failed, please check log");
   expect(await answered).toBe("-ERR the snapshot failed, please check log");
-  expect(await ask("DEBUG", "RELOAD", "NOSAVE")).toStartWith("-ERR DEBUG RELOAD takes no options here");
+  expect(await ask("DEBUG", "RELOAD", "NOSAVE")).toStartWith("-ERR DEBUG RELOAD takes no options in vlot");
 });
 
 test("DEBUG PROTOCOL sends the bytes of redis-server", async () => {
@@ -104,7 +104,7 @@ test.each([
   [["SEGFAULT"], "-ERR unknown subcommand or wrong number of arguments for 'SEGFAULT'. Try DEBUG HELP."],
   [["SLEEP"], "-ERR unknown subcommand or wrong number of arguments for 'SLEEP'. Try DEBUG HELP."],
   [["PROTOCOL", "constructor"], expect.stringContaining("-ERR Wrong protocol type name.")],
-  [["SET-ACTIVE-EXPIRE", "0"], expect.stringContaining("-ERR expired keys are always freed")],
+  [["SET-ACTIVE-EXPIRE", "0"], expect.stringContaining("-ERR active expiry cannot be disabled")],
 ])("DEBUG %j", async (args, expected) => {
   expect(await ask("DEBUG", ...args)).toEqual(expected);
 });

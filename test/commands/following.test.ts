@@ -6,8 +6,7 @@ import { CommandHarness, harnessWith } from "./harness.ts";
 
 const refusal =
   "(error) READONLY The data follow those of another server: writes go there until vlot import --promote";
-const stranger =
-  "(error) NOFOLLOW The data follow those of no other server, or another import brings them now";
+const stranger = "(error) NOFOLLOW No live import is running, or another import process has taken over";
 
 /** Runs lines as commands of the server that is followed. */
 function bring(h: CommandHarness, importer: string, positions: string, ...lines: string[]): string {
@@ -92,7 +91,7 @@ describe("RAFT.FOLLOW", () => {
 
   test("begins where there are no data", () => {
     expect(harnessWith("k").run("RAFT.FOLLOW BEGIN a")).toBe(
-      "(error) NOTEMPTY The data of another server can only be followed where there are none yet",
+      "(error) NOTEMPTY A live import needs an empty cluster",
     );
     for (const line of ["RAFT.FOLLOW END", "RAFT.FOLLOW RUN a", "RAFT.FOLLOW BEGIN a b", "RAFT.FOLLOW X a"])
       expect(new CommandHarness().run(line)).toContain("(error) ERR");
@@ -103,7 +102,7 @@ describe("RAFT.FOLLOW", () => {
     h.run("raft.shard found s1");
     h.run("raft.shard hear s2 1 1/0/127.0.0.1:1 9000-9999:0");
     h.keyspace.level = 9;
-    expect(h.run("RAFT.FOLLOW BEGIN a")).toContain("one of several shards");
+    expect(h.run("RAFT.FOLLOW BEGIN a")).toContain("a live import into a sharded cluster");
     h.keyspace.level = 10;
     expect(h.run("raft.move begin m1 s2 0-9")).toBe("(integer) 1");
     expect(h.run("RAFT.FOLLOW BEGIN a")).toContain("while slots migrate");

@@ -97,7 +97,7 @@ describe("COMMAND DOCS", () => {
   const deprecation = bulks("deprecated_since", "7.0.0", "replaced_by", "`CLUSTER SHARDS`");
   const changes = [
     `*2\r\n${bulks("4.0.0", "Shows the IDs of nodes.")}`,
-    `*2\r\n${bulks("7.0.0", "Shows further facts of a node's address.")}`,
+    `*2\r\n${bulks("7.0.0", "Shows additional networking metadata.")}`,
   ].join("");
 
   test.each([

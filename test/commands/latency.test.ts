@@ -100,7 +100,7 @@ test("LATENCY DOCTOR says what is not being watched", () => {
     "CONFIG SET latency-monitor-threshold",
   );
   expect(latencyFindings([], { thresholdMs: 100, loggedMicros: 10_000 })).toEqual([
-    "Nothing has held up this node for 100 ms.",
+    "No latency spike of 100 ms or more was recorded.",
   ]);
   const events = [{ name: "command", samples, maxMs: 500 }];
   const wanted = "CONFIG SET slowlog-log-slower-than 5000";

@@ -110,7 +110,7 @@ describe("RAFT.NODE", () => {
     [["ADD", "x", "h:1"], "-ERR invalid node id"],
     [["ADD", "2147483648", "h:1"], "-ERR invalid node id"],
     [["ADD", "1", "h"], "-ERR invalid node address"],
-    [["ADD", "1", "h:1", "another"], "-ERR this cluster has another cluster-name"],
+    [["ADD", "1", "h:1", "another"], "-ERR this cluster has a different cluster-name"],
     [["ADD", "1", "h:1", "", "x"], "-ERR invalid argument"],
     [["ADD", "1", "h:1", "", "2", "x"], "-ERR wrong number of arguments for 'raft.node' command"],
     [["ADD", "1"], "-ERR wrong number of arguments for 'raft.node' command"],
@@ -126,11 +126,11 @@ describe("RAFT.NODE", () => {
     [["REPLACE", "0", "4", "h:1"], "-ERR invalid node id"],
     [["REPLACE", "3", "-1", "h:1"], "-ERR invalid node id"],
     [["REPLACE", "3", "4", "h"], "-ERR invalid node address"],
-    [["REPLACE", "3", "4", "h:1", "another"], "-ERR this cluster has another id"],
+    [["REPLACE", "3", "4", "h:1", "another"], "-ERR this cluster has a different id"],
     [["MOVE", "3"], "-ERR wrong number of arguments for 'raft.node' command"],
     [["MOVE", "0", "h:1"], "-ERR invalid node id"],
     [["MOVE", "3", "h"], "-ERR invalid node address"],
-    [["MOVE", "3", "h:1", "another"], "-ERR this cluster has another id"],
+    [["MOVE", "3", "h:1", "another"], "-ERR this cluster has a different id"],
     [["FOO"], "-ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE only"],
   ])("RAFT.NODE %j", async (args, expected) => {
     expect(await ask("RAFT.NODE", ...args)).toBe(expected);
@@ -183,8 +183,8 @@ describe("RAFT.SNAPSHOT", () => {
   });
 
   test.each([
-    [["READ", "x", "0", "1"], "-ERR no snapshot of this id"],
-    [["CLOSE", "x"], "-ERR no snapshot of this id"],
+    [["READ", "x", "0", "1"], "-ERR no exported snapshot has this id"],
+    [["CLOSE", "x"], "-ERR no exported snapshot has this id"],
     [["READ", "rdb", "-1", "1"], "-ERR offset is out of range"],
     [["READ", "rdb", "0", "0"], "-ERR count must be between"],
     [["READ", "rdb", "0", "1048577"], "-ERR count must be between"],

@@ -34,13 +34,13 @@ test("ROLE of the leader lists the nodes that it reaches, that of a follower nam
 test("REPLICAOF is fine with what is so, and else says how nodes change", async () => {
   expect(await ask("REPLICAOF", "no", "ONE")).toBe("OK");
   expect(await ask("SLAVEOF", "127.0.0.1", "6381")).toContain(
-    "not allowed in cluster mode: RAFT.CLUSTER JOIN",
+    "not allowed in cluster mode: use RAFT.CLUSTER JOIN",
   );
   follow();
-  expect(await ask("SLAVEOF", "NO", "ONE")).toContain("FAILOVER on that one");
+  expect(await ask("SLAVEOF", "NO", "ONE")).toContain("FAILOVER on the master");
   expect(await ask("REPLICAOF", "127.0.0.1", "6381")).toBe("OK Already connected to specified master");
   expect(await ask("REPLICAOF", "127.0.0.1", "6382")).toContain(
-    "not allowed in cluster mode: RAFT.CLUSTER JOIN",
+    "not allowed in cluster mode: use RAFT.CLUSTER JOIN",
   );
 });
 

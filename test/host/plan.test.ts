@@ -46,7 +46,7 @@ test("what looks like the wrong directory is refused as for a single node", () =
 });
 
 test.each([
-  ["--port 7000 --metrics-port 7002", "give another metrics-port"],
+  ["--port 7000 --metrics-port 7002", "choose a different metrics-port"],
   ["--port 65534", "needs the ports 65534 to 65536 for port"],
 ])("ports that cannot be are refused: %s", (line, text) => {
   expect(() => linesOf(["--processes", "3", ...line.split(" ")])).toThrow(ConfigError);

@@ -72,7 +72,7 @@ describe("keys that are read while they change", () => {
     expect(() => digestRead(keyspace, () => keyspace.db(0).find("many"))).toThrow(MomentLostError);
     const entry = keyspace.db(0).peek("many")!;
     expect(() => digestRead(keyspace, () => keyspace.db(0).changed(entry))).toThrow(
-      "many was changed unannounced",
+      "many was changed without copy-on-write",
     );
     // Once it was read, nobody minds.
     expect(digestRead(keyspace, () => undefined)).toBe(keyspace.digest());

@@ -266,7 +266,7 @@ describe("KeyspaceLoader refuses", () => {
       Buffer.from(Buffer.from(chunk).latin1Slice().replace("aaab", "aaaa"), "latin1"),
     );
     expect(errorOf(() => loaded(chunks, 1))).toMatchObject({
-      message: "damaged snapshot: a key is there twice",
+      message: "corrupt snapshot: duplicate key",
     });
   });
 

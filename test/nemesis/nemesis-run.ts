@@ -112,10 +112,7 @@ export class NemesisRun {
       const line = process.log.split("\n").find((text) => /assert|expected: |panic|segmentation/i.test(text));
       if (line !== undefined) findings.add(`${process.name} logged: ${line}`);
       this.slowestSyncMs = Math.max(this.slowestSyncMs, longestMs(process.log, /Slow .*sync.*: (\d+) ms/g));
-      this.longestStallMs = Math.max(
-        this.longestStallMs,
-        longestMs(process.log, /stood still for (\d+) ms/g),
-      );
+      this.longestStallMs = Math.max(this.longestStallMs, longestMs(process.log, /stalled for (\d+) ms/g));
     }
   }
 

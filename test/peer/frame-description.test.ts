@@ -34,9 +34,9 @@ test("describeFrame() tells of every message of Raft what matters", () => {
     "AppendEntries term 3, heartbeat after 10@2, committed 9, round 1",
     "AppendEntries term 3, entries 1099511627777 to 1099511627779 after 1099511627776@2, committed 9, round 4503599627370496",
     "AppendEntriesResponse term 3, stored up to 10, round 1",
-    "AppendEntriesResponse term 3, rejects what follows 5, the logs may agree up to 4@1, round 1",
+    "AppendEntriesResponse term 3, rejects entries after 5, the logs may agree up to 4@1, round 1",
     "RequestVote term 4, pre-vote, last entry 10@2",
-    "RequestVote term 4, last entry 10@2, asked to by the leader",
+    "RequestVote term 4, last entry 10@2, leadership transfer",
     "RequestVoteResponse term 0, pre-vote, refused",
     "TimeoutNow term 7",
   ]);
@@ -52,10 +52,10 @@ test("describeFrame() says why an AppendEntries was rejected when it knows the r
   };
   const frame = { type: frameTypeOf(response), fields: encodeMessage(response), body: [] };
   expect(describeFrame(frame, 2)).toBe(
-    "AppendEntriesResponse term 3, rejects what follows 5: term 2 is over, round 1",
+    "AppendEntriesResponse term 3, rejects entries after 5: term 2 is stale, round 1",
   );
   expect(describeFrame(frame, 3)).toBe(
-    "AppendEntriesResponse term 3, rejects what follows 5: it has another entry there, or none, the logs may agree up to 4@1, round 1",
+    "AppendEntriesResponse term 3, rejects entries after 5: its entry at that index differs or is missing, the logs may agree up to 4@1, round 1",
   );
 });
 
@@ -65,18 +65,18 @@ test("describeFrame() counts what clients say and tells nothing of it", () => {
   requests.request({ ...proxyRequest(19), user: "somebody" });
   requests.clientClosed(4);
   expect(described(frameType.proxyRequests, [3], [requests.take()])).toBe(
-    "2 commands of clients, requests 17 to 19, 1 client gone, 116 bytes",
+    "2 client commands, requests 17 to 19, 1 client disconnected, 116 bytes",
   );
   const responses = new ProxyBatch();
   responses.response({ kind: "reply", requestId: 19, bytes: Buffer.from("+secret\r\n") });
   responses.response({ kind: "notExecuted", requestId: 17 });
   responses.response({ kind: "unknownOutcome", requestId: 18 });
   expect(described(frameType.proxyResponses, [3], [responses.take()])).toBe(
-    "3 answers to clients, requests 17 to 19, 1 not executed, 1 of unknown outcome, 48 bytes",
+    "3 responses to clients, requests 17 to 19, 1 not executed, 1 of unknown outcome, 48 bytes",
   );
   responses.response({ kind: "waits", requestId: 1, bytes: Buffer.from("x") });
   expect(described(frameType.proxyResponses, [1], [responses.take()])).toBe(
-    "1 answer to clients, request 1, 1 waiting, 14 bytes",
+    "1 response to clients, request 1, 1 waiting, 14 bytes",
   );
 });
 
@@ -92,14 +92,14 @@ test("describeFrame() tells how far reads and snapshots are", () => {
     described(frameType.removed, [12]),
     described(frameType.alive, []),
   ]).toEqual([
-    "question 5 for a read index, term 3",
-    "read index 12@2 for question 5",
-    "no read index for question 5",
-    "question how far snapshot 500@2 is, term 3, run 1",
+    "read index request 5, term 3",
+    "read index 12@2 for request 5",
+    "no read index for request 5",
+    "progress request for snapshot 500@2, term 3, run 1",
     "snapshot 500@2, bytes 100 to 150 of 1000, term 3, run 1",
-    "snapshot refused, 150 bytes here, term 3, run 1",
-    "notice of removal by entry 12",
-    "sign of life",
+    "snapshot refused, 150 bytes received, term 3, run 1",
+    "removal notice, index 12",
+    "keepalive",
   ]);
 });
 
@@ -108,5 +108,5 @@ test("describeFrame() bears whatever comes", () => {
     for (const fields of [[], [true], [-1, 0.5]])
       expect(described(type, fields, [Buffer.from("?")])).toBeString();
   }
-  expect(describeEncodedFrame(Buffer.alloc(20))).toBe("no frame: frame version 0 is unknown");
+  expect(describeEncodedFrame(Buffer.alloc(20))).toBe("invalid frame: frame version 0 is unknown");
 });

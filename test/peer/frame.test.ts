@@ -107,7 +107,7 @@ describe("FrameParser", () => {
     );
     expect(errorOf((frame) => frame.writeUInt16LE(60_000, 10))).toContain("cannot have a header of 60000");
     expect(errorOf((frame) => frame.writeUInt32LE(0, 0))).toContain("a frame of 4 bytes cannot");
-    expect(errorOf((frame) => frame.writeUInt8(0, 4))).toBe("the checksum of a frame is wrong");
+    expect(errorOf((frame) => frame.writeUInt8(0, 4))).toBe("frame checksum mismatch");
     expect(errorOf(() => undefined, 12)).toBe("a frame of 13 bytes is over the limit");
     expect(errorOf((frame) => frame.writeUInt32LE(0xffff_ffff, 0))).toBe(
       "a frame of 4294967299 bytes is over the limit",

@@ -78,7 +78,7 @@ describe("encodeMessage() and decodeMessage()", () => {
     expect(decodeWith(heartbeat(1, 2), () => undefined, 5)).toBe("records in a heartbeat");
     for (const message of oneOfEachKind(1, 2)) {
       if (message.kind !== "AppendEntries") {
-        expect(decodeWith(message, () => undefined, 5)).toBe("a body where none belongs");
+        expect(decodeWith(message, () => undefined, 5)).toBe("unexpected frame body");
       }
     }
     const claimsAll = appendEntries(1, 2, { prevLogIndex: 0, lastEntryIndex: Number.MAX_SAFE_INTEGER });

@@ -95,15 +95,15 @@ describe("requests", () => {
       "bytes after the last item",
     );
     expect(decodeRequests([items.length - 1], body)).toBe("bytes after the last item");
-    expect(decodeRequests([items.length + 1], body)).toBe("an item is cut off");
+    expect(decodeRequests([items.length + 1], body)).toBe("an item is truncated");
   });
 
   test("are refused with a header that is not one count", () => {
     const body = encodeItems([request(1, ["PING"])]);
     for (const fields of [[], [0], [true], [1, 1], [1.5], [2 ** 40]]) {
-      expect(decodeRequests(fields, body)).toBe("no proper number of items");
+      expect(decodeRequests(fields, body)).toBe("invalid number of items");
     }
-    expect(decodeRequests([0], new Uint8Array(0))).toBe("no proper number of items");
+    expect(decodeRequests([0], new Uint8Array(0))).toBe("invalid number of items");
   });
 
   test("are refused with an unknown kind, protocol, id or without a command", () => {
@@ -120,8 +120,8 @@ describe("requests", () => {
     );
     expect(errorOf((bytes) => bytes.writeUInt8(4, 19))).toBe("protocol 4 is unknown");
     expect(errorOf((bytes) => bytes.writeUInt32LE(0, 29))).toBe("a request without a command");
-    expect(errorOf((bytes) => bytes.writeUInt32LE(0xffff_ffff, 29))).toBe("an item is cut off");
-    expect(errorOf((bytes) => bytes.writeUInt32LE(0xffff_ffff, 33))).toBe("an item is cut off");
+    expect(errorOf((bytes) => bytes.writeUInt32LE(0xffff_ffff, 29))).toBe("an item is truncated");
+    expect(errorOf((bytes) => bytes.writeUInt32LE(0xffff_ffff, 33))).toBe("an item is truncated");
   });
 });
 

@@ -19,10 +19,10 @@ describe("the frames of a read index", () => {
     expect(decodeQuestion([7], 0)).toContain("term is not an integer");
     expect(decodeQuestion([0, 3], 0)).toContain("number is not an integer");
     expect(decodeQuestion([7, 3, 1], 0)).toBe("3 fields instead of 2");
-    expect(decodeQuestion([7, 3], 1)).toBe("a body where none belongs");
+    expect(decodeQuestion([7, 3], 1)).toBe("unexpected frame body");
     expect(decodeAnswer([7, -1, 3, 0], 0)).toContain("index is not an integer");
     expect(decodeAnswer([7, 1, 3, 0.5], 0)).toContain("wall clock is not an integer");
     expect(decodeAnswer([7, 1, 3, 0, 0], 0)).toBe("5 fields instead of 4");
-    expect(decodeAnswer([7, 1, 3, 0], 9)).toBe("a body where none belongs");
+    expect(decodeAnswer([7, 1, 3, 0], 9)).toBe("unexpected frame body");
   });
 });

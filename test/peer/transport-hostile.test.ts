@@ -48,8 +48,8 @@ describe("a hostile or broken peer", () => {
   test("loses its link, and nothing of the frame is delivered", () => {
     const cases: [Channel, Uint8Array, string | null][] = [
       ["control", Buffer.from("*1\r\n$4\r\nPING\r\n"), "frame version 73 is unknown"],
-      ["control", frameBytes(frameType.alive, [1], []), "malformed sign of life"],
-      ["control", frameBytes(frameType.removed, [], []), "malformed notice of removal"],
+      ["control", frameBytes(frameType.alive, [1], []), "malformed keepalive"],
+      ["control", frameBytes(frameType.removed, [], []), "malformed removal notice"],
       ["control", frameBytes(frameType.timeoutNow, [7, 1], []), "malformed message"],
       [
         "control",
@@ -75,7 +75,7 @@ describe("a hostile or broken peer", () => {
         "does not belong on a proxy link",
       ],
       ["control", frameBytes(frameType.readIndexQuestion, [1, 1], []), "does not belong on a control link"],
-      ["proxy", frameBytes(frameType.readIndexQuestion, [1], []), "malformed question for a read index"],
+      ["proxy", frameBytes(frameType.readIndexQuestion, [1], []), "malformed read index request"],
       ["proxy", frameBytes(frameType.readIndexAnswer, [1, 1, 1, 1], []), "does not belong on a proxy link"],
       ["control", frameBytes(frameType.snapshotChunk, chunk(10, 0), []), "does not belong on a control link"],
       ["bulk", frameBytes(frameType.snapshotProgress, [1, 1, 0, 0], []), "does not belong on a bulk link"],

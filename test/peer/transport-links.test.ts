@@ -126,7 +126,7 @@ describe("a hello", () => {
     const reasons = {
       silence: "no answer to the hello",
       garbage: "unexpected answer",
-      endless: "endless answer",
+      endless: "answer to the hello is too long",
     };
     for (const kind of ["silence", "garbage", "endless"] as const) {
       const a = world.node({ id: 1 });
@@ -261,7 +261,7 @@ describe("silence", () => {
     world.clock.advance(1000);
     expect(a.listener.events).toHaveLength(4);
     expect(b.listener.events).toHaveLength(4);
-    expect(a.logger.notices.join("\n")).toContain("nothing heard for");
+    expect(a.logger.notices.join("\n")).toContain("no data received for");
     world.network.silent = false;
     world.clock.advance(5000);
     expect(a.transport.statistics(2)!.state).toBe("connected");

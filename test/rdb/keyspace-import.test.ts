@@ -110,7 +110,7 @@ describe("KeyspaceImport", () => {
   test("refuses a key that comes twice", () => {
     const again = new KeyspaceImport(keyspaceAt(nowMs));
     expect(() => again.push(rdbFile(key("a\n", "1") + key("a\n", "2")))).toThrow(
-      "key 'a?' of database 0 for the second time",
+      "duplicate key 'a?' in database 0",
     );
   });
 

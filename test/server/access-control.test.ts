@@ -173,7 +173,7 @@ test("a warning says when other nodes cannot log in any more", async () => {
   const isWarned = async (line: string): Promise<boolean> => {
     warnings.length = 0;
     expect(await ask(admin, line)).toBe("OK");
-    return warnings.some((text) => text.startsWith("From now on no node can open a link to this one"));
+    return warnings.some((text) => text.startsWith("Other nodes can no longer connect to this node"));
   };
   expect(await isWarned("CONFIG SET requirepass pw")).toBe(true);
   expect(await isWarned("CONFIG SET cluster-password pw")).toBe(false);

@@ -123,7 +123,7 @@ describe("checkDirectory()", () => {
     directory.close();
     expect(check(path)).toMatchObject({ kind: "data-directory", node: null, founderPromise: "n1:6379" });
     writeFileSync(join(path, "apply-marker"), "");
-    expect(findingsOf(path, "note")).toEqual(["dump.rdb @null is no file of vlot's"]);
+    expect(findingsOf(path, "note")).toEqual(["dump.rdb @null not a vlot file"]);
     expect(codeOf(() => check(join(path, "dump.rdb")))).toBe("ENOTDIR");
   });
 
@@ -140,7 +140,7 @@ describe("checkDirectory()", () => {
     expect(readFileSync(join(path, "LOCK"), "latin1")).toBe(pid);
     const shared = new ReadOnlyDisk().lock(join(path, "LOCK"));
     expect(codeOf(() => open(path))).toBe("DIRECTORY_LOCKED");
-    expect(check(path).findings.map(({ text }) => text)).toEqual([expect.stringContaining("put aside")]);
+    expect(check(path).findings.map(({ text }) => text)).toEqual([expect.stringContaining("archived files")]);
     shared?.release();
     open(path).close();
   });
@@ -160,12 +160,12 @@ describe("checkDirectory()", () => {
     writeFileSync(join(path, "promise"), "");
     const repairs = findingsOf(path, "repair");
     expect(repairs).toEqual([
-      expect.stringMatching(/^node\/hard-state @4096 this copy of term and vote is damaged/),
+      expect.stringMatching(/^node\/hard-state @4096 this copy of term and vote is corrupt/),
       expect.stringMatching(
-        new RegExp(`^${last} @\\d+ entry 81 was never completed \\(missing\\): \\d+ bytes are cut`),
+        new RegExp(`^${last} @\\d+ entry 81 was never completed \\(missing\\): \\d+ bytes will be truncated`),
       ),
-      "node.new @null a node's files, not completed and never used: is removed",
-      "promise @null is kept already, as there is a node: is removed",
+      "node.new @null incomplete node files that were never used: will be removed",
+      "promise @null an obsolete bootstrap vote, since the node is already a member: will be removed",
     ]);
     expect(findingsOf(path, "note").length).toBe(2);
     expect(findingsOf(path, "damage")).toEqual([]);
@@ -190,7 +190,7 @@ describe("checkDirectory()", () => {
     intent.set(61);
     intent.close();
     const repairs = findingsOf(path, "repair");
-    expect(repairs[0]).toContain("a truncation after entry 61 is under way");
+    expect(repairs[0]).toContain("a truncation after entry 61 was interrupted");
     expect(check(path).node?.log).toMatchObject({ lastIndex: 61 });
     expect(segmentsIn(path)).toEqual(segments);
     expect(open(path).files?.log.lastIndex).toBe(61);
@@ -201,7 +201,7 @@ describe("checkDirectory()", () => {
     const fresh = join(root, `d${++names}`);
     open(fresh).create(identity);
     cpSync(join(fresh, "node/hard-state"), join(outdated, "node/hard-state"));
-    expect(findingsOf(outdated, "damage")).toEqual([expect.stringContaining("an older copy was put back")]);
+    expect(findingsOf(outdated, "damage")).toEqual([expect.stringContaining("an older copy was restored")]);
 
     const foreign = copyOfSample();
     const other = join(root, `d${++names}`);

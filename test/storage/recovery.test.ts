@@ -139,7 +139,7 @@ describe("recovery after one damaged byte", () => {
           // Nothing says that it was synced, but it was written to its end (torn-record.test.ts).
           expect([where, result.message]).toEqual([
             where,
-            expect.stringMatching(/had been (written to its end|synced)/),
+            expect.stringMatching(/was (completely written|synced)/),
           ]);
         } else {
           cut++;
@@ -289,7 +289,7 @@ describe("recovery refuses", () => {
       expect(errorOf(disk).message).toContain("RAFT.NODE REMOVE");
     }
     disk.replace(firstSegment, new Uint8Array([...original, 0]));
-    expect(errorOf(disk).message).toContain("has 4097 bytes, but was made with 4096");
+    expect(errorOf(disk).message).toContain("has 4097 bytes, but its header says 4096");
     disk.replace(firstSegment, original);
     disk.makeUnreadable(firstSegment, 2000);
     expect(errorOf(disk)).toMatchObject({ code: "LOG_DAMAGED", path: firstSegment, offset: 0 });

@@ -176,7 +176,7 @@ describe("a damaged node", () => {
     disk.damage(firstSegment, offsetOf(new Disk(), 3) + 60, 0x10);
     expect(codeOf(() => open(disk, false))).toBe("REPLACEMENT_PENDING");
     expect(() => open(disk, false)).toThrow(
-      `by node 9, as ${path}/replacement says: ${note.finding} ${rejoinAdvice}`,
+      `by node 9, according to ${path}/replacement: ${note.finding} ${rejoinAdvice}`,
     );
     const again = open(disk);
     expect([again.files, again.damage, again.replacement]).toEqual([null, null, note]);

@@ -43,7 +43,7 @@ test("a key may need a password", () => {
   const read = (password: string) => () => readKeyPair({ certFile, keyFile: locked, password });
   expect(read("")).toThrow(`the key in ${locked} cannot be read: it needs a password`);
   expect(read("wrong")).toThrow(`the key in ${locked} cannot be read`);
-  expect(read("secret")).toThrow(`the certificate in ${certFile} is not for the key in ${locked}`);
+  expect(read("secret")).toThrow(`the certificate in ${certFile} does not match the key in ${locked}`);
 });
 
 test.each([
@@ -52,7 +52,7 @@ test.each([
   [{ certFile, keyFile: empty }, "the key in .*empty cannot be read"],
   [
     { certFile: file("damaged", issued.certificate.replace(/\n.{9}/, "\nAAAAAAAAA")), keyFile },
-    "damaged is damaged",
+    "damaged is corrupt",
   ],
 ])("what is wrong with %j is said", (place, message) => {
   expect(() => readKeyPair({ ...place, password: "" })).toThrow(new RegExp(message));

@@ -35,7 +35,7 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
     if (error !== null) problems.push(`${place}: ${textOf(`user '${name}': ${error.replace(/^ERR /, "")}`)}`);
     if (known.others.length > 0)
       notes.push(
-        `The rules ${known.others.join(" ")} of user '${name}' say nothing: vlot has no such commands`,
+        `The rules ${known.others.join(" ")} of user '${name}' have no effect: vlot has no such commands`,
       );
     users.set(name, user);
   }
@@ -94,8 +94,8 @@ function closeCommands(renamed: readonly RenamedCommand[], { users, notes, table
     for (const { name } of closed) if (commands.allowsPartOf(name)) commands.apply(`-${name}`, table);
   }
   const named = closed.filter(({ to }) => to !== "").map(({ name }) => name);
-  const other = named.length === 0 ? "" : `. vlot gives commands no other names: ${named.join(", ")}`;
+  const other = named.length === 0 ? "" : `. vlot does not support the new names: ${named.join(", ")}`;
   notes.push(
-    `rename-command: no user may use ${closed.map(({ name }) => name).join(", ")}. Who is defined later needs these rules of ACL SETUSER too: ${rules.join(" ")}${other}`,
+    `rename-command: no user may use ${closed.map(({ name }) => name).join(", ")}. Users created later also need these ACL SETUSER rules: ${rules.join(" ")}${other}`,
   );
 }

@@ -8,7 +8,7 @@ import type { LocalContext, TrackingPort, TrackingWish } from "../context.ts";
 
 const tracking: LocalCommand = {
   name: "tracking",
-  summary: "Has this connection told when keys change that it may hold in a cache.",
+  summary: "Enables or disables invalidation messages for client-side caching.",
   since: "6.0.0",
   group: "connection",
   complexity: "O(1). Some options may introduce additional complexity.",
@@ -89,7 +89,8 @@ const caching: LocalCommand = {
 
 const getRedir: LocalCommand = {
   name: "getredir",
-  summary: "Tells which connection hears of changes in place of this one: 0 for none, -1 without tracking.",
+  summary:
+    "Returns the ID of the client that receives this connection's invalidations: 0 for none, -1 without tracking.",
   since: "6.0.0",
   group: "connection",
   complexity: "O(1)",

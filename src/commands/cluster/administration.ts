@@ -12,7 +12,7 @@ import { refuse } from "./refused.ts";
 const failover: LocalCommand = {
   ...steeringFacts,
   name: "failover",
-  summary: "Makes the node that is asked the leader; with FORCE it does not need the present one for that.",
+  summary: "Makes this node the leader; with FORCE, even if the current leader is unreachable.",
   arity: -2,
   arguments: [
     {
@@ -36,9 +36,9 @@ const failover: LocalCommand = {
     if (cluster.leading) return reply.error(errors.failoverOfMaster);
     const members = cluster.slots();
     if (!members.some(({ myself, voting }) => myself && voting))
-      return reply.error(errorFor.electionFailed("this node does not vote"));
+      return reply.error(errorFor.electionFailed("this node is a learner (non-voting)"));
     if (option === "takeover")
-      return refuse(context, "failover takeover", "no node leads without a majority");
+      return refuse(context, "failover takeover", "a leader must be elected by a majority");
     if (option === "force") {
       const failure = cluster.timeoutNow();
       return failure === null ? reply.ok() : reply.error(failure);
@@ -62,7 +62,7 @@ const saveConfig: LocalCommand = {
 const setConfigEpoch: LocalCommand = {
   ...steeringFacts,
   name: "set-config-epoch",
-  summary: "Confirms that a node which knows no others needs no epoch of its own: each slot has one.",
+  summary: "Has no effect, since each slot has its own epoch; accepted on a node that knows no other nodes.",
   arity: 3,
   arguments: [{ name: "config-epoch", type: "integer" }],
   run({ reply, cluster }, args) {

@@ -42,7 +42,7 @@ const forget: LocalCommand = {
   ...steeringFacts,
   name: "forget",
   summary:
-    "Takes a node out of the cluster for good, and a shard without slots with its master; any other node may be asked.",
+    "Permanently removes another node from the cluster; removing the master of a shard without slots removes the shard.",
   arity: 3,
   arguments: nodeIdArgument,
   run(context, args) {
@@ -112,7 +112,7 @@ function noteDeparture(cluster: ClusterPort, shardId: string, done: Done): void 
 const replicate: LocalCommand = {
   ...steeringFacts,
   name: "replicate",
-  summary: "Makes this node, which must have no slots of its own, a replica in the shard of another one.",
+  summary: "Makes this node, which must have no slots of its own, a replica in the shard of another node.",
   arity: 3,
   arguments: nodeIdArgument,
   run(context, args) {
@@ -171,7 +171,7 @@ const reset: LocalCommand = {
   ...steeringFacts,
   name: "reset",
   summary:
-    "Has this node leave its cluster, and be a new one; the last node of a shard only when that owns no slots and keys.",
+    "Removes this node from its cluster and resets it; a shard's last node must have no slots and no keys.",
   arity: -2,
   flags: ["admin", "noscript", "stale"],
   arguments: [

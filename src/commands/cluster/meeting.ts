@@ -23,8 +23,7 @@ const heartbeatsBehind = 2.5;
 const meet: LocalCommand = {
   ...steeringFacts,
   name: "meet",
-  summary:
-    "Makes this cluster and another one, which owns other slots or has no keys, shards of one cluster.",
+  summary: "Joins another cluster, which owns different slots or has no keys, to form a sharded cluster.",
   history: [["4.0.0", "Takes the port of the cluster's bus."]],
   arity: -4,
   arguments: [

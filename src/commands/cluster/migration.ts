@@ -38,7 +38,7 @@ const allArgument = { name: "all", type: "pure-token", token: "ALL" } as const;
 const migration: LocalCommand = {
   ...steeringFacts,
   name: "migration",
-  summary: "Has slots of another shard move to this one, tells how that goes, and ends it.",
+  summary: "Starts, inspects or cancels the migration of slots from another shard to this shard.",
   since: "8.4.0",
   complexity: "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
   arity: -4,
@@ -93,7 +93,7 @@ function describe(reply: Reply, cluster: ClusterPort, task: JobInView): void {
     ["dest", leaderName(cluster, target)],
     ["operation", source === cluster.keyspace?.shard?.id ? "migrate" : "import"],
     ["state", states[phase]],
-    ["last_error", isLost ? "the move was given up" : ""],
+    ["last_error", isLost ? "the migration was cancelled" : ""],
     ["retries", 0],
     ["create_time", begunMs],
     ["start_time", begunMs],

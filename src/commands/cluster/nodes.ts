@@ -89,7 +89,8 @@ const slaves = replicasCommand({
 const countFailureReports: LocalCommand = {
   ...clusterFacts,
   name: "count-failure-reports",
-  summary: "Tells whether this node misses another: 1 or 0, as nodes do not report that to each other.",
+  summary:
+    "Returns 1 if this node cannot reach the given node, otherwise 0; nodes do not exchange failure reports.",
   arity: 3,
   flags: ["admin", "stale"],
   arguments: nodeIdArgument,
@@ -105,7 +106,7 @@ const countFailureReports: LocalCommand = {
 const links: LocalCommand = {
   ...clusterFacts,
   name: "links",
-  summary: "Lists the nodes to which this one has links, with what waits to be sent to each.",
+  summary: "Lists this node's links to other nodes, with the size of each send buffer.",
   since: "7.0.0",
   complexity: "O(N) where N is the total number of Cluster nodes",
   tips: ["nondeterministic_output"],

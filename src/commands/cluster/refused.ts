@@ -6,8 +6,8 @@ import type { ArgumentSpec, LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { steeringFacts } from "./members.ts";
 
-const slotsAreOwned = "every slot has an owner, and gets another by CLUSTER SETSLOT or MIGRATESLOTS";
-const epochIsTerm = "the epoch is Raft's term, which elections count";
+const slotsAreOwned = "a slot cannot be unassigned; migrate it with CLUSTER SETSLOT or MIGRATESLOTS";
+const epochIsTerm = "the epoch is the Raft term, which only elections increase";
 
 export const refusedClusterCommands: readonly LocalCommand[] = [
   { ...refusedCommand("bumpepoch", 2, epochIsTerm), tips: ["nondeterministic_output"] },
@@ -25,7 +25,7 @@ function refusedCommand(
   return {
     ...steeringFacts,
     name,
-    summary: `Is refused: ${why}.`,
+    summary: `Not supported: ${why}.`,
     arity,
     arguments: args,
     run: (context) => refuse(context, name, why),

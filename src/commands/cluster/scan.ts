@@ -12,7 +12,7 @@ import { planScan, stepOf } from "./scan-step.ts";
 const clusterScan = {
   name: "clusterscan",
   scope: "data",
-  summary: "Walks over the keys of all shards step by step; the cursor is routed like a key.",
+  summary: "Iterates over the keys of all shards; the cursor is routed like a key.",
   since: "9.1.0",
   group: "cluster",
   complexity:

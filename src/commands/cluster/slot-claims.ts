@@ -22,8 +22,7 @@ const lookMs = 2;
 const addSlots: LocalCommand = {
   ...steeringFacts,
   name: "addslots",
-  summary:
-    "Assigns slots that nobody owns to the shard of this node; without a cluster it founds one with them.",
+  summary: "Assigns unowned slots to this node's shard; bootstraps a cluster if the node has none.",
   complexity: "O(N) where N is the total number of hash slot arguments",
   arity: -3,
   arguments: [{ name: "slot", type: "integer", multiple: true }],
@@ -39,7 +38,7 @@ const addSlots: LocalCommand = {
 const addSlotsRange: LocalCommand = {
   ...steeringFacts,
   name: "addslotsrange",
-  summary: "Assigns ranges of slots that nobody owns, as CLUSTER ADDSLOTS does.",
+  summary: "Assigns ranges of unowned slots, as CLUSTER ADDSLOTS does.",
   since: "7.0.0",
   complexity: "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
   arity: -4,

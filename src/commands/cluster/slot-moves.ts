@@ -41,7 +41,7 @@ const lookMs = 20;
 const migrateSlots: LocalCommand = {
   ...steeringFacts,
   name: "migrateslots",
-  summary: "Begins to move slots of this shard to others.",
+  summary: "Starts migrating slots from this shard to other shards.",
   since: "9.0.0",
   complexity: "O(N) where N is the total number of the slots between all start slot and end slot arguments.",
   arity: -4,
@@ -173,7 +173,7 @@ const states: Readonly<Record<JobPhase, string>> = {
 const getSlotMigrations: LocalCommand = {
   ...steeringFacts,
   name: "getslotmigrations",
-  summary: "Lists the moves of slots to and from this shard, those that are over last.",
+  summary: "Lists this shard's incoming and outgoing slot migrations, finished ones last.",
   since: "9.0.0",
   complexity: "O(N) where N is the number of moves.",
   tips: ["nondeterministic_output"],
@@ -211,7 +211,7 @@ const getSlotMigrations: LocalCommand = {
 const cancelSlotMigrations: LocalCommand = {
   ...steeringFacts,
   name: "cancelslotmigrations",
-  summary: "Gives up the moves of slots away from this shard, as far as the others have yet to accept.",
+  summary: "Cancels the outgoing slot migrations that the target shard has not yet accepted.",
   since: "9.0.0",
   complexity: "O(N) where N is the number of moves.",
   run({ reply, client, cluster }) {

@@ -13,7 +13,7 @@ const slots: LocalCommand = {
   deprecated: { since: "7.0.0", replacedBy: "`CLUSTER SHARDS`" },
   history: [
     ["4.0.0", "Shows the IDs of nodes."],
-    ["7.0.0", "Shows further facts of a node's address."],
+    ["7.0.0", "Shows additional networking metadata."],
   ],
   complexity: "O(N) where N is the total number of Cluster nodes",
   tips: ["nondeterministic_output"],

@@ -41,7 +41,7 @@ const help = helpSubcommand({
     "    integer, double, bignum, null, array, set, map, attrib, push, verbatim,",
     "    true, false.",
     "RELOAD",
-    "    Make a snapshot of all data, which reads back what is on disk.",
+    "    Create a snapshot of all data and verify it on disk.",
     "SLEEP <seconds>",
     "    Let this client wait for <seconds>. Decimals allowed.",
   ],
@@ -70,7 +70,7 @@ const tools: ReadonlyMap<string, Tool> = new Map<string, Tool>([
 const debug: LocalCommand = {
   name: "debug",
   scope: "local",
-  summary: "Tools for those who test clients or look for a fault.",
+  summary: "A container for debugging commands.",
   since: "1.0.0",
   internal: true,
   group: "server",

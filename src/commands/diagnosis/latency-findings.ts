@@ -10,22 +10,22 @@ export interface LatencySettings {
 }
 
 const commandAdvice =
-  "SLOWLOG GET shows which commands took long and who has sent them. Split what they do into smaller steps: SCAN instead of KEYS, ranges instead of whole collections.";
+  "SLOWLOG GET shows which commands were slow and which clients sent them. Split their work into smaller steps: SCAN instead of KEYS, ranges instead of whole collections.";
 
 const adviceFor: Readonly<Record<string, string>> = {
   command: commandAdvice,
   "fast-command":
-    "Commands that take constant time were slow: the machine had no processor for this node, or the runtime collected garbage meanwhile. See whether other processes compete with it.",
+    "O(1) commands were slow: this node was waiting for a CPU or for garbage collection. Check whether other processes compete for CPU time.",
   "aof-fsync-always":
-    "The disk was slow to store the log, and every write waits for that. Give the node a disk of its own whose syncs are fast.",
+    "Log syncs were slow, and every write waits for one. Give the node a dedicated disk with fast fsync.",
   "write-waits-disk":
-    "Writes waited for a disk to store them. If it is always the same node's, give that node a better one, or the leadership to another: RAFT.TRANSFER_LEADER.",
+    "Writes waited for a disk. If it is always the same node, give that node a faster disk, or move leadership with RAFT.TRANSFER_LEADER.",
   "write-waits-network":
-    "Writes waited for the way to other nodes and back. Look for lost packets and for links that are full, and whether the nodes are as near to each other as you believe.",
+    "Writes waited for the network. Check for packet loss, saturated links and high round-trip times between nodes.",
   "write-waits-processor":
-    "Writes waited while a node computed something else, or got no processor. SLOWLOG GET on that node shows its long commands; if it shows none, other processes compete with it.",
+    "Writes waited for a node that was busy or got no CPU time. Run SLOWLOG GET on that node; if it shows no slow commands, other processes are competing for the CPU.",
   "event-loop":
-    "The node was kept from its work altogether: by a long command, a collection of garbage, or a machine that swaps or stands still at times.",
+    "The event loop stalled. Possible causes: a slow command, garbage collection, swapping, or a suspended machine.",
 };
 
 /** Lines of text. */
@@ -33,14 +33,14 @@ export function latencyFindings(events: readonly LatencyEvent[], settings: Laten
   if (events.length === 0) {
     return [
       settings.thresholdMs === 0
-        ? "Nothing is being watched. CONFIG SET latency-monitor-threshold <milliseconds> begins to keep what holds up this node for as long."
-        : `Nothing has held up this node for ${settings.thresholdMs} ms.`,
+        ? "Latency monitoring is disabled. Enable it with CONFIG SET latency-monitor-threshold <milliseconds>."
+        : `No latency spike of ${settings.thresholdMs} ms or more was recorded.`,
     ];
   }
   const advice = new Set(events.flatMap(({ name }) => adviceFor[name] ?? []));
   if (advice.has(commandAdvice) && missesSlowCommands(settings)) {
     advice.add(
-      `SLOWLOG does not keep all of these commands yet: CONFIG SET slowlog-log-slower-than ${settings.thresholdMs * 1000} makes it.`,
+      `SLOWLOG does not record all of these commands. To record them, run CONFIG SET slowlog-log-slower-than ${settings.thresholdMs * 1000}.`,
     );
   }
   return [...events.map(figuresOf), "", ...advice];

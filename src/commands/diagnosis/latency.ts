@@ -20,7 +20,7 @@ const tips = ["nondeterministic_output", "request_policy:all_nodes", "response_p
 const doctor: LocalCommand = {
   ...facts,
   name: "doctor",
-  summary: "Says in words what has held up this node, and what may help.",
+  summary: "Returns a human-readable latency report with advice.",
   arity: 2,
   arguments: [],
   tips,
@@ -35,7 +35,7 @@ const doctor: LocalCommand = {
 const graph: LocalCommand = {
   ...facts,
   name: "graph",
-  summary: "Draws how long an event has lately held up this node.",
+  summary: "Returns a latency graph for an event.",
   arity: 3,
   arguments: [{ name: "event", type: "string" }],
   tips,
@@ -50,7 +50,7 @@ const graph: LocalCommand = {
 const history: LocalCommand = {
   ...facts,
   name: "history",
-  summary: "Returns when an event has held up this node, and for how many milliseconds.",
+  summary: "Returns the timestamp and latency in milliseconds of each sample of an event.",
   arity: 3,
   arguments: [{ name: "event", type: "string" }],
   tips,
@@ -68,8 +68,7 @@ const history: LocalCommand = {
 const latest: LocalCommand = {
   ...facts,
   name: "latest",
-  summary:
-    "Returns of each event when it last held up this node, for how many milliseconds, and the most there ever were.",
+  summary: "Returns the latest sample and the maximum latency of each event.",
   arity: 2,
   arguments: [],
   tips,
@@ -90,7 +89,7 @@ const latest: LocalCommand = {
 const reset: LocalCommand = {
   ...facts,
   name: "reset",
-  summary: "Forgets what has held up this node, and returns how many events that were.",
+  summary: "Resets the latency samples of events and returns the number of events reset.",
   arity: -2,
   arguments: [{ name: "event", type: "string", optional: true, multiple: true }],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -102,7 +101,7 @@ const reset: LocalCommand = {
 const histogram: LocalCommand = {
   ...facts,
   name: "histogram",
-  summary: "Returns of each command how many of its calls took no longer than so many microseconds.",
+  summary: "Returns the cumulative latency distribution of commands, in microseconds.",
   since: "7.0.0",
   complexity: "O(N) with N commands that were called",
   arity: -2,
@@ -161,7 +160,7 @@ export const latencyCommands: readonly Command[] = [
   {
     name: "latency",
     scope: "container",
-    summary: "A container for the commands on what holds up this node.",
+    summary: "A container for latency diagnostics commands.",
     since: "2.8.13",
     group: "server",
     complexity: "Depends on subcommand.",

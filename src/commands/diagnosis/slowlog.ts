@@ -19,7 +19,7 @@ const countByDefault = 10;
 const get: LocalCommand = {
   ...facts,
   name: "get",
-  summary: "Returns the newest of the slow commands, each with its time, its arguments and who has sent it.",
+  summary: "Returns the newest slow log entries, each with its duration, arguments and client.",
   since: "2.2.12",
   history: [["4.0.0", "Names the client: its address and its name."]],
   complexity: "O(N) with N commands returned",
@@ -67,7 +67,7 @@ const len: LocalCommand = {
 const reset: LocalCommand = {
   ...facts,
   name: "reset",
-  summary: "Forgets the slow commands.",
+  summary: "Clears the slow log.",
   since: "2.2.12",
   complexity: "O(N) with N commands kept",
   arity: 2,
@@ -102,7 +102,7 @@ export const slowLogCommands: readonly Command[] = [
   {
     name: "slowlog",
     scope: "container",
-    summary: "A container for the commands on slow commands.",
+    summary: "A container for slow log commands.",
     since: "2.2.12",
     group: "server",
     complexity: "Depends on subcommand.",

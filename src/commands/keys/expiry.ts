@@ -103,7 +103,7 @@ const pexpireat = {
 const persist = {
   name: "persist",
   scope: "data",
-  summary: "Drops the deadline of a key.",
+  summary: "Removes the expiry time of a key.",
   since: "2.2.0",
   group: "generic",
   complexity: "O(log N) with N volatile keys",

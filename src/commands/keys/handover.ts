@@ -34,7 +34,7 @@ export interface KeyCopy {
 const copies: DataCommand = {
   ...facts,
   name: "raft.copies",
-  summary: "Returns for each key its value with its deadline, and the number of its last change.",
+  summary: "Returns for each key its value, expiry time and revision.",
   complexity: "O(N) with N bytes of the values",
   arity: -2,
   flags: ["noscript", "no_multi"],

@@ -65,7 +65,7 @@ const renamenx = {
 const copy = {
   name: "copy",
   scope: "data",
-  summary: "Copies the value and the deadline of a key to another name or database.",
+  summary: "Copies the value and the TTL of a key to another name or database.",
   since: "6.2.0",
   group: "generic",
   complexity: "O(N) with N elements of a collection, O(1) for a string",

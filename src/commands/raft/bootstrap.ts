@@ -9,7 +9,8 @@ import { raftFacts } from "./facts.ts";
 const bootstrap: LocalCommand = {
   ...raftFacts,
   name: "raft.bootstrap",
-  summary: "Tells an empty node what this one is, or promises it to join the cluster that it founds.",
+  summary:
+    "Internal: reports this node's bootstrap state to another node, or grants that node a bootstrap vote.",
   internal: true,
   arity: -2,
   arguments: [

@@ -28,7 +28,7 @@ const importer: ArgumentSpec = { name: "importer", type: "string" };
 const followCommand: DataCommand = {
   name: "raft.follow",
   scope: "data",
-  summary: "Brings the data of another server, for vlot import --follow.",
+  summary: "Internal: writes the data of a live import (vlot import --follow).",
   since: "0.1.0",
   group: "raft",
   complexity: "Depends on the commands in it.",

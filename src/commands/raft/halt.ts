@@ -44,7 +44,7 @@ const positionArguments = [
 const skip: LocalCommand = {
   ...raftFacts,
   name: "raft.skip",
-  summary: "Has all nodes leave out the command of the log at which they have halted.",
+  summary: "Makes all nodes skip the logged command at which they have halted.",
   complexity: "O(N) where N is the number of nodes.",
   arity: -3,
   arguments: positionArguments,
@@ -59,7 +59,7 @@ const skip: LocalCommand = {
 const halt: LocalCommand = {
   ...raftFacts,
   name: "raft.halt",
-  summary: "Tells another node how far this one has applied the log, or helps one that has halted.",
+  summary: "Internal: reports how far this node has applied the log, or helps a halted node recover.",
   arity: -2,
   arguments: [
     {

@@ -26,7 +26,7 @@ const info: LocalCommand = {
 const config: LocalCommand = {
   ...raftFacts,
   name: "raft.config",
-  summary: "Shows or sets an option, or gives one that the cluster was told back to the nodes.",
+  summary: "Gets or sets an option, or resets a cluster-wide setting so that each node uses its local value.",
   arity: -2,
   arguments: [
     {

@@ -15,7 +15,7 @@ const clusterIdLength = 32;
 const cluster: LocalCommand = {
   ...raftFacts,
   name: "raft.cluster",
-  summary: "Founds a cluster with this node as its first, or makes this node join one.",
+  summary: "Bootstraps a new cluster on this node, or joins this node to an existing cluster.",
   arity: -2,
   arguments: [
     {
@@ -80,8 +80,7 @@ function runJoin(context: LocalContext, args: readonly string[]): void {
 const node: LocalCommand = {
   ...raftFacts,
   name: "raft.node",
-  summary:
-    "Adds a node to the cluster, removes one, replaces one by a new one, or tells where one is reached now.",
+  summary: "Adds, removes or replaces a node, or updates a node's address.",
   arity: -2,
   arguments: [
     {
@@ -221,7 +220,7 @@ const transferLeader: LocalCommand = {
 const timeoutNow: LocalCommand = {
   ...raftFacts,
   name: "raft.timeout_now",
-  summary: "Makes this node stand for election at once.",
+  summary: "Makes this node start an election immediately.",
   arity: 1,
   arguments: [],
   run({ reply, cluster: port }) {

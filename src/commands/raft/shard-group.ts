@@ -20,7 +20,7 @@ const migrating = 3;
 const shardGroup: LocalCommand = {
   ...raftFacts,
   name: "raft.shardgroup",
-  summary: "Tells which slots this shard owns and where its nodes are, or makes it and another cluster one.",
+  summary: "Returns this shard's slots and nodes, or links this shard with another cluster.",
   arity: -2,
   arguments: [
     {

@@ -13,7 +13,7 @@ const countMax = 1024 * 1024;
 const snapshot: LocalCommand = {
   ...raftFacts,
   name: "raft.snapshot",
-  summary: "Lends a snapshot of all data to the client, which reads it in pieces.",
+  summary: "Exports a snapshot of all data, which the client reads in chunks.",
   complexity: "O(N) to create one, where N is the size of all data, in another process; O(1) to read a piece",
   arity: -2,
   arguments: [

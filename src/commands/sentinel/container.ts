@@ -106,7 +106,7 @@ function writeReplicas(context: LocalContext, watched: WatchedMaster): void {
 const sentinels = aboutMaster(
   {
     name: "sentinels",
-    summary: "Returns the other nodes, which answer the same questions.",
+    summary: "Returns the other nodes, which also act as Sentinels.",
     complexity: "O(N) where N is the number of nodes",
   },
   (context, watched) => {
@@ -128,7 +128,7 @@ const checkQuorum = aboutMaster(
 const failover = aboutMaster(
   {
     name: "failover",
-    summary: "Hands leadership to another node, and answers when that leads.",
+    summary: "Hands leadership to another node, and replies when that node is the leader.",
     flags: ["admin", "loading", "stale"],
   },
   ({ cluster, client, reply }, watched) => {
@@ -170,14 +170,14 @@ const help = helpSubcommand({
     "REPLICAS <master-name>",
     "    Return the nodes that follow the leader.",
     "SENTINELS <master-name>",
-    "    Return the other nodes, which answer the same questions.",
+    "    Return the other nodes, which also act as Sentinels.",
   ],
 });
 
 export const sentinelCommands: readonly Command[] = [
   {
     name: "sentinel",
-    summary: "A container for what clients of Redis Sentinel ask.",
+    summary: "A container for Redis Sentinel commands.",
     since: "2.8.4",
     group: "sentinel",
     complexity: "Depends on subcommand.",

@@ -9,7 +9,7 @@ import { keyRange } from "../key-specs.ts";
 export const evictCommand: DataCommand = {
   name: "raft.evict",
   scope: "data",
-  summary: "Removes keys to make room for others.",
+  summary: "Internal: evicts keys to free memory.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) where N is the number of keys.",

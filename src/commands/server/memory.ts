@@ -48,7 +48,7 @@ const usage = {
 const stats = {
   name: "stats",
   scope: "local",
-  summary: "Returns what the process takes of memory, and for what.",
+  summary: "Returns details about the memory usage of the process.",
   since: "4.0.0",
   group: "server",
   complexity: "O(1)",
@@ -93,7 +93,7 @@ const stats = {
 const doctor = {
   name: "doctor",
   scope: "local",
-  summary: "Says in words what is unusual about the memory of the process.",
+  summary: "Returns a human-readable report of memory problems.",
   since: "4.0.0",
   group: "server",
   complexity: "O(1)",
@@ -129,7 +129,7 @@ const mallocStats = {
 const purge = {
   name: "purge",
   scope: "local",
-  summary: "Has the runtime collect its garbage and give free memory back.",
+  summary: "Runs garbage collection and returns free memory to the operating system.",
   since: "4.0.0",
   group: "server",
   complexity: "O(1)",
@@ -168,7 +168,7 @@ const help = {
 const memory = {
   name: "memory",
   scope: "container",
-  summary: "Tells what keys and the process take of memory.",
+  summary: "A container for memory diagnostics commands.",
   since: "4.0.0",
   group: "server",
   complexity: "Depends on the subcommand.",
@@ -183,19 +183,19 @@ export const memoryCommands: readonly Command[] = [memory];
 
 function findingsIn(memory: MemoryFigures): string[] {
   const { usedBytes, peakBytes, residentBytes, clientBytes, clientCount } = memory;
-  if (usedBytes < diagnosableBytes) return ["There are too few data for a diagnosis."];
+  if (usedBytes < diagnosableBytes) return ["This node holds too little data for a diagnosis."];
   const findings: string[] = [];
   if (peakBytes > usedBytes * peakRatioMax)
     findings.push(
-      "The process once used more than one and a half times as much memory as now. What it does not need any more it keeps for a while; MEMORY PURGE asks for it.",
+      "Peak memory was more than 150% of current usage. The process keeps freed memory for a while; run MEMORY PURGE to release it.",
     );
   if (residentBytes > usedBytes * residentRatioMax)
     findings.push(
-      "The process holds more than twice the memory that is in use. After many changes that is normal; if it stays so, restart the node.",
+      "The process's RSS is more than twice the used memory. This is normal after many writes; if it persists, restart the node.",
     );
   if (clientCount > 0 && clientBytes > clientCount * bytesPerClientMax)
     findings.push(
-      "Clients have on average more than 200 kB of commands and replies waiting. CLIENT LIST shows whose (qbuf, omem).",
+      "Client buffers average more than 200 kB. CLIENT LIST shows the buffers of each client (qbuf, omem).",
     );
   return findings.length === 0 ? ["Nothing unusual was found."] : findings;
 }

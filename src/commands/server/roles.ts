@@ -11,7 +11,7 @@ const facts = { group: "server", complexity: "O(1)", keySpecs: [], scope: "local
 const role: LocalCommand = {
   ...facts,
   name: "role",
-  summary: "Returns whether this node leads, and the nodes that follow it or the one that it follows.",
+  summary: "Returns this node's replication role, with its followers or its leader.",
   since: "2.8.12",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast"],
@@ -76,7 +76,8 @@ const masterArguments: readonly ArgumentSpec[] = [
 const replicaOf: LocalCommand = {
   ...facts,
   name: "replicaof",
-  summary: "Answers OK when it asks for what is so, else with how the nodes of a cluster change.",
+  summary:
+    "Replies OK if the node already has the requested role, otherwise an error; use the RAFT commands instead.",
   since: "5.0.0",
   arity: 3,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
@@ -105,7 +106,7 @@ const slaveOf: LocalCommand = {
 const failover: LocalCommand = {
   ...facts,
   name: "failover",
-  summary: "Hands leadership to another node, and answers when that leads.",
+  summary: "Hands leadership to another node, and replies when that node is the leader.",
   since: "6.2.0",
   arity: -1,
   flags: ["admin", "noscript", "stale"],

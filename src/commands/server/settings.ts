@@ -16,7 +16,7 @@ import { outcomeLater } from "../outcome-later.ts";
 export const settingsCommand: DataCommand = {
   name: "raft.settings",
   scope: "data",
-  summary: "Sets options on all nodes, or gives them back to each.",
+  summary: "Internal: sets or resets cluster-wide settings.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) where N is the number of options.",

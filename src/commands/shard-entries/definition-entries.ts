@@ -27,7 +27,7 @@ const wordsEach = 6;
 export const defineCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.define",
-  summary: "Takes over users and functions from another shard.",
+  summary: "Internal: applies ACL users and functions from another shard.",
   complexity: "O(N) where N is the number of them.",
   arity: -2,
   level: sharedDefinitionsLevel,

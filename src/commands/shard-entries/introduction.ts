@@ -57,7 +57,7 @@ export function introductionEntry(
 const introduce: LocalCommand = {
   ...raftFacts,
   name: "raft.introduce",
-  summary: "Tells another cluster what this one is, or makes both shards of one.",
+  summary: "Internal: describes this cluster to another cluster, or joins the two as shards.",
   internal: true,
   arity: -1,
   arguments: [

@@ -33,7 +33,7 @@ export type TargetWord = "prepare" | "piece" | "accept" | "refuse" | "forget";
 export const moveCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.move",
-  summary: "Takes a move of slots between two shards one step further.",
+  summary: "Internal: advances a slot migration by one step.",
   complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
   run(context, args) {
     const { keyspace, reply } = context;

@@ -22,7 +22,7 @@ import { settingsCommand } from "../server/settings.ts";
 const relay: LocalCommand = {
   ...raftFacts,
   name: "raft.relay",
-  summary: "Has a shard note what another one tells it.",
+  summary: "Internal: records a message from another shard.",
   internal: true,
   arity: -4,
   arguments: [

@@ -19,7 +19,7 @@ import { shardEntryFacts } from "./facts.ts";
 export const shardCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.shard",
-  summary: "Makes this cluster one of several shards, or tells it of another.",
+  summary: "Internal: makes this cluster a shard, or records another shard.",
   complexity: "O(N) where N is the number of slots.",
   run({ keyspace, reply }, args) {
     const [, word = "", id = "", shardedClusterId = ""] = args;

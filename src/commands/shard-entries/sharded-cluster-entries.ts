@@ -109,7 +109,7 @@ function ownSlots({ id, table }: Shard): string {
 export const shardedClusterCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.union",
-  summary: "Gives slots that are nobody's an owner, or makes clusters with different slots one.",
+  summary: "Internal: assigns unowned slots, or merges clusters that own different slots.",
   complexity: "O(N) where N is the number of slots.",
   level: vacantSlotsLevel,
   run({ keyspace, reply }, [, word = "", id = "", ...rest]) {

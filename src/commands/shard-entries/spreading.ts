@@ -7,7 +7,7 @@ import { shardEntryFacts } from "./facts.ts";
 export const spreadCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.spread",
-  summary: "Hands on messages that were published on another shard.",
+  summary: "Internal: delivers messages that were published on another shard.",
   complexity: "As PUBLISH, for each message.",
   arguments: [
     {

@@ -11,7 +11,7 @@ import type { Command, DataCommand } from "../command.ts";
 export const giveBackCommand: DataCommand = {
   name: "raft.giveback",
   scope: "data",
-  summary: "Gives back what a command has taken for a client that had gone.",
+  summary: "Internal: requeues elements that were popped for a client that had disconnected.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) where N is the count of elements, and log(M) more for each in a sorted set of M members.",

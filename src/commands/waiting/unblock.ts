@@ -25,7 +25,7 @@ export const unblockedAnswers: Readonly<Record<Unblocking, ((reply: Reply) => vo
 export const unblockCommand: DataCommand = {
   name: "raft.unblock",
   scope: "data",
-  summary: "Ends the waiting of a command on all nodes.",
+  summary: "Internal: unblocks a blocked command on all nodes.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) where N is the count of keys it waits for.",

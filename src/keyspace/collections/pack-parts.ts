@@ -16,6 +16,6 @@ export function readPack(reader: PartReader, groupLength: number): { pack: Listp
   if (count > 0) return { pack: null, count };
   const pack = checkedListpack(bytesOf(reader.text()));
   if (pack === null || entryCount(pack) === 0 || entryCount(pack) % groupLength !== 0)
-    throw reader.damage("a listpack is none");
+    throw reader.damage("invalid listpack");
   return { pack, count };
 }

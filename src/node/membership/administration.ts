@@ -41,9 +41,9 @@ export type AddResult = { readonly id: number; readonly clusterId: string } | { 
 const silentTimeouts = 2;
 
 const campaignRefusals: Readonly<Record<CampaignRefusal, string>> = {
-  "not-voter": "this node does not vote",
+  "not-voter": "this node is a learner (non-voting)",
   "no-room": "this node's disk is full",
-  promised: "this node has promised the leader to hold none for a moment, as that answers reads by lease",
+  promised: "this node has granted the leader a read lease, which has not expired yet",
 };
 
 /** The administration of one member; O(members) a call. */
@@ -263,5 +263,5 @@ const transferRefusals = {
   "not-leader": errors.notLeader,
   transferring: errors.transferInProgress,
   "unknown-id": errors.nodeIdInvalid,
-  "target-full": errorFor.logUnwritable("ENOSPC on the node to take over"),
+  "target-full": errorFor.logUnwritable("ENOSPC on the target node"),
 } as const;

@@ -135,12 +135,14 @@ export class Bootstrap {
     const { expect } = this.#options;
     if (expect === 0) return this.#wait(`none of the nodes to join is in a cluster yet`);
     if (others.length + 1 < expect)
-      return this.#wait(`${others.length + 1} of ${expect} expected nodes see each other`);
+      return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable`);
     const states = others.map(({ state }) => state);
     if (!states.every(({ address }) => self.address < address)) return this.#again();
     const gaveWay = states.filter(hasGivenWay).map(({ address }) => address);
     if (!this.promise(self.address, gaveWay)) {
-      return this.#wait(`promised to join ${self.promisedTo}, which may have founded one`);
+      return this.#wait(
+        `this node gave its bootstrap vote to ${self.promisedTo}, which may have created a cluster`,
+      );
     }
     const addresses = others.map(({ address }) => address);
     this.#askPromises(addresses, gaveWay);
@@ -152,7 +154,7 @@ export class Bootstrap {
     let refused = false;
     const settle = (): void => {
       if (this.#stopped || open > 0) return;
-      if (refused) this.#wait("not all nodes promised to join this one");
+      if (refused) this.#wait("not all nodes gave this node their bootstrap vote");
       // It may have given way itself while it asked.
       else if (this.#options.self().promisedTo !== founder) this.#again();
       else this.#options.found();

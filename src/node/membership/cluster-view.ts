@@ -83,5 +83,5 @@ export function clusterNodeViews(
 
 /** A member as the log names it. */
 export function describeMember({ id, host, port, voting }: Member): string {
-  return `${id} at ${formatAddress({ host, port })}${voting ? "" : " (not voting)"}`;
+  return `${id} at ${formatAddress({ host, port })}${voting ? "" : " (learner)"}`;
 }

@@ -37,7 +37,7 @@ export function raiseLevel(member: LevelRaiser, { clock, logger, featureLevel }:
   const raised = raft.proposeMembership({ kind: "raise-level", level }, clock.wallMs());
   if (typeof raised === "string") return;
   logger.notice(
-    `Every member can do more: the cluster rises to feature level ${level} (entry ${raised.index})`,
+    `All members are upgraded: raising the cluster to feature level ${level} (index ${raised.index})`,
   );
   member.settle();
 }

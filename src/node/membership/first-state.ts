@@ -49,7 +49,7 @@ function warnOfRedisData({ logger, disk, directory }: Founder): void {
   const newest = files.find((name) => name.startsWith("appendonly")) ?? files[0];
   if (newest === undefined) return;
   logger.warning(
-    `WARNING: this cluster begins empty, beside the data of Redis in ${directory} (${files.join(", ")}). To begin with them: vlot import ${directory}/${newest} --dir NEW_DIRECTORY`,
+    `WARNING: this cluster starts empty and ignores the Redis data in ${directory} (${files.join(", ")}). To load that data, run: vlot import ${directory}/${newest} --dir NEW_DIRECTORY`,
   );
 }
 
@@ -63,10 +63,10 @@ export function usersBeforeCluster({ firstUsers }: Config): Definitions {
 /** What to tell when the cluster does not go by the users of the configuration; null when it does. */
 export function usersOverruled({ firstUsers }: Config, definitions: Definitions): string | null {
   if (firstUsers.definitions.every(([name, rules]) => definitions.get("user", name) === rules)) return null;
-  const how = "The configuration counts when a node founds a cluster; from then on ACL SETUSER does";
+  const how = "Configured users apply only when a cluster is bootstrapped; after that, use ACL SETUSER";
   return definitions.count("user") === 0
-    ? `WARNING: this cluster has no users but 'default', who may do everything, and those of the configuration (user, aclfile, rename-command) are not in force. ${how}`
-    : `The cluster has users of its own: those of the configuration (user, aclfile, rename-command) do not count where they differ. ${how}`;
+    ? `WARNING: this cluster's only user is 'default', with all permissions; the configured users (user, aclfile, rename-command) are ignored. ${how}`
+    : `The cluster's ACL users override the configured users (user, aclfile, rename-command). ${how}`;
 }
 
 function define(users: FirstUsers["definitions"], definitions: Definitions): void {

@@ -81,7 +81,7 @@ export class Relocation {
     const isListed = wanted === formatAddress(listed);
     this.#wanted = isListed ? "" : wanted;
     if (isListed) {
-      if (before !== "") logger.notice(`The cluster lists this node at ${wanted} now`);
+      if (before !== "") logger.notice(`The cluster has updated this node's address to ${wanted}`);
       this.#timer?.cancel();
       this.#timer = null;
       this.#reasons.clear();
@@ -89,7 +89,7 @@ export class Relocation {
     }
     if (wanted !== before) {
       const old = formatAddress(listed);
-      logger.notice(`This node is reached at ${wanted} now, not at ${old}: it tells the cluster`);
+      logger.notice(`This node's address changed from ${old} to ${wanted}; notifying the cluster`);
     }
     // Not at once the first time, as this is called in the middle of things.
     this.#timer ??= clock.after(before === "" ? 0 : retryMs, () => {
@@ -151,6 +151,8 @@ export class Relocation {
   #note(name: string, reason: string): void {
     if (this.#reasons.get(name) === reason || this.#wanted === "") return;
     this.#reasons.set(name, reason);
-    this.#options.logger.notice(`Not listed at ${this.#wanted} yet: ${reason}`);
+    this.#options.logger.notice(
+      `The cluster has not yet updated this node's address to ${this.#wanted}: ${reason}`,
+    );
   }
 }

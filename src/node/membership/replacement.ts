@@ -100,8 +100,8 @@ export class Replacement {
     this.#note = note;
     logger.warning(note.finding);
     logger.warning(
-      `Node ${note.oldId} does not vote or acknowledge any more: it asks the cluster to replace it by node ${note.newId} here, ` +
-        `which gets all data from the leader. (To stop instead: repair no.)`,
+      `Node ${note.oldId} has stopped voting and acknowledging writes, and is asking the cluster to replace it with node ${note.newId}, ` +
+        `which will get all data from the leader. (To exit instead, set repair no.)`,
     );
     this.#ask();
   }
@@ -158,7 +158,7 @@ export class Replacement {
     }
     if (result.reason !== this.#lastReason) {
       logger.warning(
-        `Not replaced yet, which takes a majority of the voters without this node: ${result.reason}`,
+        `This node is not replaced yet (replacement needs a majority of the other voters): ${result.reason}`,
       );
     }
     this.#lastReason = result.reason;
@@ -168,15 +168,15 @@ export class Replacement {
   #makeWay(): void {
     const { directory, logger, events } = this.#options;
     const { keptAt } = directory.replaceNode();
-    const kept = keptAt === null ? "" : `; its damaged files are in ${keptAt} and may be deleted`;
-    logger.notice(`The cluster has replaced node ${this.#note.oldId} by node ${this.#note.newId}${kept}`);
+    const kept = keptAt === null ? "" : `; its corrupt files are in ${keptAt} and may be deleted`;
+    logger.notice(`The cluster has replaced node ${this.#note.oldId} with node ${this.#note.newId}${kept}`);
     events.replaced();
   }
 
   #leave(): void {
     const { directory, logger, events } = this.#options;
     const keptAt = directory.giveUpReplacement();
-    const kept = keptAt === null ? "" : `; its damaged files are in ${keptAt}`;
+    const kept = keptAt === null ? "" : `; its corrupt files are in ${keptAt}`;
     logger.warning(`Node ${this.#note.oldId} was removed from its cluster and is not replaced${kept}`);
     events.removed();
   }
@@ -249,13 +249,13 @@ function whyNot({ identity, membership }: DamagedNode, named: readonly Address[]
   const listed = new Set(members.map(formatAddress));
   if (others.length * 2 > voters.length || named.some((address) => !listed.has(formatAddress(address))))
     return null;
-  return `of the ${voters.length} voting nodes that can be read in its log the other ${others.length} are no majority`;
+  return `its log lists ${voters.length} voting nodes, and the other ${others.length} are not a majority`;
 }
 
 function withReason(error: StorageError, reason: string): StorageError {
   return new StorageError(
     error.code,
     error.path,
-    `${error.message} (It cannot be replaced by itself: ${reason}.)`,
+    `${error.message} (This node cannot be replaced automatically: ${reason}.)`,
   );
 }

@@ -32,9 +32,11 @@ export class Fullness {
     this.#reason = this.#raft.fullness;
     if (before === this.#reason) return;
     if (this.#reason === "majority-full")
-      this.#logger.warning("The logs of a majority of the voters take no more entries: writes are refused");
+      this.#logger.warning(
+        "A majority of the voters cannot append to their logs: writes are refused. Free disk space on those nodes",
+      );
     else if (before === "majority-full")
-      this.#logger.notice("The logs of a majority of the voters may take entries again");
+      this.#logger.notice("A majority of the voters may be able to append to their logs again");
   }
 
   /** The error reply to a write that is refused. */

@@ -124,8 +124,11 @@ export class LogRoom {
     const shortage = this.#shortageOf(() => this.#log.reserveControl(this.#controlBytes));
     if ((shortage !== null) === this.#lacksReserve) return;
     this.#lacksReserve = shortage !== null;
-    if (shortage === null) this.#logger.notice("The log has room to lead again");
-    else this.#logger.warning(`The log has no room left even for an election: ${shortage.message}`);
+    if (shortage === null) this.#logger.notice("Disk space recovered; this node can become leader again");
+    else
+      this.#logger.warning(
+        `No disk space left for the log; this node cannot become leader until space is freed: ${shortage.message}`,
+      );
   }
 
   /** What the disk lacks for `reservation`, which is asked for again later; null when it lacks nothing. */
@@ -145,8 +148,11 @@ export class LogRoom {
     const wasFull = this.#wantedBytes > 0;
     this.#wantedBytes = wantedBytes;
     if (wasFull === wantedBytes > 0) return;
-    if (wasFull) this.#logger.notice("The log takes entries again");
-    else this.#logger.warning(`The log takes no more entries: ${shortage?.message ?? this.#cause}`);
+    if (wasFull) this.#logger.notice("The log accepts new entries again");
+    else
+      this.#logger.warning(
+        `The log cannot accept new entries until disk space is freed: ${shortage?.message ?? this.#cause}`,
+      );
   }
 }
 

@@ -29,7 +29,7 @@ export function readProofOf({ config, raft, clock, logger }: ReadProofOptions): 
     if (clock.mayStandStill !== true) return "lease";
     if (!isTold)
       logger.warning(
-        "Reads ask a majority in spite of quorum-reads lease: this machine's clock stands still while its host stops it",
+        "Using quorum reads despite quorum-reads lease: this machine's clock does not advance while its host suspends it",
       );
     isTold = true;
     return "majority";

@@ -29,14 +29,14 @@ export function readEntries(
   if (decoded.kind === "error") return decoded.reason;
   const { entries } = decoded;
   if (isJoined && entries[0] !== undefined && entries[0].stampMs < stampAt(log, prevLogIndex))
-    return `the stamp of entry ${entries[0].index} goes back`;
+    return `the timestamp of entry ${entries[0].index} goes backwards`;
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i] as Entry;
     const { index, term, kind } = entry;
     const record = entry.record as Uint8Array;
     // Of one index and term there is one entry; what follows another one follows another history.
     if (holds(log, index, term) && log.crcAt(index) !== checksumOf(record))
-      return `entry ${index} of term ${term} is another one here`;
+      return `entry ${index} of term ${term} differs from the local entry`;
     const problem = kind === "command" ? bodyProblem(bodyOf(record)) : levelProblem(entry);
     if (problem !== null) return `entry ${index}: ${problem}`;
   }
@@ -46,7 +46,7 @@ export function readEntries(
 /** Whether from `entry` on the cluster does what this build cannot. */
 function levelProblem({ membership }: Entry): string | null {
   if (membership === null || levelOf(membership) <= featureLevel) return null;
-  return `the cluster runs at feature level ${levelOf(membership)}, this vlot has ${featureLevel}: upgrade it`;
+  return `the cluster runs at feature level ${levelOf(membership)}, this vlot supports ${featureLevel}: upgrade this node`;
 }
 
 /** Whether `log` has an entry at `index` (or what it begins after), and that of `term`. */

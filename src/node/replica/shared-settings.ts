@@ -20,9 +20,7 @@ export class SharedSettings {
       if (this.#overruled.has(name)) continue;
       this.#overruled.add(name);
       const { detail } = this.#config.origin(name);
-      this.#logger.notice(
-        `The cluster was told another ${name} than this node (${detail}): the cluster's counts`,
-      );
+      this.#logger.notice(`Local value of ${name} (${detail}) is overridden by the cluster-wide setting`);
     }
   }
 }

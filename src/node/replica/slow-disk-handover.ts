@@ -40,7 +40,7 @@ export class SlowDiskHandover {
     if (raft.transferLeadership(noNode, nowMs) !== null) return;
     this.#nextAttemptMs = nowMs + pauseTimeouts * timeoutMs;
     logger.warning(
-      `A sync of the log is overdue by ${Math.round(overdueMs)} ms: another node is asked to lead`,
+      `A log sync is overdue by ${Math.round(overdueMs)} ms: transferring leadership to another node`,
     );
     replica.settle();
   }

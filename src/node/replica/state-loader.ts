@@ -76,7 +76,7 @@ export function storageErrorOf({ code, message }: SnapshotFormatError, path: str
   return new StorageError(
     "NEWER_FORMAT",
     path,
-    `${path} is a ${message}. Start that one, nothing has been changed.`,
+    `${path} is a ${message}. Start the newer version; nothing has been changed.`,
   );
 }
 

@@ -64,7 +64,7 @@ export class UsersInForce {
       if (!(error instanceof DiskError)) throw error;
       if (!error.isShortage) return failed(error);
       logger.warning(
-        `The users in force could not be noted, after a restart older ones count for a moment: ${error.message}`,
+        `Could not persist the current ACL users; after a restart, older users apply until this node catches up: ${error.message}`,
       );
     }
   }

@@ -305,7 +305,7 @@ export function batchProblem(body: Uint8Array, mayBeLogged: MayBeLogged): string
     if ((parts & withOrigin) !== 0) at += originBytes;
     for (let i = 0; i < count; i++) {
       const end = at + 4 <= body.length ? at + 4 + readUint32(body, at) : Infinity;
-      if (end > body.length) return "an argument that is cut off";
+      if (end > body.length) return "a truncated argument";
       if (i === 0) command.name = wordOf(body, at + 4, Math.min(end, at + 4 + wordBytesMax));
       else if (i === 1) {
         command.subnameFrom = at + 4;
@@ -313,7 +313,7 @@ export function batchProblem(body: Uint8Array, mayBeLogged: MayBeLogged): string
       }
       at = end;
     }
-    if (!mayBeLogged(command)) return "a command that no leader logs";
+    if (!mayBeLogged(command)) return "a command that is not valid in the log";
   }
   return null;
 }

@@ -177,8 +177,7 @@ export class WriteTrace {
     const rows = stages.map((stage) => rowOf(stage, this.#spans(places, this.#began, this.#times[stage])));
     const { answered, syncing, synced, written } = this.#times;
     const waits = [rowOf("waited for the disk", this.#spans(places, syncing, synced))];
-    if (isOwn)
-      waits.push(rowOf("waited for the first of the others", this.#spans(places, written, answered)));
+    if (isOwn) waits.push(rowOf("waited for the first follower", this.#spans(places, written, answered)));
     return [`${title}; ${places.length} entries`, headings, ...rows, ...waits];
   }
 
@@ -195,7 +194,7 @@ export class WriteTrace {
     const perEntry = (ms: number): number => Math.round((ms * 1000) / this.#entryCount);
     const used = perEntry(now.usedMs - before.usedMs);
     const waited = perEntry(now.waitedMs - before.waitedMs);
-    return [`processor, microseconds an entry: used ${used}, waited for ${waited}`];
+    return [`CPU time, microseconds per entry: used ${used}, waited for ${waited}`];
   }
 }
 

@@ -127,7 +127,9 @@ export class DefinitionGossip {
     const { clock, logger } = this.#options;
     if (told.hasWarned || clock.monotonicMs() - told.behindMs < warningMs) return;
     told.hasWarned = true;
-    const reason = told.isOlder ? "its vlot is older" : "nobody there takes them";
-    logger.warning(`Shard ${id} goes on with old users and functions: ${reason}`);
+    const reason = told.isOlder
+      ? "it runs an older vlot; upgrade it"
+      : "none of its nodes has accepted the update";
+    logger.warning(`Shard ${id} still has outdated ACL users and functions: ${reason}`);
   }
 }

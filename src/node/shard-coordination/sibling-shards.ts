@@ -122,7 +122,10 @@ export class SiblingShards {
       meeting.map((address) => ({ address, args })),
       (outcomes) => {
         for (const [at, outcome] of outcomes.entries())
-          this.#tellFailure(`The shard at port ${meeting[at]?.port} stays by itself`, outcome);
+          this.#tellFailure(
+            `The shard at port ${meeting[at]?.port} could not join the sharded cluster`,
+            outcome,
+          );
         if (outcomes.some((outcome) => outcome?.kind === "simple")) return this.#again();
         this.#findNewcomers(united);
       },
@@ -166,9 +169,10 @@ export class SiblingShards {
       address: addressParts(leaderOf(shards, source)?.address ?? ""),
       args: ["CLUSTER", "MIGRATESLOTS", ...given.flatMap((share) => moveWords(shards, share))],
     }));
-    if (moves.length > 0) this.#options.logger.notice(`Shards get their first slots: ${waiting.join(", ")}`);
+    if (moves.length > 0)
+      this.#options.logger.notice(`Migrating initial slots to shards: ${waiting.join(", ")}`);
     this.#askAll(moves, (answers) => {
-      for (const answer of answers) this.#tellFailure("Slots could not be shared", answer);
+      for (const answer of answers) this.#tellFailure("Could not distribute slots to the shards", answer);
       if (answers.every((answer) => answer?.kind === "simple"))
         for (const id of waiting) this.#offered.add(id);
       this.#again();
@@ -193,7 +197,7 @@ export class SiblingShards {
     this.#calmLooks = 0;
     this.#handoversBarredUntilMs.set(placeOf(handover), nowMs + this.#timeoutMs(handoverPause));
     const { address } = handover.node;
-    logger.notice(`${address} is asked to lead its shard: its machine has fewer leaders than others`);
+    logger.notice(`Asking ${address} to lead its shard, to balance leaders across machines`);
     this.#askAll([{ address: addressParts(address), args: ["CLUSTER", "FAILOVER"] }], ([answer]) => {
       if (answer !== null && answer?.kind !== "error") return;
       this.#handoversBarredUntilMs.set(

@@ -287,9 +287,7 @@ export class Compactor {
       const making = { path, toIndex: index, toTerm: term, revision, sinceMs: clock.monotonicMs() };
       this.#making = making;
       this.#slowMs = 0;
-      logger.notice(
-        `Compacting the log: a snapshot of everything up to entry ${making.toIndex} is being made`,
-      );
+      logger.notice(`Compacting the log: creating a snapshot up to index ${making.toIndex}`);
       if (state === null) this.#makeBeside(making);
       else this.#writeBetween(making, state);
     });
@@ -315,7 +313,7 @@ export class Compactor {
       if (this.#stopped) return;
       if (!(result instanceof Error)) return this.#beginVerifying(making, result);
       if (result instanceof DiskError) return this.#refused(result);
-      logger.verbose(`A process of its own makes the snapshot: ${result.message}`);
+      logger.verbose(`Creating the snapshot in a child process: ${result.message}`);
       this.#makeBeside(making);
     };
     this.#job = new LiveSnapshot({ clock, disk, target: { path: making.path, owner }, state, done });
@@ -348,7 +346,7 @@ export class Compactor {
     const { disk, files, logger, replica } = this.#options;
     const state = this.#stateInMemory();
     if (state === null || replica.log.durableIndex < state.point.index) return this.#fail(finding);
-    logger.warning(`The state is written from memory, as the files of this node are damaged: ${finding}`);
+    logger.warning(`Writing the snapshot from memory, because this node's files are corrupt: ${finding}`);
     const { index, term } = state.point;
     const making = { ...begun, toIndex: index, toTerm: term, revision: state.keyspace.revision };
     this.#making = making;
@@ -386,7 +384,7 @@ export class Compactor {
         const { sizeBytes, checksum } = reader.size;
         if (sizeBytes === promised.sizeBytes && checksum === promised.checksum)
           this.#adoptWhenDurable(reader.path, promised);
-        else this.#fail("it does not read back as it was written");
+        else this.#fail("the file differs from what was written");
         return;
       }
     } catch (error) {
@@ -452,8 +450,8 @@ export class Compactor {
     const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
     this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
     logger.notice(
-      `Compacted the log: the snapshot at entry ${index} has ${megabytes(sizeBytes)} MB, ` +
-        `${megabytes(freedBytes)} MB of log were freed, it took ${tookSeconds.toFixed(1)} s`,
+      `Compacted the log: the snapshot at index ${index} is ${megabytes(sizeBytes)} MB, ` +
+        `${megabytes(freedBytes)} MB of log freed, took ${tookSeconds.toFixed(1)} s`,
     );
     this.#answer(index, null);
   }
@@ -476,7 +474,7 @@ export class Compactor {
     this.#failures++;
     this.#retryAtMs = clock.monotonicMs() + pauseMs;
     logger.warning(
-      `No snapshot could be made, the log stays as it is and the next attempt comes in ${pauseMs / 1000} s: ${reason}`,
+      `Could not create a snapshot, so the log is not compacted; retrying in ${pauseMs / 1000} s: ${reason}`,
     );
     if (making !== null) this.#useDisk(() => disk.remove(making.path));
     this.#answer(Infinity, errors.snapshotFailed);

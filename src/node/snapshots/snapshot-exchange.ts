@@ -159,7 +159,7 @@ export class SnapshotExchange implements SnapshotHost {
 
   failed(error: unknown): void {
     if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
-    this.#options.logger.warning(`A snapshot could not be passed on: ${error.message}`);
+    this.#options.logger.warning(`Snapshot transfer failed: ${error.message}`);
   }
 
   doubted(): void {
@@ -186,7 +186,7 @@ export class SnapshotExchange implements SnapshotHost {
       this.#incoming = null;
       incoming.file.close();
       this.received++;
-      logger.notice(`Went on from the leader's snapshot at entry ${snapshot.index}`);
+      logger.notice(`Installed the leader's snapshot at index ${snapshot.index}`);
       receiver.installed();
     } else {
       this.#discard(incoming);
@@ -208,7 +208,7 @@ export class SnapshotExchange implements SnapshotHost {
   #giveUp(incoming: Incoming, error: Error): void {
     // The way out that the error names is for a node's own files.
     const finding = error instanceof StorageError ? error.finding : messageOf(error);
-    this.#options.logger.warning(`The snapshot that came in cannot be used: ${finding}`);
+    this.#options.logger.warning(`The received snapshot cannot be used: ${finding}`);
     this.#discard(incoming);
     this.#options.member.transport.snapshotReceiver.failed();
   }

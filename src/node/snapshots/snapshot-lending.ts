@@ -183,7 +183,7 @@ export class SnapshotLending {
   }
 
   #fail(reason: string): void {
-    this.#options.logger.warning(`No snapshot for a client: ${reason}`);
+    this.#options.logger.warning(`Could not export a snapshot to a client: ${reason}`);
     this.#end({ error: errors.snapshotFailed });
   }
 

@@ -90,6 +90,6 @@ export function decodeProgress(fields: readonly HeaderField[], bodyBytes: number
     offset: reader.integer("offset", 0, snapshotBytesMax),
   };
   reader.end();
-  if (bodyBytes > 0) reader.fail("a body where none belongs");
+  if (bodyBytes > 0) reader.fail("unexpected frame body");
   return reader.error ?? progress;
 }

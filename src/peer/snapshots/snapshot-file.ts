@@ -24,7 +24,7 @@ export function isSameSnapshot(a: SnapshotId, b: SnapshotId): boolean {
 
 /** For the log. */
 export function describeSnapshot({ index, sizeBytes }: SnapshotId): string {
-  return `the snapshot up to entry ${index} (${sizeBytes} bytes)`;
+  return `the snapshot at index ${index} (${sizeBytes} bytes)`;
 }
 
 /** An open snapshot file of the sender; stays readable until closed, also when the file is unlinked meanwhile. */

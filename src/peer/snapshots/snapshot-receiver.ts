@@ -89,7 +89,7 @@ export class SnapshotReceiver {
   /** A chunk came in from `from`. Answers with what is wrong with it, if anything. */
   frame(from: NodeId, frame: Frame): string | null {
     const chunk = decodeChunk(frame.fields, frame.body.length);
-    if (typeof chunk === "string") return `malformed piece of a snapshot: ${chunk}`;
+    if (typeof chunk === "string") return `malformed snapshot chunk: ${chunk}`;
     const receipt = this.#receiptOf(chunk.id);
     if (chunk.term < this.#host.currentTerm()) {
       this.#answer(from, chunk, "refused");
@@ -123,7 +123,7 @@ export class SnapshotReceiver {
       this.#answer(from, chunk, "receiving");
     } else if (checksum !== id.checksum) {
       this.#environment.logger.warning(
-        `Node ${from} sent ${describeSnapshot(id)} with a wrong checksum: its file is damaged`,
+        `Node ${from} sent ${describeSnapshot(id)} with a wrong checksum: that node's snapshot file is corrupt`,
       );
       this.#discard();
       this.#answer(from, chunk, "failed");
@@ -145,7 +145,7 @@ export class SnapshotReceiver {
 
   #begin(from: NodeId, { id, term, run }: SnapshotChunk): Receipt {
     this.#discard();
-    this.#environment.logger.notice(`Node ${from} sends ${describeSnapshot(id)}`);
+    this.#environment.logger.notice(`Node ${from} is sending ${describeSnapshot(id)}`);
     const sink = this.#host.create(id);
     this.#receipt = { from, term, run, id, sink, receivedBytes: 0, checksum: 0 };
     return this.#receipt;

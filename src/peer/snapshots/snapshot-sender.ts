@@ -140,14 +140,14 @@ export class SnapshotSender {
     const { logger } = this.#environment;
     const what = describeSnapshot(id);
     if (state === "installed") {
-      logger.notice(`Node ${to} has taken over ${what}`);
+      logger.notice(`Node ${to} has installed ${what}`);
       this.#failures.delete(to);
       this.#end(to);
     } else if (state === "refused") {
-      logger.verbose(`Node ${to} does not want ${what}`);
+      logger.verbose(`Node ${to} declined ${what}`);
       this.#rest(to, restAfterRefusalMs);
     } else {
-      logger.warning(`Node ${to} could not take over ${what}; its log says why`);
+      logger.warning(`Node ${to} could not install ${what}; see that node's log file`);
       this.#failed(to);
       this.#host.doubted();
     }

@@ -16,5 +16,5 @@ export function* intsetTexts(bytes: Buffer, input: RdbInput): Generator<string, 
 }
 
 function unsound(input: RdbInput): Error {
-  return input.damage("a sound intset to end here");
+  return input.damage("a valid intset to end here");
 }

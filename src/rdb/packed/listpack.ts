@@ -8,6 +8,6 @@ import type { RdbInput } from "../rdb-input.ts";
 /** The texts of a listpack in their order; throws the error of `input`, from which it came, when it is not sound. */
 export function* listpackTexts(bytes: Buffer, input: RdbInput): Generator<string, void, void> {
   const pack = checkedListpack(bytes, Infinity);
-  if (pack === null) throw input.damage("a sound listpack to end here");
+  if (pack === null) throw input.damage("a valid listpack to end here");
   for (let at = firstEntry; !isEnd(pack, at); at = nextEntry(pack, at)) yield textAt(pack, at);
 }

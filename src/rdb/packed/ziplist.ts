@@ -75,5 +75,5 @@ function integerText(bytes: Buffer, at: number): string {
 }
 
 function unsound(input: RdbInput): Error {
-  return input.damage("a sound ziplist to end here");
+  return input.damage("a valid ziplist to end here");
 }

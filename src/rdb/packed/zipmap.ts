@@ -34,5 +34,5 @@ export function* zipmapTexts(bytes: Buffer, input: RdbInput): Generator<string, 
 }
 
 function unsound(input: RdbInput): Error {
-  return input.damage("a sound zipmap to end here");
+  return input.damage("a valid zipmap to end here");
 }

@@ -94,8 +94,8 @@ export class AccessControl implements AccessPort {
     const letNodesIn = this.#letsNodesIn;
     if (this.#letNodesIn && !letNodesIn) {
       this.#options.logger.warning(
-        "From now on no node can open a link to this one: without a cluster-password nodes come as the user `default`, who needs a " +
-          "password now or may do less. Set cluster-password, the same on every node",
+        "Other nodes can no longer connect to this node: without a cluster-password they connect as the user `default`, which now " +
+          "needs a password or has fewer permissions. Set the same cluster-password on every node",
       );
     }
     this.#letNodesIn = letNodesIn;

@@ -35,7 +35,7 @@ export function openLog({ config, clock, standardError, isInBackground }: Proces
   const lossLine = (count: number, reason: string): string =>
     logger.lineOf(
       "warning",
-      `Lines of the log that are missing here: ${count} (${reason === "EAGAIN" ? "nobody read them" : reason})`,
+      `Log lines dropped: ${count} (${reason === "EAGAIN" ? "the log's reader was too slow" : reason})`,
     );
   const file = openFile(path, () => new LogFile({ path, clock, lossLine, standardError }));
   process.once("exit", () => file.flush());

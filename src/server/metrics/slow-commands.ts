@@ -71,9 +71,9 @@ export class SlowCommands {
   }
 }
 
-/** `... (waited 212 ms for 10.0.0.2:6379: disk 198, network 12, processor 2)`, in the form in which Redis speaks of what it left out. */
+/** `... (waited 212 ms for 10.0.0.2:6379: disk 198, network 12, CPU 2)`, in the form in which Redis speaks of what it left out. */
 function waitInWords({ totalMs, diskMs, networkMs, processorMs }: LongWait, node: string): string {
   const whom = node === "" ? "" : ` for ${node}`;
-  const reasons = `disk ${Math.round(diskMs)}, network ${Math.round(networkMs)}, processor ${Math.round(processorMs)}`;
+  const reasons = `disk ${Math.round(diskMs)}, network ${Math.round(networkMs)}, CPU ${Math.round(processorMs)}`;
   return `... (waited ${Math.round(totalMs)} ms${whom}: ${reasons})`;
 }

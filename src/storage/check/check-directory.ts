@@ -102,8 +102,8 @@ function lockOut(disk: Disk, directory: string, folder: string): DiskLock | null
   throw new StorageError(
     "DIRECTORY_LOCKED",
     directory,
-    `${directory} is in use by a running server, whose files change all the time: stop it first, or check a copy that was ` +
-      "made while it did not run.",
+    `${directory} is in use by a running server: stop the server first, or check a copy that was ` +
+      "made while the server was stopped.",
   );
 }
 
@@ -172,8 +172,8 @@ class DirectoryCheck {
       if (state === "newest") continue;
       const text =
         state === "bad"
-          ? "this copy of term and vote is damaged, the other one is good: is written again"
-          : "this copy of term and vote is older than the other one, as when the power goes between the two: is written again";
+          ? "this copy of term and vote is corrupt, the other copy is intact: will be rewritten"
+          : "this copy of term and vote is older than the other copy, as after a power loss between the two writes: will be rewritten";
       this.#findings.add("repair", { path, offset }, text);
     }
   }
@@ -189,10 +189,14 @@ class DirectoryCheck {
       const path = `${this.#path}/${name}`;
       if (name === lockName || name === nodeName || name === applyMarkerName) continue;
       if (name === unfinishedName) {
-        findings.add("repair", { path }, "a node's files, not completed and never used: is removed");
+        findings.add("repair", { path }, "incomplete node files that were never used: will be removed");
       } else if (name === promiseName) {
         if (node !== null)
-          findings.add("repair", { path }, "is kept already, as there is a node: is removed");
+          findings.add(
+            "repair",
+            { path },
+            "an obsolete bootstrap vote, since the node is already a member: will be removed",
+          );
         else promise = findings.catching(() => readFounderPromise(disk, this.#path)) ?? "";
       } else if (name === replacementName) {
         this.#checkReplacement(node);
@@ -200,14 +204,10 @@ class DirectoryCheck {
         findings.add(
           "repair",
           { path },
-          `a new node that goes on with the data of node ${succeededId(name)}: takes its place`,
+          `a new node that continues with the data of node ${succeededId(name)}: will replace that node`,
         );
       } else if (putAside.test(name)) {
-        findings.add(
-          "note",
-          { path },
-          "the files of a node that was put aside: nothing reads them; check them by themselves",
-        );
+        findings.add("note", { path }, "archived files of a former node: not used; check them separately");
       } else {
         this.#noteOther(path);
       }
@@ -224,14 +224,14 @@ class DirectoryCheck {
       this.#findings.add(
         "repair",
         { path: replacementNotePath(this.#path) },
-        "has served its purpose: is removed",
+        "no longer needed: will be removed",
       );
   }
 
   #noteOther(path: string): void {
     const text = path.endsWith(".new")
-      ? "a file that was not completed when the process ended: nothing reads it"
-      : "is no file of vlot's";
+      ? "a file left incomplete when the process exited: not used"
+      : "not a vlot file";
     this.#findings.add("note", { path }, text);
   }
 }

@@ -78,7 +78,7 @@ class LogCheck {
       findings.add(
         "repair",
         { path },
-        `holds what a truncation after entry ${truncationIndex} drops: is removed`,
+        `holds only entries dropped by the truncation after entry ${truncationIndex}: will be removed`,
       );
     }
     this.#noteOthers();
@@ -92,7 +92,7 @@ class LogCheck {
       findings.add(
         "damage",
         { path: directory },
-        "no file tells whose log this is: none of it can be judged",
+        "no file identifies the node that owns this log, so the log cannot be checked",
       );
     return {
       segmentCount: kept.length,
@@ -111,7 +111,7 @@ class LogCheck {
     const { disk, directory } = this.#options;
     const path = truncationPath(directory);
     if (!this.#names.includes(truncationName)) {
-      this.#findings.add("repair", { path }, "is missing, and made anew");
+      this.#findings.add("repair", { path }, "missing: will be recreated");
       return null;
     }
     const bytes = this.#findings.catching(() => disk.read(path));
@@ -121,10 +121,10 @@ class LogCheck {
       this.#findings.add(
         "repair",
         { path, offset: 0 },
-        `a truncation after entry ${index} is under way: is finished`,
+        `a truncation after entry ${index} was interrupted: will be completed`,
       );
     } else if (bytes.some((byte) => byte !== 0)) {
-      const text = "holds no whole note: it was being written or cleared when the power went, and is cleared";
+      const text = "incomplete truncation record, as after a power loss: will be cleared";
       this.#findings.add("repair", { path, offset: 0 }, text);
     }
     return index;
@@ -135,8 +135,8 @@ class LogCheck {
       const path = `${this.#options.directory}/${name}`;
       if (name === truncationName || firstIndexOfName(name) !== null) continue;
       if (name === spareName)
-        this.#findings.add("note", { path }, "the next segment in the making: is made anew");
-      else this.#findings.add("note", { path }, "is no file of vlot's");
+        this.#findings.add("note", { path }, "an incomplete preallocated segment: will be recreated");
+      else this.#findings.add("note", { path }, "not a vlot file");
     }
   }
 
@@ -209,7 +209,7 @@ class LogCheck {
       case "unusable":
         return this.#findings.addError(verdict.error);
       case "cut": {
-        const text = `${verdict.reason}: ${writtenOffset - offset} bytes are cut`;
+        const text = `${verdict.reason}: ${writtenOffset - offset} bytes will be truncated`;
         return this.#findings.add("repair", { path, offset }, text);
       }
       case "truncate":
@@ -217,7 +217,7 @@ class LogCheck {
           this.#findings.add(
             "repair",
             { path, offset },
-            `${writtenOffset - offset} bytes are dropped by the truncation`,
+            `${writtenOffset - offset} bytes will be dropped by the truncation`,
           );
         return;
       default:

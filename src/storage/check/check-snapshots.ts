@@ -50,10 +50,10 @@ export function checkSnapshots(options: SnapshotCheckOptions, findings: Findings
     const path = `${directory}/${name}`;
     if (name === inForce) continue;
     if (name.endsWith(unfinishedEnd))
-      findings.add("repair", { path }, "a snapshot that was not completed: is removed");
+      findings.add("repair", { path }, "an incomplete snapshot: will be removed");
     else if (snapshotIndexOfName(name) !== null)
-      findings.add("repair", { path }, "a snapshot that a newer one has replaced: is removed");
-    else findings.add("note", { path }, "is no file of vlot's");
+      findings.add("repair", { path }, "a snapshot superseded by a newer one: will be removed");
+    else findings.add("note", { path }, "not a vlot file");
   }
   if (inForce === undefined) return null;
   const checked = findings.catching(() => readThrough(options, `${directory}/${inForce}`));
@@ -61,7 +61,11 @@ export function checkSnapshots(options: SnapshotCheckOptions, findings: Findings
   const problem = isInstalling ? installationProblem(checked, securedIndex) : null;
   if (problem !== null) findings.addError(problem);
   else if (isInstalling)
-    findings.add("repair", checked, "a snapshot from the leader takes the place of the log: is finished");
+    findings.add(
+      "repair",
+      checked,
+      "installation of the leader's snapshot was interrupted: will be completed",
+    );
   return { ...checked, isInstalling };
 }
 

@@ -118,7 +118,7 @@ export class LogJudge {
     }
     if (next.before !== null && !isSamePoint(segment.pointAt(segment.lastIndex), next.before)) {
       const place = { path: next.path, offset: 0, index: next.firstIndex };
-      const finding = "does not follow the last record of the file before";
+      const finding = "does not follow the last record of the previous segment";
       return { kind: "unusable", error: new LogDamagedError(place, finding) };
     }
     return hasTail ? { kind: "cut", reason: "unused space was not zero" } : { kind: "sound" };
@@ -135,8 +135,7 @@ export class LogJudge {
     if (brokenIndex <= this.#knownIndex) return unusable(segment, problem ?? "missing");
     if (segment.writtenOffset === segment.endOffset) return { kind: "sound" };
     if (provesDurable(segment, brokenIndex)) return unusable(segment, problem ?? "missing");
-    if (problem !== null && wasComplete(segment))
-      return unusable(segment, problem, "had been written to its end");
+    if (problem !== null && wasComplete(segment)) return unusable(segment, problem, "was completely written");
     return {
       kind: "cut",
       reason: `entry ${brokenIndex} was never completed (${problem ?? "missing"})`,
@@ -186,12 +185,12 @@ function isSamePoint(a: ChainPoint, b: ChainPoint): boolean {
   return a.crc === b.crc && a.term === b.term && a.stampMs === b.stampMs;
 }
 
-function unusable(segment: Segment, problem: RecordProblem, was = "had been synced"): Verdict {
+function unusable(segment: Segment, problem: RecordProblem, was = "was synced"): Verdict {
   const { path, view, endOffset: offset } = segment;
   if (problem === "newer format")
     return { kind: "unusable", error: newerFormat(path, offset, view.getUint8(offset + 16)) };
   const place = { path, offset, index: segment.lastIndex + 1 };
-  const finding = `${was} but does not read back (${problem})`;
+  const finding = `${was} but is no longer valid (${problem})`;
   return { kind: "unusable", error: new LogDamagedError(place, finding) };
 }
 
@@ -211,6 +210,6 @@ function outdatedTruncation(directory: string, noted: LogIndex, secured: LogInde
     "TRUNCATION_OUTDATED",
     path,
     `${path}, at offset 0, asks to drop the entries after ${noted}, but those up to ${secured} are known to be committed: ` +
-      `an older copy was put back. Nothing has been changed. ${rejoinAdvice}`,
+      `an older copy of the file was restored. Nothing has been changed. ${rejoinAdvice}`,
   );
 }

@@ -118,7 +118,7 @@ function misnamed(path: string, firstIndex: LogIndex): StorageError {
   return new StorageError(
     "LOG_GAP",
     path,
-    `${path} holds entries from ${firstIndex} on, as its header at offset 0 says, and not those that its name promises. ` +
-      `If a file was renamed, name it as it was. ${rejoinAdvice}`,
+    `${path} starts at entry ${firstIndex} according to its header at offset 0, which does not match its file name. ` +
+      `If a file was renamed, restore its original name. ${rejoinAdvice}`,
   );
 }

@@ -251,7 +251,7 @@ export class SegmentRow {
     }
     if (problem === null) return;
     const place = { path: segment.path, offset, index };
-    throw new LogDamagedError(place, `no longer reads back as it was stored (${problem})`);
+    throw new LogDamagedError(place, `differs from what was written (${problem})`);
   }
 
   /** The segment that holds `index`. */

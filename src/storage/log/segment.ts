@@ -100,7 +100,7 @@ export function readSegmentHeader(
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const seed = view.getUint32(crcOffset, true);
-  if (!magic.equals(bytes.subarray(0, magic.length))) throw damagedHeader(path, "does not begin as one");
+  if (!magic.equals(bytes.subarray(0, magic.length))) throw damagedHeader(path, "has a wrong magic number");
   if (seed !== Bun.hash.crc32(bytes.subarray(0, crcOffset)))
     throw damagedHeader(path, "has a wrong checksum");
   const version = view.getUint32(8, true);
@@ -108,7 +108,7 @@ export function readSegmentHeader(
   checkOwner(bytes, ownerOffset, owner, path);
   const wantedBytes = getUint53(view, 16);
   if (wantedBytes !== sizeBytes || sizeBytes > segmentSizeBytesMax) {
-    throw wrongSize(path, `has ${sizeBytes} bytes, but was made with ${wantedBytes}, as its header says`);
+    throw wrongSize(path, `has ${sizeBytes} bytes, but its header says ${wantedBytes}`);
   }
   const firstIndex = getUint53(view, 24);
   const before = {
@@ -278,7 +278,7 @@ function wrongSize(path: string, finding: string): StorageError {
   return new StorageError(
     "SEGMENT_SIZE_WRONG",
     path,
-    `${path} ${finding}: somebody has cut it short or added to it, and entries may be lost. If there is a whole copy, ` +
+    `${path} ${finding}: the file was truncated or extended, and entries may be lost. If there is an intact copy, ` +
       `put it back. ${rejoinAdvice}`,
   );
 }

@@ -94,6 +94,6 @@ function damaged(
 ): LogDamagedError {
   return new LogDamagedError(
     { path, offset, index: previous.index + 1 },
-    `does not read back as it was stored (${problem})`,
+    `differs from what was written (${problem})`,
   );
 }

@@ -103,7 +103,7 @@ function readNote(file: DiskFile, into: Uint8Array): void {
     file.read(into, 0);
   } catch (error) {
     if (!(error instanceof DiskError) || error.leavesOpen) throw error;
-    const finding = `the log is damaged: ${file.path}, at offset 0, cannot be read (${error.code})`;
+    const finding = `the log is corrupt: ${file.path}, at offset 0, cannot be read (${error.code})`;
     throw new StorageError("LOG_DAMAGED", file.path, `${finding}. ${rejoinAdvice}`);
   }
 }

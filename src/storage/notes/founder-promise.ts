@@ -34,7 +34,7 @@ function damaged(path: string): StorageError {
   return new StorageError(
     "PROMISE_DAMAGED",
     path,
-    `${path} is damaged: this node no longer knows which node it promised to join. Once a cluster exists, remove the ` +
-      "file and let this node join it.",
+    `${path} is corrupt: this node no longer knows which node got its bootstrap vote. Once a cluster exists, remove the ` +
+      "file and let this node join that cluster.",
   );
 }

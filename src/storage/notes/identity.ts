@@ -45,7 +45,7 @@ export function readIdentity(disk: Disk, directory: string): Identity {
     throw new StorageError(
       "IDENTITY_MISSING",
       path,
-      `${path} is missing, so it is not known who the log in ${directory} belongs to. ${rejoinAdvice}`,
+      `${path} is missing, so the node that owns the log in ${directory} is unknown. ${rejoinAdvice}`,
     );
   }
   const identity = identityOf(fields);
@@ -59,7 +59,7 @@ export function identityPath(directory: string): string {
 }
 
 function damaged(path: string): StorageError {
-  return new StorageError("IDENTITY_DAMAGED", path, `${path} is damaged. ${rejoinAdvice}`);
+  return new StorageError("IDENTITY_DAMAGED", path, `${path} is corrupt. ${rejoinAdvice}`);
 }
 
 function identityOf(value: Record<string, unknown>): Identity | null {

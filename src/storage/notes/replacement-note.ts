@@ -54,7 +54,7 @@ export function replacementPending(directory: string, note: ReplacementNote): St
   return new StorageError(
     "REPLACEMENT_PENDING",
     replacementNotePath(directory),
-    `node ${note.oldId} waits to be replaced by node ${note.newId}, as ${replacementNotePath(directory)} says: ${note.finding} ` +
+    `node ${note.oldId} is waiting to be replaced by node ${note.newId}, according to ${replacementNotePath(directory)}: ${note.finding} ` +
       rejoinAdvice,
   );
 }
@@ -63,7 +63,7 @@ function damaged(path: string): StorageError {
   return new StorageError(
     "REPLACEMENT_DAMAGED",
     path,
-    `${path} is damaged: it said by which new node this one, found damaged before, is to be replaced. ${rejoinAdvice}`,
+    `${path} is corrupt: it recorded the id of the new node that is to replace this corrupt node. ${rejoinAdvice}`,
   );
 }
 

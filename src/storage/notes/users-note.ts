@@ -64,7 +64,7 @@ function damaged(path: string): StorageError {
   return new StorageError(
     "USERS_DAMAGED",
     path,
-    `${path} is damaged: it said which users were in force on this node. The cluster knows them too: remove the file, and see to ` +
-      "it that no stranger reaches this node before it has caught up.",
+    `${path} is corrupt: it recorded this node's ACL users. The cluster also has them: remove the file, and keep ` +
+      "untrusted clients away from this node until it has caught up.",
   );
 }

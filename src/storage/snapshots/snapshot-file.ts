@@ -204,7 +204,7 @@ export class SnapshotReader {
       this.#chainCrc = view.getUint32(crcOffset, true);
       const isWhole = count === headerBytes && magic.equals(header.subarray(0, magic.length));
       if (!isWhole || Bun.hash.crc32(header.subarray(0, crcOffset)) !== this.#chainCrc)
-        throw this.#damaged(0, "its header is bad");
+        throw this.#damaged(0, "its header is invalid");
       const version = view.getUint32(8, true);
       if (version !== formatVersion) throw newerFormat(path, 0, version);
       this.#checksum = Bun.hash.crc32(header);
@@ -240,23 +240,23 @@ export class SnapshotReader {
     if (this.#ended) return null;
     const offset = this.#offset;
     const header = this.#chunkHeader;
-    if (this.#read(header, offset) < chunkHeaderBytes) throw this.#damaged(offset, "it is cut short");
+    if (this.#read(header, offset) < chunkHeaderBytes) throw this.#damaged(offset, "the file is truncated");
     const view = new DataView(header.buffer);
     const length = view.getUint32(0, true);
     const end = offset + chunkHeaderBytes + length;
     if (length > snapshotChunkBytesMax || end > this.#file.sizeBytes)
-      throw this.#damaged(offset, "a chunk in it reaches beyond its end");
+      throw this.#damaged(offset, "a chunk extends past the end of the file");
     if (length > this.#buffer.length && length <= readBytes)
       this.#buffer = new Uint8Array(Math.min(readBytes, 2 * length));
     const body = length <= readBytes ? this.#buffer.subarray(0, length) : new Uint8Array(length);
     const count = this.#read(body, offset + chunkHeaderBytes);
     this.#chainCrc = Bun.hash.crc32(body, Bun.hash.crc32(header.subarray(0, 4), this.#chainCrc));
     if (count < length || view.getUint32(4, true) !== this.#chainCrc)
-      throw this.#damaged(offset, "a chunk in it no longer reads back as it was written");
+      throw this.#damaged(offset, "a chunk has a wrong checksum");
     this.#checksum = Bun.hash.crc32(body, Bun.hash.crc32(header, this.#checksum));
     this.#offset = end;
     if (length > 0) return body;
-    if (end !== this.#file.sizeBytes) throw this.#damaged(end, "there is something behind its end");
+    if (end !== this.#file.sizeBytes) throw this.#damaged(end, "there is data after the last chunk");
     this.#ended = true;
     return null;
   }
@@ -294,14 +294,14 @@ export class SnapshotReader {
       return this.#file.read(into, offset);
     } catch (error) {
       if (!(error instanceof DiskError) || error.leavesOpen) throw error;
-      throw this.#damaged(offset, `it cannot be read there (${error.code})`);
+      throw this.#damaged(offset, `read failed (${error.code})`);
     }
   }
 
   #readMembership(index: number): MembershipRecord {
     const body = this.next();
     const membership = body === null ? null : decodeMembership(body);
-    if (membership === null) throw this.#damaged(headerBytes, "it holds no configuration");
+    if (membership === null) throw this.#damaged(headerBytes, "it holds no cluster membership");
     return { index, membership };
   }
 
@@ -315,6 +315,6 @@ export function snapshotDamaged(path: string, offset: number, finding: string): 
   return new StorageError(
     "SNAPSHOT_DAMAGED",
     path,
-    `the snapshot ${path} is damaged at offset ${offset}: ${finding}. ${rejoinAdvice}`,
+    `the snapshot ${path} is corrupt at offset ${offset}: ${finding}. ${rejoinAdvice}`,
   );
 }

@@ -225,7 +225,7 @@ export function clusterProblem(
   return new StorageError(
     "FOREIGN_FILE",
     path,
-    `${path} belongs to cluster "${clusterId}", but this node to cluster "${own}": put the right file back; nothing has been ` +
+    `${path} belongs to cluster "${clusterId}", but this node belongs to cluster "${own}": put the right file back; nothing has been ` +
       "changed.",
   );
 }
@@ -236,9 +236,10 @@ export function junctionProblem(
   found: Pick<ChainPoint, "term" | "crc"> | null,
 ): StorageError | null {
   const { index, term, crc } = point;
-  if (found === null) return snapshotDamaged(path, 0, `the log ends before entry ${index}, where it ends`);
+  if (found === null)
+    return snapshotDamaged(path, 0, `the log ends before entry ${index}, the snapshot's last entry`);
   if (found.term === term && found.crc === crc) return null;
-  return snapshotDamaged(path, 0, `the log holds another entry ${index}`);
+  return snapshotDamaged(path, 0, `its last entry, ${index}, differs from that entry in the log`);
 }
 
 /**
@@ -250,7 +251,7 @@ export function installationProblem(
   securedIndex: LogIndex,
 ): StorageError | null {
   if (point.index >= securedIndex) return null;
-  const finding = `it ends at entry ${point.index}, and the log, whose place it is to take, had all up to ${securedIndex}`;
+  const finding = `it ends at entry ${point.index}, but the log that it would replace had all entries up to ${securedIndex}`;
   return snapshotDamaged(path, 0, finding);
 }
 

@@ -52,7 +52,7 @@ async function download(from: FakeNode): Promise<{ text: string; begun: number; 
 }
 
 const data = Array.from({ length: 200_000 }, (_, at) => `${at},`).join("");
-const notLent = "-ERR no snapshot of this id\r\n";
+const notLent = "-ERR no exported snapshot has this id\r\n";
 
 test("follows to the leader, and goes on from the byte at which the connection broke", async () => {
   let cuts = 0;

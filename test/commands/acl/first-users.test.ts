@@ -56,7 +56,7 @@ test("rules about what vlot has not are left out, and told of", () => {
     "ann on nopass sanitize-payload ~* resetchannels -@all +@read (~a resetchannels -@all +get) (~b resetchannels -@all +set)",
   ]);
   expect(users.notes).toEqual([
-    "The rules +json.get -@search +ft.search +ft.info of user 'ann' say nothing: vlot has no such commands",
+    "The rules +json.get -@search +ft.search +ft.info of user 'ann' have no effect: vlot has no such commands",
   ]);
 });
 
@@ -99,7 +99,7 @@ test("a renamed command is closed to all who could use it, and default keeps the
   expect(users.definitions.at(-1)?.[1]).toContain("requirepass");
   expect(users.guardsDefault).toBe(false);
   expect(users.notes).toEqual([
-    "rename-command: no user may use flushall, config. Who is defined later needs these rules of ACL SETUSER too: -flushall -config. vlot gives commands no other names: config",
+    "rename-command: no user may use flushall, config. Users created later also need these ACL SETUSER rules: -flushall -config. vlot does not support the new names: config",
   ]);
 });
 

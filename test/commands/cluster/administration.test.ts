@@ -32,7 +32,7 @@ describe("CLUSTER FAILOVER", () => {
 
   test("is refused where it makes no sense", async () => {
     expect(await ask("CLUSTER", "FAILOVER", "TAKEOVER")).toBe(
-      "-ERR CLUSTER FAILOVER TAKEOVER is not for vlot: no node leads without a majority",
+      "-ERR CLUSTER FAILOVER TAKEOVER is not supported by vlot: a leader must be elected by a majority",
     );
     expect(await ask("CLUSTER", "FAILOVER", "x")).toBe("-ERR syntax error");
     expect(await ask("CLUSTER", "FAILOVER", "FORCE", "x")).toBe(
@@ -44,7 +44,7 @@ describe("CLUSTER FAILOVER", () => {
     );
     cluster.members = [viewOf(8, 6380, { leader: true }), viewOf(7, 6379, { myself: true, voting: false })];
     expect(await ask("CLUSTER", "FAILOVER")).toBe(
-      "-ERR failed to start an election: this node does not vote",
+      "-ERR failed to start an election: this node is a learner (non-voting)",
     );
     cluster.leading = true;
     expect(await ask("CLUSTER", "FAILOVER")).toBe("-ERR You should send CLUSTER FAILOVER to a replica");
@@ -57,13 +57,13 @@ test("CLUSTER SAVECONFIG confirms what is so", async () => {
 });
 
 test.each([
-  ["DELSLOTS 1", "every slot has an owner"],
-  ["DELSLOTSRANGE 1 2", "every slot has an owner"],
-  ["FLUSHSLOTS", "every slot has an owner"],
-  ["BUMPEPOCH", "the epoch is Raft's term"],
+  ["DELSLOTS 1", "a slot cannot be unassigned"],
+  ["DELSLOTSRANGE 1 2", "a slot cannot be unassigned"],
+  ["FLUSHSLOTS", "a slot cannot be unassigned"],
+  ["BUMPEPOCH", "the epoch is the Raft term"],
 ])("CLUSTER %s is refused with the reason", async (line, reason) => {
   const args = line.split(" ");
   const reply = String(await ask("CLUSTER", ...args));
-  expect(reply).toStartWith(`-ERR CLUSTER ${args[0]} is not for vlot: `);
+  expect(reply).toStartWith(`-ERR CLUSTER ${args[0]} is not supported by vlot: `);
   expect(reply).toContain(reason);
 });

@@ -120,6 +120,6 @@ test("CLUSTER MEET says whom it has not found", async () => {
   );
   cluster.outcome = { error: "ERR what?" };
   expect(await ask("CLUSTER", "MEET", "127.0.0.1", "7000")).toBe(
-    "-ERR no node of another cluster answers at 127.0.0.1:7000, but: ERR what?",
+    "-ERR no node of another cluster answers at 127.0.0.1:7000; the reply was: ERR what?",
   );
 });

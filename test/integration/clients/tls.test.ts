@@ -81,9 +81,9 @@ scenario(
     expect(await isServed(tlsPort, { ...rogue.client(), ca })).toBeFalse();
     expect(await isServed(tlsPort, authority.client("old", { days: -1 }))).toBeFalse();
     const reasons = [
-      "it showed no certificate",
-      "not of an authority that counts here",
-      "its certificate has expired",
+      "the remote end presented no certificate",
+      "not signed by a trusted CA",
+      "the remote certificate has expired",
     ];
     for (const reason of reasons)
       await until(reason, () =>
@@ -170,7 +170,7 @@ scenario("protocols and ciphers are those that were asked for", 20, async (place
   expect(await node.ask("CONFIG", "SET", "tls-ciphers", cipher)).toBe("OK");
   expect(await protocolWith({})).toBe(`TLSv1.2 ${cipher}`);
   expect(await node.ask("CONFIG", "SET", "tls-ciphers", "nonsense")).toMatch(
-    /^-ERR .*tls-ciphers names none/,
+    /^-ERR .*tls-ciphers contains no known cipher/,
   );
   expect(await node.ask("CONFIG", "SET", "tls-protocols", "TLSv1.3")).toBe("OK");
   expect(await protocolWith({})).toStartWith("TLSv1.3 ");

@@ -42,7 +42,7 @@ scenario(
     expect(await set("tls-cert-file", second.cert, "tls-key-file", second.key)).toBe("OK");
     expect(await shown()).toBe("second");
     const refusal =
-      /^-ERR CONFIG SET failed .*'tls-cert-file'\) - the certificate in .*third\.crt is not for the key in .*second\.key/;
+      /^-ERR CONFIG SET failed .*'tls-cert-file'\) - the certificate in .*third\.crt does not match the key in .*second\.key/;
     expect(await set("tls-cert-file", third.cert)).toMatch(refusal);
     expect(await set("tls-cert-file", join(place.folder, "gone"))).toContain("cannot read");
     expect(await node.ask("CONFIG", "GET", "tls-cert-file")).toEqual(["tls-cert-file", second.cert]);
@@ -59,7 +59,7 @@ scenario("files that are replaced are noticed, once they go together", 20, async
   await until("a word about it", async () => {
     await shown();
     return node.log.includes(
-      "The certificate in use stays, as the new one cannot be used: the certificate in",
+      "Keeping the current certificate, because the new one cannot be used: the certificate in",
     );
   });
   expect(await shown()).toBe("first");

@@ -82,7 +82,7 @@ scenario(
     const damaged = await runVlot(place, ["check", node.directory]);
     expect(damaged.status).toBe(4);
     const found =
-      /entry (\d+) at offset (\d+) of (\S+) had been synced but does not read back \(wrong checksum\)/.exec(
+      /entry (\d+) at offset (\d+) of (\S+) was synced but is no longer valid \(wrong checksum\)/.exec(
         damaged.output,
       );
     expect(found?.[3]).toBe(segment);
@@ -121,10 +121,10 @@ scenario("check reads snapshots to their end, and says what a start says", 30, a
   flipByte(path, offset);
   const damaged = await runVlot(place, ["check", node.directory]);
   expect(damaged.status).toBe(4);
-  expect(damaged.output).toContain(`the snapshot ${path} is damaged at offset `);
+  expect(damaged.output).toContain(`the snapshot ${path} is corrupt at offset `);
   node.launch();
   expect(await node.exited).toBe(4);
-  expect(node.log).toContain(`the snapshot ${path} is damaged at offset `);
+  expect(node.log).toContain(`the snapshot ${path} is corrupt at offset `);
   flipByte(path, offset);
 
   // Right checksums around contents that no node loads: the first chunk is missing.

@@ -57,7 +57,7 @@ scenario("one line runs several shards, and more when it says so", 90, async (pl
   const [, stranger] = strangers as [VlotProcess, VlotProcess];
   await until("the port", async () => stranger.start().then(() => true));
   await host.start(["--processes", "2"]);
-  await until("another try", () => host.log.includes("it is started again in 2 s"));
+  await until("another try", () => host.log.includes("restarting it in 2 s"));
   expect(String(await stranger.ask("CLUSTER", "INFO"))).toContain("cluster_known_nodes:1\r\n");
   await stranger.stop();
   await until("two halves", async () => (await slotCounts(two)) === "8192,8192");
@@ -71,7 +71,7 @@ scenario("one line runs several shards, and more when it says so", 90, async (pl
   // Each node is started again by itself.
   const pid = /process_id:(\d+)/.exec(String(await ask(first + 1, "INFO", "server")))?.[1];
   process.kill(Number(pid), "SIGKILL");
-  await until("its word", () => host.log.includes(`The node on port ${first + 1} has ended with SIGKILL`));
+  await until("its word", () => host.log.includes(`The node on port ${first + 1} exited with SIGKILL`));
   await until("its data", async () => Number(await ask(first + 1, "DBSIZE")) > 0);
   expect(host.log).toMatch(new RegExp(`^\\[${first + 1}\\] ${pid}:\\w .* Ready to accept connections`, "m"));
 
@@ -101,7 +101,7 @@ scenario("leaders are spread over the machines", 60, async (place) => {
   // The lowest address founds both shards.
   await until(
     "a leader that is moved",
-    () => machines.some(({ log }) => log.includes("is asked to lead")),
+    () => machines.some(({ log }) => log.includes("to lead its shard")),
     40_000,
   );
   const client = await place.connect(port);

@@ -106,9 +106,9 @@ scenario(
     expect(await node.ask("ACL", "DELUSER", "ann")).toBe(1);
     await node.kill();
     await node.start();
-    await until("it has compared the users", async () => node.log.includes("users of its own"));
+    await until("it has compared the users", async () => node.log.includes("ACL users override"));
     expect(await node.ask("ACL", "USERS")).toEqual(["default"]);
-    expect(node.log.match(/users of its own/g)).toHaveLength(1);
+    expect(node.log.match(/ACL users override/g)).toHaveLength(1);
 
     const second = new VlotProcess(place, {
       name: "n2",
@@ -120,7 +120,7 @@ scenario(
     await second.start();
     await until("it has joined", async () => (await node.field("num_voting_nodes")) === "2");
     expect(await second.ask("ACL", "USERS")).toEqual(["default"]);
-    expect(second.log).not.toContain("users of its own");
+    expect(second.log).not.toContain("ACL users override");
   },
 );
 

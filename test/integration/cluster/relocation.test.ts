@@ -58,7 +58,9 @@ scenario("nodes that come back at other ports, also the leader, are the same nod
   for (const node of nodes) {
     expect(await node.ask("GET", "k")).toBe(node === next ? "v" : `-MOVED 7629 127.0.0.1:${next.port}`);
   }
-  expect(movedThird.log).toContain(`The cluster lists this node at 127.0.0.1:${movedThird.port} now`);
+  expect(movedThird.log).toContain(
+    `The cluster has updated this node's address to 127.0.0.1:${movedThird.port}`,
+  );
 });
 
 scenario("a node that has lost its directory joins with one command, as a new one", 60, async (place) => {

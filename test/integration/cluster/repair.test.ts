@@ -56,14 +56,14 @@ scenario(
     damaged.launch(["--repair", "no"]);
     expect(await damaged.exited).toBe(4);
     expect(damaged.log).toMatch(
-      /the log is damaged: entry \d+ at offset \d+ of \S+\.segment .*RAFT\.NODE REMOVE/,
+      /the log is corrupt: entry \d+ at offset \d+ of \S+\.segment .*RAFT\.NODE REMOVE/,
     );
 
     await damaged.start();
     await cluster.settled();
     const newId = await damaged.field("node_id");
     expect(newId).not.toBe(oldId);
-    expect(damaged.log).toContain(`asks the cluster to replace it by node ${newId}`);
+    expect(damaged.log).toContain(`is asking the cluster to replace it with node ${newId}`);
     expect(readdirSync(damaged.directory).sort()).toEqual([
       "LOCK",
       "apply-marker",
@@ -135,7 +135,9 @@ scenario(
     await damaged.start();
     expect(await damaged.field("state")).toBe("replacing");
     expect(await damaged.ask("GET", "k:1")).toMatch(/^-CLUSTERDOWN /);
-    await until("it says why it waits", () => /Not replaced yet, .*ECONNREFUSED/.test(damaged.log));
+    await until("it says why it waits", () =>
+      /This node is not replaced yet .*ECONNREFUSED/.test(damaged.log),
+    );
     expect(await damaged.stop()).toBe(0);
 
     await Promise.all([leader.start(), other.start(), damaged.start()]);

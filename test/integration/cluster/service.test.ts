@@ -21,10 +21,10 @@ scenario("systemd hears when a node serves, and when it ends", 30, async (place)
   });
   const [first, second, third] = cluster.nodes;
   await until("the word", () => notified.has("READY=1"));
-  expect(notified.lines[1]).toBe("STATUS=Ready to accept connections; belongs to no cluster yet");
+  expect(notified.lines[1]).toBe("STATUS=Ready to accept connections; not in a cluster yet");
   const leaderId = await first.field("node_id");
   await until("the leader", () =>
-    notified.has(`STATUS=Ready to accept connections; follows node ${leaderId}`),
+    notified.has(`STATUS=Ready to accept connections; follower of node ${leaderId}`),
   );
   expect(await third.ask("INFO", "server")).toContain("process_supervised:systemd\r\n");
   expect(await third.stop()).toBe(0);

@@ -110,7 +110,7 @@ scenario(
     await cluster.settled();
     await untilAll(cluster.nodes, "maxmemory", "3000000002");
     expect(new Set(await cluster.digests()).size).toBe(1);
-    const said = /The cluster was told another maxmemory than this node \(VLOT_MAXMEMORY\)/g;
+    const said = /Local value of maxmemory \(VLOT_MAXMEMORY\) is overridden/g;
     // Once by each of its processes.
     expect(cluster.nodes.map(({ log }) => log.match(said)?.length ?? 0)).toEqual([0, 2, 0, 0]);
 

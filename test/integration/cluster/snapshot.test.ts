@@ -81,12 +81,12 @@ async function snapshotIn(node: VlotProcess): Promise<void> {
   const { length } = node.log;
   const untilMs = performance.now() + 1500;
   while (performance.now() < untilMs) {
-    if (/Compacting the log|sends the snapshot/.test(node.log.slice(length))) return;
+    if (/Compacting the log|is sending the snapshot/.test(node.log.slice(length))) return;
     await Bun.sleep(1);
   }
 }
 
-const tookOver = "Went on from the leader's snapshot";
+const tookOver = "Installed the leader's snapshot";
 
 scenario(
   "a node that was away for longer than the logs reach back comes back by a snapshot, under load",

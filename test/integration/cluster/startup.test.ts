@@ -62,7 +62,7 @@ async function identities(nodes: readonly VlotProcess[]): Promise<string[]> {
 function clusterIdsInLogs(nodes: readonly VlotProcess[]): Set<string> {
   const logs = nodes.map((node) => node.log).join("\n");
   return new Set(
-    [...logs.matchAll(/(?:Founded|Joined) cluster ([0-9a-f]{32})/g)].map((match) => match[1] ?? ""),
+    [...logs.matchAll(/(?:Bootstrapped|Joined) cluster ([0-9a-f]{32})/g)].map((match) => match[1] ?? ""),
   );
 }
 
@@ -257,7 +257,7 @@ scenario(
     bytes.set(bytes.subarray(end - 104, end - 64), end);
     writeFileSync(path, bytes);
     await node.start();
-    expect(node.log).toContain(`Cut the unacknowledged end off ${path} at offset ${end}`);
+    expect(node.log).toContain(`Truncated the unacknowledged tail of ${path} at offset ${end}`);
     expect(await node.ask("DBSIZE")).toBe(50);
     expect(await node.ask("SET", "k50", "v")).toBe("OK");
     await node.kill();
@@ -338,7 +338,7 @@ scenario("more connections than the process may have files leave it what it need
   node.kill("SIGTERM");
   expect(await node.exited).toBe(0);
   expect(await new Response(node.stdout).text()).toContain(
-    "of maxclients 10000 no more than 30 can be connected",
+    "maxclients is 10000, but only 30 clients can connect",
   );
 });
 
@@ -394,7 +394,7 @@ scenario("a node does not join a cluster of another name", 30, async (place) => 
     const stranger = node(`of-${name}`, "--cluster-name", name);
     await stranger.start();
     expect(await stranger.ask("RAFT.CLUSTER", "JOIN", founder.address)).toMatch(/^-ERR/);
-    expect(stranger.log).toContain("ERR this cluster has another cluster-name");
+    expect(stranger.log).toContain("ERR this cluster has a different cluster-name");
     expect(await founder.field("num_nodes")).toBe("1");
   }
   const friend = node("friend", "--cluster-name", "lab");

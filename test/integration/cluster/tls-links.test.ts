@@ -41,21 +41,23 @@ scenario("nodes with certificates of one authority get links, and nobody else", 
   await until("all links", () => wiretap.count("encrypted") === linksOfThree);
   expect(wiretap.count("plain")).toBe(0);
   const [clusterId = "", id = ""] = [await leader.field("dbid"), await leader.field("node_id")];
-  const refused = /^-ERR tls-cluster: this node takes links by TLS only/;
+  const refused = /^-ERR tls-cluster: this node accepts peer connections only over TLS/;
   expect(await leader.ask("RAFT.PEER", "6", clusterId, "77", id, "control")).toMatch(refused);
 
   const rogue = new TestAuthority(place, "rogue");
   const ofRogue = [...rogue.flags(), ...encrypted];
   expect(await joinWith(place, "x1", leader, ofRogue)).toContain(
-    "its certificate is not of an authority that counts",
+    "the remote certificate is not signed by a trusted CA",
   );
   // One that trusts everybody is not trusted for it.
   const trusting = [...ofRogue, "--tls-ca-cert-file", authority.ca, "--join-timeout", "500"];
   expect(await joinWith(place, "x2", leader, trusting)).toContain("connection closed");
-  expect(await joinWith(place, "x3", leader, [])).toContain("this node takes links by TLS only");
+  expect(await joinWith(place, "x3", leader, [])).toContain(
+    "this node accepts peer connections only over TLS",
+  );
   expect(await leader.field("num_nodes")).toBe("3");
   expect(leader.log).toMatch(
-    /Encrypted connection from .* ended: its certificate is not of an authority that counts/,
+    /Encrypted connection from .* ended: the remote certificate is not signed by a trusted CA/,
   );
 });
 
@@ -65,7 +67,7 @@ scenario("a certificate for another host makes no link", 30, async (place) => {
   const [first, second] = (await Cluster.start(place, 2, { flags, envOf: careless })).nodes;
   await first?.ask("RAFT.CLUSTER", "INIT");
   await second?.ask("RAFT.CLUSTER", "JOIN", first?.address ?? "");
-  expect(second?.log).toContain("its certificate is not for 127.0.0.1, but for DNS:elsewhere.example");
+  expect(second?.log).toContain("the remote certificate is not for 127.0.0.1, but for DNS:elsewhere.example");
 });
 
 scenario(

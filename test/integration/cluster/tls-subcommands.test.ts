@@ -66,21 +66,21 @@ scenario(
       "1",
       ...client.slice(2),
     ]);
-    expect(unknown.errors).toContain("not of an authority that counts here");
+    expect(unknown.errors).toContain("not signed by a trusted CA");
 
     // Another authority's word does not count, unless that is asked for; nor does a name that the node does not prove.
     const shown = client.slice(2);
     const other = ["status", address, "--tls", "--cacert", "certs/ca.crt", ...shown];
-    expect((await runVlot(place, other)).output).toContain("not of an authority that counts here");
+    expect((await runVlot(place, other)).output).toContain("not signed by a trusted CA");
     expect((await runVlot(place, [...other, "--insecure"])).output).toContain("leader");
     const named = ["status", address, "--tls", ...client, "--sni"];
     expect((await runVlot(place, [...named, "x.example"])).output).toContain(
-      "its certificate is not for x.example",
+      "the remote certificate is not for x.example",
     );
     expect((await runVlot(place, [...named, "localhost"])).output).toContain("leader");
     expect((await runVlot(place, ["status", address])).status).toBe(1);
     const careless = { NODE_TLS_REJECT_UNAUTHORIZED: "0" };
-    expect((await runVlot(place, other, careless)).output).toContain("not of an authority that counts here");
+    expect((await runVlot(place, other, careless)).output).toContain("not signed by a trusted CA");
     const idle = await runVlot(place, ["status", address, ...client]);
     expect([idle.status, idle.errors.trim()]).toEqual([2, "vlot: --cacert requires --tls"]);
     writeFileSync(join(place.folder, "empty"), "");

@@ -26,18 +26,18 @@ scenario(
 
     // A new member has none of the entries that the leader thinks it has.
     const rejection =
-      "AppendEntriesResponse term 1, rejects what follows \\d+: it has another entry there, or none, .*";
+      "AppendEntriesResponse term 1, rejects entries after \\d+: its entry at that index differs or is missing, .*";
     await tells(first, `From node ${followerId}: ${rejection}`);
     await tells(first, `To node ${followerId}: AppendEntries term 1, entries 1 to \\d+ after 0@0, .*`);
-    await tells(second, `To node ${leaderId}: 1 command of clients, request \\d+, \\d+ bytes`);
-    await tells(second, `From node ${leaderId}: 1 answer to clients, request \\d+, \\d+ bytes`);
-    await tells(second, `From node ${leaderId}: read index \\d+@1 for question \\d+`);
+    await tells(second, `To node ${leaderId}: 1 client command, request \\d+, \\d+ bytes`);
+    await tells(second, `From node ${leaderId}: 1 response to clients, request \\d+, \\d+ bytes`);
+    await tells(second, `From node ${leaderId}: read index \\d+@1 for request \\d+`);
 
     await first.kill();
     const leader = await cluster.leader();
     const voter = leader === second ? third : second;
     await tells(leader, "To node \\d+: RequestVote term \\d+, pre-vote, last entry \\d+@1");
     await tells(voter, "To node \\d+: RequestVoteResponse term \\d+, granted");
-    for (const { log } of cluster.nodes) expect(log).not.toMatch(/heartbeat|sign of life|-of-a-client/);
+    for (const { log } of cluster.nodes) expect(log).not.toMatch(/heartbeat|keepalive|-of-a-client/);
   },
 );

@@ -225,7 +225,7 @@ else {
     const problemWith = async (...files: string[]): Promise<string> =>
       (await runVlot(place, ["import", "--follow", ...args, ...shown, ...files])).errors;
     const rogue = new TestAuthority(place, "rogue");
-    expect(await problemWith("--cacert", rogue.ca)).toContain("not of an authority that counts here");
+    expect(await problemWith("--cacert", rogue.ca)).toContain("not signed by a trusted CA");
     expect(await problemWith("--cacert", authority.ca, "--sni", "x.example")).toContain("not for x.example");
 
     const trusting = [...args, "--cacert", authority.ca, ...shown];

@@ -84,8 +84,10 @@ scenario(
     await expectAll(settled, taken);
     for (const node of cluster.nodes) expect(await node.field("disk_full")).toBe("no");
     // Said once for each change, not once a write; in the system's words.
-    expect(timesIn(first, `The log takes no more entries: cannot write`)).toBe(1);
+    expect(timesIn(first, `The log cannot accept new entries until disk space is freed: cannot write`)).toBe(
+      1,
+    );
     expect(first.log).toContain(`/log/spare: ${code}`);
-    expect(timesIn(first, "The log takes entries again")).toBe(1);
+    expect(timesIn(first, "The log accepts new entries again")).toBe(1);
   },
 );

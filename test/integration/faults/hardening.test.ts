@@ -25,7 +25,7 @@ async function foundedAt(place: Place, restrictions: Restrictions, flags: readon
     log += Buffer.from(chunk).toString();
     if (log.includes("Ready to accept connections")) break;
   }
-  const [, host = log, port] = /Founded cluster \w+ as node \d+ at (\S+):(\d+)\n/.exec(log) ?? [];
+  const [, host = log, port] = /Bootstrapped cluster \w+ as node \d+ at (\S+):(\d+)\n/.exec(log) ?? [];
   return { host, port: Number(port) };
 }
 
@@ -64,5 +64,5 @@ for (const [missing, families, loopback, shown] of [
 scenario("a node without executable memory names the directive", 20, async (place) => {
   const { exited, stderr } = launch(place, { noExecutableMemory: true }, []);
   expect(await exited).toBe(1);
-  expect(await new Response(stderr).text()).toContain("take MemoryDenyWriteExecute out");
+  expect(await new Response(stderr).text()).toContain("remove MemoryDenyWriteExecute");
 });

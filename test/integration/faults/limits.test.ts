@@ -39,7 +39,7 @@ scenario(
         async () => answers.length > 0 || (await leader.field("current_index")) !== index,
       );
     }
-    const throttled = "-THROTTLED too many writes wait for a majority of the nodes";
+    const throttled = "-THROTTLED too many writes are waiting for a majority of the nodes";
     expect(answers).toEqual([throttled]);
     expect(open.length).toBe(takenCount + 1);
     expect(await leader.ask("SET", "refused", value)).toBe(throttled);

@@ -46,6 +46,6 @@ describe("an executable that nodes run", () => {
       expect([backup.status, backup.errors]).toEqual([0, ""]);
       expect(String(await node.ask("INFO", "server"))).toContain(`executable:${running}\r\n`);
       expect([node.ending, existsSync(`${place.folder}/other-ran`)]).toEqual([null, false]);
-      expect(node.log).not.toContain("The heartbeat thread has ended");
+      expect(node.log).not.toContain("The heartbeat thread has exited");
     });
 });

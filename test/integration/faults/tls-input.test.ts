@@ -55,12 +55,12 @@ scenario(
     }
     await until(
       "lines about them",
-      () => node.log.match(/from 127\.0\.0\.1:\d+ ended: it does not speak TLS/g)?.length === 3,
+      () => node.log.match(/from 127\.0\.0\.1:\d+ ended: the remote end does not use TLS/g)?.length === 3,
     );
     const lost = await place.connect(node.port, { tls: authority.client() });
     expect(lost.ask("PING")).rejects.toThrow("was lost");
     await until("a line about it", () =>
-      /127\.0\.0\.1:\d+ ended: it came by TLS to the port without/.test(node.log),
+      /127\.0\.0\.1:\d+ ended: the client used TLS on a plaintext port/.test(node.log),
     );
     expect(await bystander.ask("PING")).toBe("PONG");
     expect(await node.ask("PING")).toBe("PONG");
@@ -76,8 +76,8 @@ scenario("who says nothing in a handshake counts as a client until its time is o
   await until("no room for clients", isFull);
   await Promise.all(silent.map(({ ended }) => ended));
   expect(await node.ask("PING")).toBe("PONG");
-  expect(node.log).toContain("ended: its handshake took too long");
-  const lines = node.log.match(/its handshake took too long/g) ?? [];
+  expect(node.log).toContain("ended: the TLS handshake timed out");
+  const lines = node.log.match(/the TLS handshake timed out/g) ?? [];
   expect(lines.length).toBeLessThan(15);
 });
 
@@ -93,7 +93,7 @@ scenario("rubbish in an encrypted connection ends that one", 20, async (place) =
   );
   await ended;
   await until("a line about it", () =>
-    /from 127\.0\.0\.1:\d+ ended: what it sent cannot be decrypted/.test(node.log),
+    /from 127\.0\.0\.1:\d+ ended: the received data cannot be decrypted/.test(node.log),
   );
   expect(await bystander.ask("PING")).toBe("PONG");
 });
@@ -147,10 +147,10 @@ if (Bun.which("openssl") !== null) {
       await place.adopt(Bun.spawn(["openssl", "s_client", ...flags], output)).exited;
     }
     await until("a line about the older version", () =>
-      node.log.includes("it does not know the authority of this node's certificate"),
+      node.log.includes("the remote end does not trust the CA of this node's certificate"),
     );
     await until("a line about the newer one", () =>
-      node.log.includes("it broke off the handshake: perhaps it does not take this node's certificate"),
+      node.log.includes("the remote end aborted the handshake: it may have rejected this node's certificate"),
     );
   });
 }

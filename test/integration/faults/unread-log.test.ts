@@ -39,7 +39,7 @@ async function servesUnread(node: VlotProcess, pipe: number): Promise<void> {
   expect(linesFrom(pipe)).toEqual([]);
   const [first = ""] = await until("word of them", () => linesFrom(pipe));
   expect(first).toMatch(line);
-  expect(first).toEndWith(`missing here: ${lost} (nobody read them)`);
+  expect(first).toEndWith(`Log lines dropped: ${lost} (the log's reader was too slow)`);
   expect(await node.stop()).toBe(0);
   expect(linesFrom(pipe).at(-1)).toEndWith("bye bye...");
 }

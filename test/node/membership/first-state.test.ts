@@ -49,9 +49,9 @@ test("a node that founds a cluster has all its users or is none, whenever the po
     expect([...definitions.entries("user")]).toEqual(users.map(([name, rules]) => [name, rules]));
     expect(usersOverruled(config, definitions)).toBeNull();
     definitions.set("user", "ann", "off sanitize-payload\n-@all");
-    expect(usersOverruled(config, definitions)).toContain("has users of its own");
+    expect(usersOverruled(config, definitions)).toContain("ACL users override");
     definitions.clear("user");
-    expect(usersOverruled(config, definitions)).toStartWith("WARNING: this cluster has no users");
+    expect(usersOverruled(config, definitions)).toStartWith("WARNING: this cluster's only user is");
   }
 });
 
@@ -62,7 +62,7 @@ test("a founder among the files of a Redis says that they are not read", () => {
   const state = firstState(identity, { ...founder, config: new Config(), logger, disk });
   expect(state).toBeNull();
   expect(warnings).toEqual([
-    "WARNING: this cluster begins empty, beside the data of Redis in data (appendonlydir, dump.rdb). To begin with them: vlot import data/appendonlydir --dir NEW_DIRECTORY",
+    "WARNING: this cluster starts empty and ignores the Redis data in data (appendonlydir, dump.rdb). To load that data, run: vlot import data/appendonlydir --dir NEW_DIRECTORY",
   ]);
 });
 

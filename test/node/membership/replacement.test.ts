@@ -113,9 +113,11 @@ describe("Replacement", () => {
     scene.world.run(5000);
     expect(scene.logger.notices).toEqual([
       expect.stringMatching(
-        /the log is damaged: entry 2 at offset \d+ of .*had been synced.*\(wrong checksum\)\.$/,
+        /the log is corrupt: entry 2 at offset \d+ of .*was synced.*\(wrong checksum\)\.$/,
       ),
-      expect.stringMatching(/Node 1 does not vote or acknowledge any more: .* replace it by node \d+ here/),
+      expect.stringMatching(
+        /Node 1 has stopped voting and acknowledging writes, .* replace it with node \d+,/,
+      ),
       expect.stringContaining("n2:6379: CLUSTERDOWN No raft leader; n3:6379: ECONNREFUSED"),
       expect.stringContaining("n2:6379: CLUSTERDOWN No raft leader; n3:6379: ERR one voting change only"),
     ]);

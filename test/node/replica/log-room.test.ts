@@ -8,8 +8,9 @@ import { Log } from "../../../src/storage/log/log.ts";
 import { commandEntry, logOptions, newLog, plainEntry, someMembership } from "../../storage/log-fixture.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
 
-const takesNoMore = "The log takes no more entries: cannot write data/log/spare: ENOSPC";
-const takesAgain = "The log takes entries again";
+const takesNoMore =
+  "The log cannot accept new entries until disk space is freed: cannot write data/log/spare: ENOSPC";
+const takesAgain = "The log accepts new entries again";
 
 /** A log of one segment of 64 kB on a disk that has room for no other. */
 class FullDisk {
@@ -133,9 +134,9 @@ test("LogRoom says that not even an election has room, and when it has again", (
   room.keepReserve(someMembership);
   expect(room.room).toBe("all");
   expect(full.said.map((message) => message.split(":")[0])).toEqual([
-    "The log takes no more entries",
-    "The log has no room left even for an election",
-    "The log takes entries again",
-    "The log has room to lead again",
+    "The log cannot accept new entries until disk space is freed",
+    "No disk space left for the log; this node cannot become leader until space is freed",
+    "The log accepts new entries again",
+    "Disk space recovered; this node can become leader again",
   ]);
 });

@@ -30,5 +30,5 @@ test("readProofOf() gives no lease while a member does not know promises", () =>
 test("readProofOf() gives none by a clock that may stand still, and says so once", () => {
   const [proof, lines] = proofFor("lease", featureLevel, true);
   expect([proof, lines.length]).toEqual(["majority", 1]);
-  expect(lines[0]).toContain("in spite of quorum-reads lease");
+  expect(lines[0]).toContain("despite quorum-reads lease");
 });

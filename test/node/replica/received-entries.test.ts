@@ -60,14 +60,14 @@ describe("readEntries()", () => {
 
   test("refuses a stamp before that of the entry which it follows", () => {
     const log = someLog();
-    expect(received(log, 5, { stampMs: 1004 })).toBe("the stamp of entry 6 goes back");
-    expect(received(log, 2, { stampMs: 1001, term: 2 })).toBe("the stamp of entry 3 goes back");
+    expect(received(log, 5, { stampMs: 1004 })).toBe("the timestamp of entry 6 goes backwards");
+    expect(received(log, 2, { stampMs: 1001, term: 2 })).toBe("the timestamp of entry 3 goes backwards");
   });
 
   test("refuses another entry of an index and term that are in the log", () => {
     const log = someLog();
-    expect(received(log, 3, { stampMs: 1007 })).toBe("entry 4 of term 1 is another one here");
-    expect(received(log, 3, { crc: 99 }, 7)).toBe("entry 4 of term 1 is another one here");
+    expect(received(log, 3, { stampMs: 1007 })).toBe("entry 4 of term 1 differs from the local entry");
+    expect(received(log, 3, { crc: 99 }, 7)).toBe("entry 4 of term 1 differs from the local entry");
   });
 
   test("refuses what does not follow the log's own bytes", () => {
@@ -79,7 +79,7 @@ describe("readEntries()", () => {
     const taken = (body: Uint8Array): string => received(log, 5, { kind: command, body });
     expect(taken(batchOf(0, ["SET", "k", "v"]))).toBe("taken");
     expect(taken(batchOf(15, ["set", "k", "v", "NX"]))).toBe("taken");
-    const none = "entry 6: a command that no leader logs";
+    const none = "entry 6: a command that is not valid in the log";
     for (const args of [
       ["GET", "k"],
       ["NOSUCH"],

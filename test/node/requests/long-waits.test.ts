@@ -30,7 +30,7 @@ test("the slow log tells of writes that waited for a disk, own or another's", ()
   const waits = waitsIn(world);
   expect(waits.length).toBeGreaterThan(2);
   for (const wait of waits)
-    expect(wait).toMatch(/waited 1\d\d ms for n[123]:6379: disk 1?\d\d, network \d, processor \d\)/);
+    expect(wait).toMatch(/waited 1\d\d ms for n[123]:6379: disk 1?\d\d, network \d, CPU \d\)/);
   expect(waits.some((wait) => !wait.includes("for n1:"))).toBe(true);
 });
 
@@ -41,7 +41,7 @@ test("the slow log tells of writes that waited for the network", () => {
   const waits = waitsIn(world);
   expect(waits.length).toBeGreaterThan(2);
   for (const wait of waits)
-    expect(wait).toMatch(/waited (\d+) ms for n[23]:6379: disk 0, network \1, processor 0\)/);
+    expect(wait).toMatch(/waited (\d+) ms for n[23]:6379: disk 0, network \1, CPU 0\)/);
 });
 
 /** A leader, node 1, with an entry on its way since time 0. */

@@ -34,7 +34,7 @@ test("a trace tells of each stage when a write has got there, on the leader and 
   const follower = mediansIn(linesOf(world, "n2"));
   expect([...follower.keys()]).toEqual(["written", "syncing", "synced", "answered", "waited for the disk"]);
   // What the answer took beyond that was the network.
-  expect(medians.get("waited for the first of the others")).toBeGreaterThan(
+  expect(medians.get("waited for the first follower")).toBeGreaterThan(
     follower.get("answered") ?? Number.NaN,
   );
 });

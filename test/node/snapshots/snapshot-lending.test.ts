@@ -59,7 +59,7 @@ describe("RAFT.SNAPSHOT", () => {
     expect([bytes.length, Bun.hash.crc32(bytes)]).toEqual([lent.sizeBytes, lent.checksum]);
     expect(bytes.includes("v".repeat(5000))).toBe(true);
     expect(textOf(world.call("n1", ["RAFT.SNAPSHOT", "CLOSE", lent.id]))).toBe("OK");
-    expect(textOf(read(world, lent, 0, 10))).toStartWith("-ERR no snapshot of this id");
+    expect(textOf(read(world, lent, 0, 10))).toStartWith("-ERR no exported snapshot has this id");
   });
 
   test("lends the same data in Redis' format, and leaves no file behind", () => {
@@ -107,7 +107,7 @@ describe("RAFT.SNAPSHOT", () => {
     expect(textOf(read(world, lent[3] as Lent, 0, 4))).toBe("vlot");
     world.run(20_000);
     expect(textOf(read(world, lent[3] as Lent, 0, 4))).toBe("vlot");
-    expect(textOf(read(world, lent[4] as Lent, 0, 4))).toStartWith("-ERR no snapshot");
+    expect(textOf(read(world, lent[4] as Lent, 0, 4))).toStartWith("-ERR no exported snapshot");
     create(world);
   });
 });

@@ -161,8 +161,8 @@ test("no link to who has no certificate of the authority, or one for another hos
   await until("both are told", () => told.length === 2);
   const lines = told.join("\n");
   expect(lines).toMatch(/^Link to node 2 \(127\.0\.0\.1:\d+, heartbeats\) cannot connect: no TLS: /);
-  expect(lines).toContain("its certificate is not for 127.0.0.1, but for DNS:elsewhere.example");
-  expect(lines).toContain("its certificate is not of an authority that counts here");
+  expect(lines).toContain("the remote certificate is not for 127.0.0.1, but for DNS:elsewhere.example");
+  expect(lines).toContain("the remote certificate is not signed by a trusted CA");
   expect(nodes.map(({ hellos }) => hellos)).toEqual(["", ""]);
   for (const speaker of speakers) speaker?.end();
 });

@@ -47,7 +47,7 @@ describe("the frames of a snapshot", () => {
   test("are refused with bytes beyond the end, too many at once, or where none belong", () => {
     expect(decodeChunk(encodeChunk(chunk), 6)).toBe(`bytes beyond the end at ${snapshotBytesMax}`);
     expect(decodeChunk(encodeChunk({ ...chunk, offset: 0 }), chunkBytesMax + 1)).toContain("too many");
-    expect(decodeProgress(encodeProgress(progress), 1)).toBe("a body where none belongs");
+    expect(decodeProgress(encodeProgress(progress), 1)).toBe("unexpected frame body");
   });
 
   test("are refused when the snapshot is of a later term than its leader", () => {

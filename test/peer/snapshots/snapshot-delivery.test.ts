@@ -387,7 +387,7 @@ describe("a follower that cannot store a snapshot", () => {
     b.transport.snapshotReceiver.failed();
     world.clock.advance(10);
     expect(snapshot.open).toBeFalse();
-    expect(a.logger.notices.at(-1)).toContain("could not take over");
+    expect(a.logger.notices.at(-1)).toContain("could not install");
     world.clock.advance(5000);
     const again = new TestSnapshot(50, 10_000);
     deliver(a, again);
@@ -437,7 +437,7 @@ describe("a new leader", () => {
     expect(first.open).toBeFalse();
     b.transport.snapshotReceiver.installed();
     world.clock.advance(10);
-    expect(c.logger.notices.at(-1)).toContain("has taken over");
+    expect(c.logger.notices.at(-1)).toContain("has installed");
   });
 
   test("with another snapshot starts anew, and the old leader cannot go on with its own", () => {
@@ -466,8 +466,8 @@ describe("a new leader", () => {
     b.transport.snapshotReceiver.installed();
     world.clock.advance(10);
     expect(same.open).toBeFalse();
-    expect(c.logger.notices.at(-1)).toContain("has taken over");
-    expect(a.logger.notices.join()).not.toContain("has taken over");
+    expect(c.logger.notices.at(-1)).toContain("has installed");
+    expect(a.logger.notices.join()).not.toContain("has installed");
   });
 
   test("with another snapshot waits until the node has loaded the last one", () => {

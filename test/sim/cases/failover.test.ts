@@ -238,7 +238,7 @@ describe("the proxy", () => {
     expect([node?.leading, node?.disposition]).toEqual([true, "wait"]);
     const answers = sendAll(world, follower, "SET k 1", "GET k");
     world.runUntil("the answers", () => answers.length === 2);
-    const throttled = "-THROTTLED too many writes wait for a majority of the nodes";
+    const throttled = "-THROTTLED too many writes are waiting for a majority of the nodes";
     expect(answers).toEqual([throttled, throttled]);
     // Each may come back once, when the leader notices.
     const requests = world.machine(follower).process?.node.raftStatus().proxy.requests;

@@ -72,7 +72,7 @@ describe("RAFT.NODE REMOVE", () => {
       for (const command of [`REMOVE ${id}`, `REPLACE ${id} 77 n9:6379`]) {
         const answer = textOf(world.call(leader.name, ["RAFT.NODE", ...command.split(" ")]));
         expect(answer).toStartWith(
-          `-TRYAGAIN node ${id} is needed: of the 2 voting nodes left without it 1 can`,
+          `-TRYAGAIN node ${id} is needed: only 1 of the 2 remaining voting nodes can`,
         );
       }
     }

@@ -139,7 +139,7 @@ test("a damaged node elects nobody who lacks what it had acknowledged, while the
       "up",
     ]);
     expect(textOf(world.call(damaged.name, ["GET", "k1"]))).toBe(
-      "-CLUSTERDOWN This node has damaged files and waits to be replaced: ask another node",
+      "-CLUSTERDOWN This node has corrupt files and is waiting to be replaced: use another node",
     );
     untilWhole(world);
     expectReplaced(world, damaged, oldId);
@@ -279,7 +279,8 @@ describe("a damaged node", () => {
     for (const name of ["n1", "n2"]) world.machine(name).kill();
     victim.start();
     world.run(1000);
-    const waiting = "-CLUSTERDOWN This node has damaged files and waits to be replaced: ask another node";
+    const waiting =
+      "-CLUSTERDOWN This node has corrupt files and is waiting to be replaced: use another node";
     expect(textOf(world.call("n3", ["RAFT.INFO"]))).toContain(
       "state:replacing\r\nrole:(none)\r\nis_voting:-",
     );
@@ -290,7 +291,7 @@ describe("a damaged node", () => {
     expect(textOf(world.call("n3", ["RAFT.CLUSTER", "JOIN", "n1:6379"]))).toBe("-ERR Already cluster member");
     expect(textOf(world.call("n3", ["RAFT.BOOTSTRAP", "STATE"]))).toStartWith("[member, ");
     expect(textOf(world.call("n3", ["RAFT.BOOTSTRAP", "PROMISE", "n0:1"]))).toStartWith(
-      "-ERR this node has promised",
+      "-ERR this node gave its bootstrap vote",
     );
     // No link to the old id is let in, whoever asks.
     const clusterId = "0".repeat(32);
@@ -356,7 +357,7 @@ describe("a damaged node", () => {
     damageLog(victim, new SeededRandom(1));
     expect(victim.start()).toBe(false);
     expect(errors[0]?.message).toMatch(
-      /^the log is damaged: entry \d+ at offset \d+ of .*\(It cannot be replaced by itself: of the 2 voting nodes that can be read in its log the other 1 are no majority\.\)$/,
+      /^the log is corrupt: entry \d+ at offset \d+ of .*\(This node cannot be replaced automatically: its log lists 2 voting nodes, and the other 1 are not a majority\.\)$/,
     );
   });
 
@@ -378,7 +379,9 @@ describe("a damaged node", () => {
       world.machine(name).damage((disk) => disk.remove(`${dataPath}/node/log`));
     }
     expect(world.machine("n3").start()).toBe(false);
-    expect(errors[0]?.message).toEndWith("(It cannot be replaced by itself: no other member is known.)");
+    expect(errors[0]?.message).toEndWith(
+      "(This node cannot be replaced automatically: no other member is known.)",
+    );
     world.machine("n3").hasLeft = true;
     world.machine("n4").start();
     world.runUntil("it is replaced", () => stateOf(world.machine("n4")) === "up");
@@ -386,8 +389,8 @@ describe("a damaged node", () => {
   });
 
   test.each([
-    ["", "2 voting nodes that can be read in its log the other 1 are no majority"],
-    ["n1,n2", "2 voting nodes that can be read in its log the other 1 are no majority"],
+    ["", "its log lists 2 voting nodes, and the other 1 are not a majority"],
+    ["n1,n2", "its log lists 2 voting nodes, and the other 1 are not a majority"],
     ["n1,n2,n3", null],
   ])("whose newest configurations are damaged, with join %p", (join, reason) => {
     const errors: Error[] = [];
@@ -443,7 +446,7 @@ describe("a damaged node", () => {
       behind.start();
       world.runUntil("the leader stops", () => !leader.isRunning);
       expect(errors.map(({ message }) => message)).toEqual([
-        expect.stringMatching(/^the log is damaged: entry \d+ /),
+        expect.stringMatching(/^the log is corrupt: entry \d+ /),
       ]);
       expect(leader.disk.list(dataPath)).toEqual(["LOCK", "node", "replacement"]);
       leader.start();

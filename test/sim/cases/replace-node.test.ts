@@ -61,7 +61,7 @@ describe("RAFT.NODE REPLACE", () => {
     expect(replace(world, n3, 77, "n2:6379")).toBe(
       `-ERR node ${ids[1]} has this address: remove it first (RAFT.NODE REMOVE ${ids[1]})`,
     );
-    expect(replace(world, n3, 77, "n3:6379", "0".repeat(32))).toBe("-ERR this cluster has another id");
+    expect(replace(world, n3, 77, "n3:6379", "0".repeat(32))).toBe("-ERR this cluster has a different id");
     for (let again = 0; again < 3; again++)
       expect(replace(world, n3, 77, "n3:6379", clusterId, featureLevel)).toBe(`[77, ${clusterId}]`);
     // It was started at another address before it got its answer.

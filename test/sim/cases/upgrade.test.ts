@@ -51,7 +51,7 @@ describe("a cluster that is upgraded node by node", () => {
       expect(levelsOf(world)).toEqual([1, 1, 1]);
       for (const asked of world.machines) {
         expect(ask(world, asked, "SET", "k", "v")).toBe("OK");
-        expect(ask(world, asked, "SAVE")).toContain("no snapshots before every node");
+        expect(ask(world, asked, "SAVE")).toContain("snapshots are unavailable until every node");
         expect(ask(world, asked, "STAMP")).toContain(
           "'stamp' needs feature level 2, and the cluster runs at 1",
         );

@@ -50,7 +50,7 @@ describe("RAFT.CLUSTER JOIN from the address of a member", () => {
     expect(add("n1:6379")).toBe(`-ERR node ${n1} has this address: remove it first (RAFT.NODE REMOVE ${n1})`);
     world.machine("n2").kill();
     world.run(50);
-    expect(add("n2:6379")).toMatch(/^-TRYAGAIN node \d+ has this address and was heard of just now/);
+    expect(add("n2:6379")).toMatch(/^-TRYAGAIN node \d+ has this address and was recently active/);
   });
 
   test("of two nodes cannot be done, and the node that is left says why", () => {
@@ -64,7 +64,7 @@ describe("RAFT.CLUSTER JOIN from the address of a member", () => {
     world.runUntil("an answer", () => answers.length > 0);
     expect(answers).toEqual(["-ERR failed to connect to cluster for join, please check log"]);
     expect(textOf(world.call("n1", ["RAFT.NODE", "ADD", "0", "n2:6379"]))).toBe(
-      "-CLUSTERDOWN No raft leader: 1 of 2 voting nodes can be reached, and no node is taken in or replaced without 2",
+      "-CLUSTERDOWN No raft leader: 1 of 2 voting nodes can be reached, and adding or replacing a node needs 2",
     );
   });
 });

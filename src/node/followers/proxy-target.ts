@@ -279,11 +279,12 @@ class ProxiedClient implements Requester {
     this.#takesReports = item.report !== undefined;
     if (item.report === "reads") request.report = new CallReport(true);
     if (found.command.runsOthers === true) request.caller = callerOf(item.user, request);
+    // Admission copies the user into the log entry.
+    this.user = item.user;
     const obstacle = denied?.text ?? obstacleTo(this.#options, request);
     this.#isHeld = obstacle === slotHandover;
     if (obstacle === slotHandover) return false;
     if (denied === null && this.#redirectionOf(request) !== null) return this.#sendBack(item);
-    this.user = item.user;
     if (denied !== null)
       reportDenial(request, { context: "toplevel", denial: denied, found, args: item.args });
     if (obstacle !== null) return this.#answerError(item, obstacle, request);

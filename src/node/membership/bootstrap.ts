@@ -19,6 +19,7 @@ import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { callRemote } from "../requests/remote-call.ts";
+import type { RemoteAnswer } from "../requests/remote-line.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
 /** What a node says of itself to one that wants to found or join. */
@@ -64,6 +65,8 @@ export class Bootstrap {
   #timer: Timer | null = null;
   #stopped = false;
   #lastNotice = "";
+  /** The last failure that was logged for each address. */
+  readonly #failures = new Map<string, string>();
 
   constructor(options: BootstrapOptions) {
     this.#options = options;
@@ -133,7 +136,7 @@ export class Bootstrap {
     byNonce.delete(self.nonce);
     const others = [...byNonce.values()];
     const { expect } = this.#options;
-    if (expect === 0) return this.#wait(`none of the nodes to join is in a cluster yet`);
+    if (expect === 0) return this.#wait(`no reachable node in --join is in a cluster yet`);
     if (others.length + 1 < expect)
       return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable`);
     const states = others.map(({ state }) => state);
@@ -174,8 +177,18 @@ export class Bootstrap {
     const { host, port } = address;
     callRemote({ network, clock, credentials, args, host, port, timeoutMs: callTimeoutMs }, (answer) => {
       if (this.#stopped) return;
+      if (args[1] === "STATE") this.#logFailure(formatAddress(address), answer);
       done(answer.kind === "reply" ? answer.value : null);
     });
+  }
+
+  /** Says why a node cannot be asked, such as a certificate for another host or a wrong password. */
+  #logFailure(address: string, answer: RemoteAnswer): void {
+    const error = answer.kind === "reply" && answer.value.kind === "error" ? answer.value.text : "";
+    const failure = answer.kind === "reply" ? error : answer.reason;
+    if (failure !== "" && failure !== this.#failures.get(address))
+      this.#options.logger.notice(`Cannot ask ${address} whether it is in a cluster: ${failure}`);
+    this.#failures.set(address, failure);
   }
 
   #wait(notice: string): void {

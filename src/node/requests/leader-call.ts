@@ -24,11 +24,16 @@ export interface LeaderCall {
 
 export interface NodeCall extends Omit<LeaderCall, "leader"> {
   readonly address: Address;
+  /** Told why there is no reply. */
+  readonly unanswered?: (reason: string) => void;
 }
 
 /** As `ClusterPort.askOther`. */
 export function askNode(call: NodeCall, done: (answer: ReplyValue | null) => void): void {
-  callAs(call, (answer) => done(answer.kind === "reply" ? answer.value : null));
+  callAs(call, (answer) => {
+    if (answer.kind !== "reply") call.unanswered?.(answer.reason);
+    done(answer.kind === "reply" ? answer.value : null);
+  });
 }
 
 /** As `ClusterPort.askLeader`. */

@@ -12,6 +12,7 @@ import type { Timer } from "../../base/clock.ts";
 import { nameIn } from "../../commands/cluster/members.ts";
 import { type Introduction, introductionIn } from "../../commands/shard-entries/introduction.ts";
 import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { firstShares, type SlotShare } from "../../shard-state/first-shares.ts";
 import { type Handover, type LedShard, nextHandover } from "../../shard-state/leader-places.ts";
@@ -55,6 +56,8 @@ export class SiblingShards {
   /** Who was offered slots in that term: it may take a moment until they hear of it. */
   readonly #offered = new Set<ShardId>();
   #lastNotice = "";
+  /** The last one that was logged for each address. */
+  readonly #tlsFailures = new Map<string, string>();
   /** The leaders at the last look, and how often they have been the same. */
   #leaders = "";
   #calmLooks = 0;
@@ -234,10 +237,27 @@ export class SiblingShards {
     let open = questions.length;
     if (open === 0) return done(answers);
     for (const [at, question] of questions.entries())
-      askNode({ ...this.#options, ...question }, (answer) => {
-        answers[at] = answer;
-        if (--open === 0) done(answers);
-      });
+      askNode(
+        {
+          ...this.#options,
+          ...question,
+          unanswered: (reason) => this.#tellTlsFailure(question.address, reason),
+        },
+        (answer) => {
+          answers[at] = answer;
+          if (--open === 0) done(answers);
+        },
+      );
+  }
+
+  /** Other failures to connect are normal while the nodes start. */
+  #tellTlsFailure(address: Address, reason: string): void {
+    const place = formatAddress(address);
+    if (!reason.startsWith("no TLS") || this.#tlsFailures.get(place) === reason) return;
+    this.#tlsFailures.set(place, reason);
+    this.#options.logger.warning(
+      `Cannot connect to the shard at ${place}: ${reason}. Its certificate must be valid for that host; --addr sets the host.`,
+    );
   }
 
   /** Once, however often it is tried. */

@@ -4,7 +4,7 @@ import { expect } from "bun:test";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
-import { freePorts } from "../../support/free-ports.ts";
+import { freePortRow, freePorts } from "../../support/free-ports.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -108,3 +108,21 @@ scenario(
     console.log(`  longest pause ${Math.round(Math.max(...pauses))} ms`);
   },
 );
+
+scenario("--join and --processes log a certificate for another host", 30, async (place) => {
+  const authority = new TestAuthority(place);
+  const tls = [...authority.flags("node", { hosts: ["elsewhere.example"] }), "--tls-cluster", "yes"];
+  const port = freePortRow(3);
+  const nodes = [
+    new VlotProcess(place, { name: "machine", port, flags: [...tls, "--processes", "2", "--init"] }),
+    new VlotProcess(place, {
+      name: "joiner",
+      port: port + 2,
+      flags: [...tls, "--join", `127.0.0.1:${port}`],
+    }),
+  ];
+  for (const node of nodes) node.launch();
+  await until("both to say why", () =>
+    nodes.every(({ log }) => /Cannot .*certificate is not for 127/.test(log)),
+  );
+});

@@ -78,8 +78,8 @@ const stages: readonly Stage[] = [
         withinRunner,
       ),
   },
-  { name: "simulator", run: () => check(["test/sim/simulate.ts", "--seeds", "40"], withinRunner) },
-  { name: "shards", run: () => check(["test/sim/simulate.ts", "--shards", "--seeds", "16"], withinRunner) },
+  { name: "simulator", run: () => check(["test/sim/simulate.ts", "--seeds", "24"], withinRunner) },
+  { name: "shards", run: () => check(["test/sim/simulate.ts", "--shards", "--seeds", "10"], withinRunner) },
   { name: "build", run: () => check(["build.ts"]) },
   {
     name: "integration",

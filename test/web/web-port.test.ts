@@ -87,7 +87,9 @@ test("while only this machine may look, a page in a browser cannot lead here und
 test("who asks for nothing more is not kept, nor who does not come to an end", async () => {
   const head =
     "POST /changes HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n";
-  const [whole, half] = await Promise.all([answerTo(`${head}{}`), answerTo(`${head}{`)]);
+  const whole = await answerTo(`${head}{}`);
+  // The runtime closes idle connections every few seconds. It has just done so, and will not cut this one short.
+  const half = await answerTo(`${head.replace(/\r\n$/, end)}{`);
   expect(whole).toEndWith("\r\n\r\nchanged");
   expect(half).toStartWith("HTTP/1.1 400");
 }, 40_000);

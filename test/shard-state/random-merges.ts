@@ -261,5 +261,5 @@ export function runRandomMerges(seed: number): void {
   if (history.hasHub && shardedClusters > 1 && !history.hasSlotTwice)
     throw new Error(`there are ${shardedClusters} shardedClusters`);
   if (history.hasHub && shardedClusters === 1 && history.hasSlotTwice)
-    throw new Error("a shardedCluster has a slot twice");
+    throw new Error("a sharded cluster has a slot twice");
 }

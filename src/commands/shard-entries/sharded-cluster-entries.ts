@@ -1,9 +1,9 @@
 // The entries by which slots that are nobody's get an owner, and clusters that own different slots become one (shard-state/sharded-cluster.ts).
 //
-//   RAFT.UNION claim id slots cluster              this shard takes slots that are nobody's; one that has not founded the sharded cluster does after `grant`
-//   RAFT.UNION grant id slots gossip               the founder gives them to another shard, and hears from it
-//   RAFT.UNION pledge id cluster                   this cluster belongs to another sharded cluster, if that has its slots for it; answers which they are
-//   RAFT.UNION enter id cluster slots gossip         it has, for exactly these slots
+//   RAFT.UNION claim id slots cluster            this shard takes slots that are nobody's; one that has not founded the sharded cluster does after `grant`
+//   RAFT.UNION grant id slots gossip             the founder gives them to another shard, and hears from it
+//   RAFT.UNION pledge id cluster                 this cluster belongs to another sharded cluster, if that has its slots for it; answers which they are
+//   RAFT.UNION enter id cluster slots gossip     it has, for exactly these slots
 //   RAFT.UNION withdraw id                       it has not, and never will
 //   RAFT.UNION leave id                          this shard, which owns nothing, belongs to no sharded cluster any more: its nodes begin anew
 //   RAFT.UNION part id shard                     another one has left

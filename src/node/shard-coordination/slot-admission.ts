@@ -1,5 +1,5 @@
-// What a node says at once to a command for another shard, by the slots that it knows of. That spares the log; whether a command is
-// answered here is decided where it is applied.
+// Slot admission: refuses a command for another shard's slot before it enters the log, by the slot table that this node has applied.
+// This only saves log entries. The check that counts is made when the command is applied.
 
 import {
   redirectionTo,

@@ -76,7 +76,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   },
   import: {
     usage: "import FILE|redis://... --dir D",
-    summary: "bootstrap a new cluster from Redis data",
+    summary: "bootstrap a cluster from Redis data; or --follow it live",
     run: importData,
   },
   certs: {

@@ -36,6 +36,8 @@ export async function demo(args: readonly string[]): Promise<number> {
   if (flags.has("help")) {
     console.log(
       "Usage: vlot demo [--nodes 3] [--shards 1] [--port 6379] [--dir vlot-demo] [--tls]\n\n" +
+        "Runs a cluster on this machine until Ctrl-C.\n\n" +
+        "  --tls        create certificates, and use TLS\n" +
         "  --nodes      number of nodes in each shard\n" +
         "  --shards     number of shards; their nodes use consecutive ports",
     );

@@ -17,7 +17,9 @@ export async function doctor(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const command = { name: "doctor", flags: { json: "--json" }, readsSettings: true };
+  const about =
+    "Lists the cluster's problems, each with a remedy. Exits with status 1 if writes fail or are at risk.";
+  const command = { name: "doctor", flags: { json: "--json" }, about, readsSettings: true };
   const watched = polledCluster(command, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;

@@ -35,8 +35,10 @@ export async function status(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
+  const about =
+    "Lists the role and log position of each node. Exits with status 1 if a node does not answer or there is no leader.";
   const watched = polledCluster(
-    { name: "status", flags: { json: "--json" }, readsSettings: false },
+    { name: "status", flags: { json: "--json" }, about, readsSettings: false },
     args,
     env,
   );

@@ -24,7 +24,9 @@ export async function top(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const own = { interval: "--interval 1", count: "--count n" };
-  const watched = polledCluster({ name: "top", flags: own, readsSettings: false }, args, env);
+  const about =
+    "Shows the status and load of all nodes, every --interval seconds, until Ctrl-C or --count updates.";
+  const watched = polledCluster({ name: "top", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
   const seconds = numberFlag("interval", flags.get("interval") ?? "1", 1, 3600);

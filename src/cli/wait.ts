@@ -9,7 +9,7 @@ import { numberFlag } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";
 
 const about =
-  "Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.";
+  "Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.\n--leader names that condition, and is optional.";
 
 const pauseMs = 100;
 

@@ -67,7 +67,7 @@ export const redisOptions = [
     default: "",
     when: "runtime",
     secret: true,
-    help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. Has no effect once ACL SETUSER has given `default` passwords of its own with resetpass or nopass.",
+    help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. Ignored after ACL SETUSER default with resetpass, nopass or reset.",
   },
   {
     name: "acllog-max-len",

@@ -188,7 +188,7 @@ export const vlotOptions = [
     unit: "ms",
     default: "5000",
     when: "runtime",
-    help: "How long a stopping node keeps answering MOVED after it has transferred leadership, so that clients switch without errors. The node exits sooner if all clients have disconnected.",
+    help: "How long a stopping node keeps redirecting or forwarding commands after it has transferred leadership, so that clients switch without errors. The node exits sooner if all clients have disconnected.",
   },
   {
     name: "max-uncommitted-size",

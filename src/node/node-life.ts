@@ -112,6 +112,10 @@ export class NodeLife {
       for (const { path: file, offset, reason } of files.recovery.cuts) {
         logger.warning(`Truncated the unacknowledged tail of ${file} at offset ${offset}: ${reason}`);
       }
+      const { clusterId, nodeId } = files.identity;
+      logger.notice(
+        `Restarting as node ${nodeId} of cluster ${clusterId}; the log ends at index ${files.log.lastIndex}`,
+      );
       this.#openMember();
       return;
     }

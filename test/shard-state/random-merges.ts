@@ -236,7 +236,7 @@ class History {
       if (isPledged(shard)) continue;
       for (const slot of slotsOwnedBy(shard)) {
         if (shard.standingOf(slot) !== "served") continue;
-        const name = `slot ${slot} of shardedCluster ${shard.shardedClusterId}`;
+        const name = `slot ${slot} of cluster ${shard.shardedClusterId}`;
         if (owners.has(name)) throw new Error(`${name} has owners ${owners.get(name)} and ${id}`);
         owners.set(name, id);
       }
@@ -259,7 +259,7 @@ export function runRandomMerges(seed: number): void {
   const history = new History(seed);
   const shardedClusters = history.run();
   if (history.hasHub && shardedClusters > 1 && !history.hasSlotTwice)
-    throw new Error(`there are ${shardedClusters} shardedClusters`);
+    throw new Error(`there are ${shardedClusters} sharded clusters`);
   if (history.hasHub && shardedClusters === 1 && history.hasSlotTwice)
     throw new Error("a sharded cluster has a slot twice");
 }

@@ -11,7 +11,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
-import { DepartureDriver } from "../../src/node/shard-coordination/departure-driver.ts";
+import { MigrationDriver } from "../../src/node/shard-coordination/migration-driver.ts";
 import { formatSlots, rangesOf } from "../../src/shard-state/slots.ts";
 import { type RecordedReply, ReplyRecorder } from "../commands/reply-recorder.ts";
 
@@ -32,7 +32,7 @@ class Log {
   /** It hears and answers nothing. */
   isSilent = false;
   /** Of now; those of earlier leaders still talk to other shards. */
-  drivers = new Map<string, DepartureDriver>();
+  drivers = new Map<string, MigrationDriver>();
 
   constructor(id: string) {
     this.id = id;
@@ -195,11 +195,11 @@ class RandomMoves {
     }
   }
 
-  #newDriver(log: Log, id: string): DepartureDriver {
+  #newDriver(log: Log, id: string): MigrationDriver {
     // That of this leader: the log goes on with another one after it.
     const { keyspace } = log;
     const later = (callback: () => void): void => void this.#pending.push(callback);
-    return new DepartureDriver(id, {
+    return new MigrationDriver(id, {
       keyspace: () => keyspace,
       changesMax: 1,
       write: (args, done) =>

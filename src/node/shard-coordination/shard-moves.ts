@@ -11,7 +11,7 @@ import type { ClusterMemberOptions } from "../member-options.ts";
 import { confirmState } from "../replica/read-barrier.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts";
 import type { Request } from "../requests/request.ts";
-import { DepartureDriver } from "./departure-driver.ts";
+import { MigrationDriver } from "./migration-driver.ts";
 import { IdleLines } from "./idle-lines.ts";
 import { type MoveWork, restMsAfter } from "./move-pace.ts";
 import { callRemoteShard } from "./remote-shard-calls.ts";
@@ -36,7 +36,7 @@ const freeingLookMs = 200;
 
 export class ShardMoves {
   readonly #options: ShardMovesOptions;
-  readonly #drivers = new Map<string, DepartureDriver>();
+  readonly #drivers = new Map<string, MigrationDriver>();
   readonly #lines = new IdleLines();
   /** Moves whose slots are about to be fenced. */
   readonly #closing = new Set<string>();
@@ -153,7 +153,7 @@ export class ShardMoves {
       (...args: Args): void => {
         if (isCurrent()) clock.endOfTurn(() => isCurrent() && callback(...args));
       };
-    const driver = new DepartureDriver(id, {
+    const driver = new MigrationDriver(id, {
       keyspace: () => member.replica.stateMachine.keyspace,
       changesMax,
       write: (args, done) => {

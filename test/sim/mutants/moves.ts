@@ -103,7 +103,7 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "node/shard-coordination/departure-driver.ts",
+        file: "node/shard-coordination/migration-driver.ts",
         find: "!isLast || pieceCount <= this.#doubtfulCount ||",
         replace: "!isLast ||",
       },

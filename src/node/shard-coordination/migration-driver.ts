@@ -1,5 +1,5 @@
-// Brings one move of slots to its end, as long as this node leads the source: looks at both logs, does the next step, and looks again. All
-// that counts is in the logs. What is kept here saves asking for it.
+// Drives one slot migration while this node leads the source shard: reads the state of both shards, takes the next step, and repeats. All
+// essential state is in the logs; this class only caches it.
 
 import { assert } from "../../base/assert.ts";
 import {
@@ -54,7 +54,7 @@ const freeingMs = 2;
 /** Each takes as long as connecting to all of the target's nodes does. */
 const silencesMax = 20;
 
-export class DepartureDriver {
+export class MigrationDriver {
   readonly id: string;
   /** The target has no room for the slots yet. */
   isHeldUp = false;

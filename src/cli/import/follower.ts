@@ -1,5 +1,5 @@
 // Brings what the source does into a cluster. Each write names the position behind it, which is part of the cluster's state: so it may be
-// interrupted anywhere, and whoever begins anew finds data and position that belong together. All servers of the source are loaded
+// interrupted anywhere, and an import that starts over finds data and position that belong together. All servers of the source are loaded
 // together: when one needs a full synchronization, the others get one too.
 
 import { systemClock } from "../../node/system-clock.ts";

@@ -75,7 +75,7 @@ export class SourceLayout {
     return textOf(this) === textOf(other);
   }
 
-  /** Whether the first node that answers tells of other masters or slots. */
+  /** Whether the first node that answers reports other masters or slots. */
   async hasChanged(): Promise<boolean> {
     for (const address of this.#nodes) {
       const view = await viewFrom(address, this.#named.login).catch(asValue);

@@ -1,5 +1,5 @@
-// PUBSUB: who listens to what. A plain client is told of the clients of all nodes. A cluster client asks each node and adds
-// up, so it is told of that node's clients, as in Redis Cluster.
+// PUBSUB: subscriptions and their counts. A plain client gets the counts of all nodes. A cluster client asks each node and adds
+// up, so it gets that node's counts, as in Redis Cluster.
 
 import { matchesGlob } from "../../base/glob.ts";
 import { redis8Level } from "../../base/version.ts";

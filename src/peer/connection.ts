@@ -51,3 +51,6 @@ export interface Network {
    */
   connect(host: string, port: number, timeoutMs: number, handlers: DialHandlers): Dial;
 }
+
+/** The `remoteAddress` of a connection that was reset before its address could be read. */
+export const unknownHost = "?";

@@ -74,17 +74,18 @@ export class Acceptor {
     });
   }
 
-  #accept(socket: Socket<Client | null>, accepted: ClientSocket | null): void {
+  #accept(socket: Socket<Client | null>, accepted: ClientSocket): void {
     const { config } = this.#options;
     this.#options.housekeeping.wake();
     socket.data = null;
     this.#server.statistics.connectionsReceived++;
-    if (accepted === null) {
+    const { remoteAddress } = accepted;
+    if (remoteAddress === undefined) {
       socket.terminate();
       return;
     }
     const isLocal = accepted.unixPath !== undefined;
-    const refusal = refusalOf(accepted.remoteAddress, {
+    const refusal = refusalOf(remoteAddress, {
       clientCount: this.#placesTaken - this.guestCount,
       clientCountMax: this.clientCountMax,
       loopbackOnly: config.get("protected-mode") && !this.#server.access.passwordRequired && !isLocal,

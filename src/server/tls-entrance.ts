@@ -6,14 +6,12 @@ import type { Socket, SocketHandler } from "bun";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Encryption } from "../commands/context.ts";
-import { formatAddress } from "../config/parse-value.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import { acceptHandshake, handshakeFault, isTlsFault } from "../tls/accept.ts";
 import { acknowledgeNow } from "../peer/sockets/tcp-option.ts";
 import type { Security } from "../tls/security.ts";
-import { plainAddress } from "./client/admission.ts";
 import type { Client } from "./client/client.ts";
-import type { ClientSocket } from "./client/peer-connection.ts";
+import { type ClientSocket, endpointOf } from "./client/peer-connection.ts";
 
 type ClientConnection = Socket<Client | null>;
 
@@ -88,7 +86,7 @@ export class TlsEntrance {
       socket.terminate();
       return;
     }
-    const address = formatAddress({ host: plainAddress(host), port: socket.remotePort });
+    const address = endpointOf(host, socket.remotePort);
     const encrypted = acceptHandshake(socket, upgrade, this.#handlers, { data: null, received });
     const timer = clock.after(handshakeMsMax, () => {
       this.#drop(encrypted, "the TLS handshake timed out");
@@ -107,8 +105,7 @@ export class TlsEntrance {
       };
       return { data: begin, drain: () => undefined, closed: () => undefined };
     }
-    const { remoteAddress, remotePort } = socket;
-    const address = formatAddress({ host: plainAddress(remoteAddress), port: remotePort });
+    const address = endpointOf(socket.remoteAddress, socket.remotePort);
     this.#tell(address, "the client used TLS on a plaintext port");
     return null;
   }

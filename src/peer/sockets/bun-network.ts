@@ -5,7 +5,7 @@
 import type { Socket, SocketHandler } from "bun";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { isIpAddress } from "../../base/ip-address.ts";
-import type { Connection, Dial, DialHandlers, Network } from "../connection.ts";
+import { type Connection, type Dial, type DialHandlers, type Network, unknownHost } from "../connection.ts";
 import { isTlsFault } from "../../tls/accept.ts";
 import { beginHandshake, type Exit } from "../../tls/dial.ts";
 import { HostNames } from "./host-names.ts";
@@ -27,7 +27,9 @@ export class SocketConnection implements Connection {
   constructor(socket: Socket<unknown>, isEncrypted = false) {
     this.#socket = socket;
     this.isEncrypted = isEncrypted;
-    this.remoteAddress = socket.remoteAddress;
+    // Bun's types do not say so, but a connection that was reset has no address.
+    const remoteAddress: string | undefined = socket.remoteAddress;
+    this.remoteAddress = remoteAddress ?? unknownHost;
     socket.setNoDelay(true);
     keepAlive(socket, keepAliveSeconds);
   }

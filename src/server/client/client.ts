@@ -13,12 +13,11 @@ import type {
   ReplyMode,
 } from "../../commands/context.ts";
 import { Transaction } from "../../commands/transactions/transaction.ts";
-import { formatAddress } from "../../config/parse-value.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
 import { Account } from "./account.ts";
-import { beginsHttpLine, plainAddress, repel } from "./admission.ts";
+import { beginsHttpLine, repel } from "./admission.ts";
 import { answerInOrder } from "./answer-in-order.ts";
 import { ClientConnection } from "./client-connection.ts";
 import { ClientAccess } from "./client-access.ts";
@@ -29,7 +28,7 @@ import { ClientWait } from "./client-wait.ts";
 import { describeClient } from "./describe-client.ts";
 import { Inbox } from "./inbox.ts";
 import { PipelinedTransactions } from "./pipelined-transactions.ts";
-import type { ClientSocket } from "./peer-connection.ts";
+import { type ClientSocket, endpointOf } from "./peer-connection.ts";
 
 const noArguments: readonly string[] = [];
 
@@ -81,8 +80,8 @@ export class Client implements ClientPort, Requester {
 
   constructor(id: number, socket: ClientSocket, host: ClientHost, refusal: string | null = null) {
     this.id = id;
-    this.address = formatAddress({ host: plainAddress(socket.remoteAddress), port: socket.remotePort });
-    this.localAddress = formatAddress({ host: plainAddress(socket.localAddress), port: socket.localPort });
+    this.address = endpointOf(socket.remoteAddress, socket.remotePort);
+    this.localAddress = endpointOf(socket.localAddress, socket.localPort);
     this.unixPath = socket.unixPath ?? null;
     this.encryption = socket.encryption ?? null;
     this.#host = host;

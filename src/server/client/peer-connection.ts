@@ -1,7 +1,9 @@
 // A client's socket in the hands of the node's transport, once RAFT.PEER has turned it into a link.
 
 import type { Encryption } from "../../commands/context.ts";
-import type { Connection } from "../../peer/connection.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { type Connection, unknownHost } from "../../peer/connection.ts";
+import { plainAddress } from "./admission.ts";
 
 /** What is used of an accepted socket. */
 export interface ClientSocket {
@@ -11,10 +13,11 @@ export interface ClientSocket {
   readonly encryption?: Encryption;
   /** Of the unix socket on which it was accepted, if it was. */
   readonly unixPath?: string;
-  readonly remoteAddress: string;
-  readonly remotePort: number;
-  readonly localAddress: string;
-  readonly localPort: number;
+  /** The runtime asks the kernel each time, so any of these can be undefined from the moment that the other end resets the connection. */
+  readonly remoteAddress: string | undefined;
+  readonly remotePort: number | undefined;
+  readonly localAddress: string | undefined;
+  readonly localPort: number | undefined;
   /** Takes a part and says how much; -1 when closed. Keeps no reference. */
   write(bytes: Uint8Array): number;
   /** Closes after what was taken. */
@@ -23,6 +26,12 @@ export interface ClientSocket {
   resume(): void;
 }
 
+/** `host:port` of one end of a socket, or `?:0` as in Redis if the connection is gone. */
+export function endpointOf(host: string | undefined, port: number | undefined): string {
+  return formatAddress({ host: plainAddress(host ?? unknownHost), port: port ?? 0 });
+}
+
+/** A link on the socket of a former client. */
 export class PeerConnection implements Connection {
   readonly #socket: ClientSocket;
 
@@ -36,7 +45,7 @@ export class PeerConnection implements Connection {
   }
 
   get remoteAddress(): string {
-    return this.#socket.remoteAddress;
+    return this.#socket.remoteAddress ?? unknownHost;
   }
 
   get isEncrypted(): boolean {

@@ -10,10 +10,10 @@ type EncryptedSocket = Socket<unknown> & { readonly fd?: number };
 /** Its handshake must be done. */
 export class TlsClientSocket implements ClientSocket {
   readonly encryption: Encryption;
-  readonly remoteAddress: string;
-  readonly remotePort: number;
-  readonly localAddress: string;
-  readonly localPort: number;
+  readonly remoteAddress: string | undefined;
+  readonly remotePort: number | undefined;
+  readonly localAddress: string | undefined;
+  readonly localPort: number | undefined;
   readonly #socket: EncryptedSocket;
 
   constructor(socket: EncryptedSocket, encryption: Encryption) {

@@ -5,14 +5,12 @@ import type { ClientSocket } from "./peer-connection.ts";
 
 type AcceptedSocket = Socket<unknown> & { readonly fd?: number };
 
-/** `socket` as a client needs it; null when the other end has left before it was accepted. */
-export function clientSocketOf(socket: AcceptedSocket): ClientSocket | null {
+/** `socket` as a client needs it. */
+export function clientSocketOf(socket: AcceptedSocket): ClientSocket {
   const { listener } = socket;
   if (listener !== undefined && "unix" in listener && typeof listener.unix === "string")
     return new UnixClientSocket(socket, listener.unix);
-  // Bun's types do not say it: who has gone has no address.
-  const remoteAddress: string | undefined = socket.remoteAddress;
-  return remoteAddress === undefined ? null : socket;
+  return socket;
 }
 
 class UnixClientSocket implements ClientSocket {

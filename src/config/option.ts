@@ -12,6 +12,7 @@ export const optionGroups = [
   "raft timing",
   "replication",
   "log and reads",
+  "archive",
 ] as const;
 export type OptionGroup = (typeof optionGroups)[number];
 

@@ -1,12 +1,13 @@
 // The one option table, and its index by every name an option is known under.
 
+import { archiveOptions } from "./archive-options.ts";
 import type { OptionRow, ValueOf } from "./option.ts";
 import { raftOptions } from "./raft-options.ts";
 import { redisOptions } from "./redis-options.ts";
 import { tlsOptions } from "./tls-options.ts";
 import { vlotOptions } from "./vlot-options.ts";
 
-const table = [...redisOptions, ...tlsOptions, ...raftOptions, ...vlotOptions] as const;
+const table = [...redisOptions, ...tlsOptions, ...raftOptions, ...vlotOptions, ...archiveOptions] as const;
 
 type Row = (typeof table)[number];
 /** The name of an option, as in `config.get("election-timeout")`. */

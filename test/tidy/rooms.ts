@@ -34,6 +34,7 @@ const all = [
   "server",
   "health",
   "web",
+  "object-store",
 ];
 
 export const rooms: Readonly<Record<string, Room>> = {
@@ -48,6 +49,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
   "shard-state": { rooms: ["base"], modules: [] },
+  "object-store": { rooms: ["base"], modules: ["bun", "node:*"] },
   // Whose slots the keys are in is state that replicas share as well.
   keyspace: { rooms: ["base", platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
   // A value type is built from the parts that collections share, and reads and writes itself. It knows no database.
@@ -163,6 +165,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "shard-state",
       "health",
       "host/host-link.ts",
+      "object-store",
     ],
     // Subcommands that read all data collect garbage more often than the runtime would.
     modules: ["bun:jsc", "node:*"],

@@ -9,6 +9,7 @@ import { opensslPath } from "./support/openssl.ts";
 import { promtoolPath } from "./support/promtool.ts";
 import { redisCliPath } from "./support/redis-cli.ts";
 import { pythonWithRedis } from "./support/redis-py.ts";
+import { minioPath } from "./support/s3-server.ts";
 
 export interface OtherProgram {
   readonly name: string;
@@ -80,4 +81,12 @@ export function releasesLeftOut(servers: readonly RealServer[] = Object.values(r
       (server) =>
         `LEFT OUT, there is no ${server.package}: the comparisons that need this version. Install it from conda-forge and set ${server.variable} to its path`,
     );
+}
+
+/** The same for the S3 server. */
+export function s3LeftOut(): string[] {
+  if (minioPath !== null) return [];
+  return [
+    "LEFT OUT, there is no minio-server: s3:// against a real server; file:// and a mock of S3 are tested. Install it from conda-forge and set MINIO_SERVER to its path",
+  ];
 }

@@ -49,7 +49,10 @@ export const rooms: Readonly<Record<string, Room>> = {
   tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
   "shard-state": { rooms: ["base"], modules: [] },
-  "object-store": { rooms: ["base"], modules: ["bun", "node:*"] },
+  "object-store": {
+    rooms: ["base", platform, "node/system-clock.ts", "node/system-random.ts"],
+    modules: ["bun", "node:*"],
+  },
   // Whose slots the keys are in is state that replicas share as well.
   keyspace: { rooms: ["base", platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
   // A value type is built from the parts that collections share, and reads and writes itself. It knows no database.

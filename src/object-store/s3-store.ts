@@ -1,0 +1,285 @@
+// Objects under a prefix of an S3 bucket.
+//
+// A write carries `If-None-Match: *` and a CRC-32 that the store verifies. For a store that refuses the condition, the object is looked up
+// before it is written; for one that refuses the CRC-32, Content-MD5 is sent. Each write also carries a random id as metadata: when a
+// retry finds that the object exists, the id tells whether an earlier attempt of the same write created it.
+
+import { promises as fs } from "node:fs";
+import { randomHex } from "../base/random.ts";
+import { systemRandom } from "../node/system-random.ts";
+import { type BulkStore, byKey, checkFolder, checkKey, type TransferProgress } from "./bulk-store.ts";
+import { type StoredObject, StoreError } from "./object-store.ts";
+import type { S3Client, S3Reply, S3Request } from "./s3-client.ts";
+import type { Fields } from "./s3-signature.ts";
+import { element, elementsOf, textOf } from "./s3-xml.ts";
+
+/** A file is transferred in parts of this size, or of more if it would have more than `partsMax`. */
+export const partBytes = 8 * 1024 * 1024;
+const partsMax = 10_000;
+const writeIdHeader = "x-amz-meta-vlot-write";
+const crcHeader = "x-amz-checksum-crc32";
+
+/** What all requests for one operation on one object share. */
+type Subject = Pick<S3Request, "purpose" | "key">;
+
+export class S3Store implements BulkStore {
+  readonly url: string;
+  readonly #client: S3Client;
+  readonly #prefix: string;
+  #hasConditionalWrites = true;
+  #hasCrc = true;
+
+  /** `prefix` is "" or ends with `/`. */
+  constructor(client: S3Client, prefix: string) {
+    this.url = `s3://${client.bucket}/${prefix}`.slice(0, -1);
+    this.#client = client;
+    this.#prefix = prefix;
+  }
+
+  async put(key: string, bytes: Uint8Array): Promise<boolean> {
+    const writeId = randomHex(systemRandom(), 16);
+    return this.#create({ ...this.#subject("write", key), method: "PUT", body: bytes }, writeId);
+  }
+
+  async get(key: string): Promise<Uint8Array | null> {
+    const reply = await this.#client.send({
+      ...this.#subject("read", key),
+      method: "GET",
+      headers: this.#hasCrc ? { "x-amz-checksum-mode": "ENABLED" } : {},
+      expects: isMissing,
+      faultIn: checksumFault,
+    });
+    return isMissing(reply) ? null : reply.body;
+  }
+
+  async list(folder: string, startAfter = ""): Promise<readonly StoredObject[]> {
+    checkFolder(folder);
+    const found: StoredObject[] = [];
+    const query = { "list-type": "2", "encoding-type": "url", prefix: this.#prefix + folder };
+    // Some stores refuse a start that is outside the prefix.
+    let position: Fields =
+      startAfter.startsWith(folder) && startAfter > folder
+        ? { "start-after": this.#prefix + startAfter }
+        : {};
+    for (;;) {
+      const { body } = await this.#client.send({
+        purpose: `list ${this.url}/${folder}`,
+        method: "GET",
+        key: "",
+        query: { ...query, ...position },
+        faultIn: (reply) => listingFault(reply.body.toString(), position["continuation-token"] ?? ""),
+      });
+      const xml = body.toString();
+      for (const { key: fullKey, sizeBytes } of objectsIn(xml)) {
+        const key = fullKey.slice(this.#prefix.length);
+        // Web consoles create empty objects that stand for folders.
+        if (key > startAfter && !key.endsWith("/")) found.push({ key, sizeBytes });
+      }
+      if (textOf(xml, "IsTruncated") !== "true") return found.sort(byKey);
+      position = { "continuation-token": textOf(xml, "NextContinuationToken") };
+    }
+  }
+
+  async remove(key: string): Promise<void> {
+    await this.#client.send({ ...this.#subject("delete", key), method: "DELETE", expects: isMissing });
+  }
+
+  async sizeOf(key: string): Promise<number | null> {
+    // A reply to HEAD has no error code, which tells a missing object from a missing bucket.
+    const reply = await this.#client.send({
+      ...this.#subject("read", key),
+      method: "GET",
+      headers: { range: "bytes=0-0" },
+      expects: (refusal) => isMissing(refusal) || refusal.status === 416,
+    });
+    if (isMissing(reply)) return null;
+    if (reply.status === 416) return 0;
+    return Number(/\/(\d+)$/.exec(reply.headers.get("content-range") ?? "")?.[1] ?? reply.body.length);
+  }
+
+  async putFile(key: string, path: string, progress: TransferProgress): Promise<boolean> {
+    // This also protects the object in a store that ignores If-None-Match.
+    if ((await this.sizeOf(key)) !== null) return false;
+    await using file = await fs.open(path, "r");
+    const { size } = await file.stat();
+    if (size <= partBytes) return await this.put(key, await file.readFile());
+    const subject = this.#subject("write", key);
+    const writeId = randomHex(systemRandom(), 16);
+    const { body } = await this.#client.send({
+      ...subject,
+      method: "POST",
+      query: { uploads: "" },
+      headers: { [writeIdHeader]: writeId },
+      faultIn: (reply) => (reply.body.includes("</UploadId>") ? null : "the reply has no upload id"),
+    });
+    const upload = { ...subject, query: { uploadId: textOf(body.toString(), "UploadId") } };
+    let isCreated = false;
+    try {
+      const parts = await this.#uploadParts(upload, file, size, progress);
+      const list = Buffer.from(`<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`);
+      isCreated = await this.#create(
+        { ...upload, method: "POST", body: list, faultIn: completionFault },
+        writeId,
+      );
+      return isCreated;
+    } finally {
+      // If this fails too, the first failure is the one to report. The parts are never visible as an object.
+      if (!isCreated) await Promise.allSettled([this.#client.send({ ...upload, method: "DELETE" })]);
+    }
+  }
+
+  async getFile(key: string, path: string, progress: TransferProgress): Promise<boolean> {
+    const size = await this.sizeOf(key);
+    if (size === null) return false;
+    await using file = await fs.open(path, "w", 0o600);
+    let version: Fields = {};
+    for (let offset = 0; offset < size; offset += partBytes) {
+      const length = Math.min(partBytes, size - offset);
+      const { body, headers } = await this.#client.send({
+        ...this.#subject("read", key),
+        method: "GET",
+        headers: { ...version, range: `bytes=${offset}-${offset + length - 1}` },
+        faultIn: (reply) =>
+          reply.body.length === length ? null : `got ${reply.body.length} bytes instead of ${length}`,
+      });
+      const etag = headers.get("etag");
+      if (etag !== null) version = { "if-match": etag };
+      await file.appendFile(body);
+      progress(offset + length, size);
+    }
+    return true;
+  }
+
+  #subject(verb: string, key: string): Subject {
+    checkKey(key);
+    return { purpose: `${verb} ${this.url}/${key}`, key: this.#prefix + key };
+  }
+
+  /** Sends the request that makes an object visible: a PUT, or the POST that completes a multipart upload. False when the object exists. */
+  async #create(request: S3Request & { readonly body: Uint8Array }, writeId: string): Promise<boolean> {
+    const isPut = request.method === "PUT";
+    let isConditional = this.#hasConditionalWrites;
+    let hasCrc = this.#hasCrc;
+    for (;;) {
+      if (!isConditional && (await this.#writeIdOf(request)) !== null) return false;
+      const checksum = isPut && hasCrc ? { [crcHeader]: crcOf(request.body) } : md5Header(request.body);
+      const hasOptionalHeader = isConditional || (isPut && hasCrc);
+      const reply = await this.#client.send({
+        ...request,
+        headers: {
+          ...checksum,
+          ...(isPut ? { [writeIdHeader]: writeId } : {}),
+          ...(isConditional ? { "if-none-match": "*" } : {}),
+        },
+        expects: (refusal) =>
+          refusal.status === 412 ||
+          (refusal.isRetry && refusal.code === "NoSuchUpload") ||
+          (hasOptionalHeader && isUnsupported(refusal)),
+      });
+      if (isUnsupported(reply)) {
+        const isAboutCrc = isPut && hasCrc && /checksum|crc/i.test(reply.body.toString());
+        if (isAboutCrc || !isConditional) hasCrc = false;
+        else isConditional = false;
+        continue;
+      }
+      if (isPut) [this.#hasConditionalWrites, this.#hasCrc] = [isConditional, hasCrc];
+      if (reply.code === "" || !reply.isRetry) return reply.code === "";
+      const existing = await this.#writeIdOf(request);
+      if (existing === null)
+        throw new StoreError(`cannot ${request.purpose}: the store answered ${reply.code}`);
+      return existing === writeId;
+    }
+  }
+
+  /** Null when the object does not exist; "" when another program has written it. */
+  async #writeIdOf({ purpose, key }: Subject): Promise<string | null> {
+    const reply = await this.#client.send({
+      purpose,
+      key,
+      method: "HEAD",
+      expects: ({ status }) => status === 404,
+    });
+    return reply.status === 404 ? null : (reply.headers.get(writeIdHeader) ?? "");
+  }
+
+  /** Returns the XML that lists the parts. They carry Content-MD5, which every store accepts; only subcommands upload files. */
+  async #uploadParts(
+    upload: Subject & { readonly query: Fields },
+    file: fs.FileHandle,
+    size: number,
+    progress: TransferProgress,
+  ): Promise<string> {
+    const buffer = Buffer.allocUnsafe(Math.max(partBytes, Math.ceil(size / partsMax)));
+    let parts = "";
+    for (let offset = 0; offset < size; offset += buffer.length) {
+      const body = buffer.subarray(0, Math.min(buffer.length, size - offset));
+      const { bytesRead } = await file.read(body, 0, body.length, offset);
+      if (bytesRead < body.length)
+        throw new StoreError(`cannot ${upload.purpose}: the local file was truncated`);
+      const partNumber = String(offset / buffer.length + 1);
+      const query = { ...upload.query, partNumber };
+      const { headers } = await this.#client.send({
+        ...upload,
+        method: "PUT",
+        query,
+        headers: md5Header(body),
+        body,
+      });
+      parts += `<Part>${element("PartNumber", partNumber)}${element("ETag", headers.get("etag") ?? "")}</Part>`;
+      progress(offset + body.length, size);
+    }
+    return parts;
+  }
+}
+
+function isMissing({ code }: S3Reply): boolean {
+  return code === "NoSuchKey";
+}
+
+function isUnsupported({ status, code, message }: S3Reply): boolean {
+  return (
+    status === 501 ||
+    (status === 400 && /^Invalid(Argument|Request)$/.test(code) && /checksum|if-none-match/i.test(message))
+  );
+}
+
+/** For 8 MB, CRC-32 takes 0.2 ms of CPU time, SHA-256 5.5 ms and MD5 12 ms. */
+function crcOf(bytes: Uint8Array): string {
+  const crc = Buffer.alloc(4);
+  crc.writeUInt32BE(Bun.hash.crc32(bytes));
+  return crc.toString("base64");
+}
+
+function md5Header(bytes: Uint8Array): Fields {
+  return { "content-md5": Bun.CryptoHasher.hash("md5", bytes, "base64") };
+}
+
+function checksumFault({ headers, body }: S3Reply): string | null {
+  const stored = headers.get(crcHeader);
+  // That of a multipart object, `<checksum>-<parts>`, is computed from the checksums of the parts.
+  if (stored === null || stored.includes("-") || stored === crcOf(body)) return null;
+  return "the downloaded bytes do not match the object's checksum";
+}
+
+function completionFault({ body }: S3Reply): string | null {
+  return body.includes("</CompleteMultipartUploadResult>") ? null : "the store did not confirm the upload";
+}
+
+function listingFault(xml: string, usedToken: string): string | null {
+  if (!xml.includes("</ListBucketResult>"))
+    return "the reply is not a complete S3 listing; check the endpoint";
+  const isStuck =
+    textOf(xml, "IsTruncated") === "true" && ["", usedToken].includes(textOf(xml, "NextContinuationToken"));
+  return isStuck ? "the listing is incomplete, and has no token for its next page" : null;
+}
+
+function objectsIn(xml: string): readonly StoredObject[] {
+  const isEncoded = textOf(xml, "EncodingType") === "url";
+  return elementsOf(xml, "Contents").map((contents) => {
+    const key = textOf(contents, "Key");
+    return {
+      key: isEncoded ? (new URLSearchParams(`key=${key}`).get("key") ?? key) : key,
+      sizeBytes: Number(textOf(contents, "Size")),
+    };
+  });
+}

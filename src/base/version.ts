@@ -4,7 +4,7 @@
 declare const VLOT_COMMIT: string | undefined;
 
 /** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/upgrades.md has a row for each. */
-export const vlotVersion = "0.10.0";
+export const vlotVersion = "0.11.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */
 export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unknown";
@@ -27,11 +27,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *    9   maxmemory checked when a command is applied, commands of scripts charged by their work, 64-bit integers in Lua's libraries,
  *        a limit on the work of logged commands, waiter ids that do not depend on the log index, commands that an operator skips
  *   10   the commands of Redis 8 and Valkey 9, subscriber counts that all replicas share, corrected results of some older commands
+ *   11   a restored shard that takes over the slots of a lost one
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
  */
-export const featureLevel = 10;
+export const featureLevel = 11;
 
 /** The first level at which all members take a snapshot in the place of entries. */
 export const snapshotLevel = 2;
@@ -86,6 +87,12 @@ export const piecePartsLevel = 9;
 
 /** The first level with the commands, options and payloads of Redis 8 and Valkey 9, and with the corrections of older commands' results. */
 export const redis8Level = 10;
+
+/** The first level at which a shard can be declared lost, and a restored one takes over its slots. */
+export const takeoverLevel = 11;
+
+/** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
+export const bootstrapLevelMin = 10;
 
 /** The Redis version that vlot reports: clients choose features by it. Scripts see it from feature level 10 on (script/variants.ts). */
 export const redisVersion = "7.4.0";

@@ -4,6 +4,7 @@
 import { resolve } from "node:path";
 import { randomHex } from "../base/random.ts";
 import { featureLevel } from "../base/version.ts";
+import { bootstrapLevel } from "../node/membership/feature-level.ts";
 import type { Config } from "../config/config.ts";
 import { ConfigError, foreignExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
@@ -132,7 +133,7 @@ export function found(
 ): void {
   const identity = founderAt(founderAddress(config), config);
   if (slots !== null) keepSlots(keyspace, Shard.founder(identity.clusterId, slots));
-  directory.create(identity, featureLevel, stateOf(keyspace, point));
+  directory.create(identity, bootstrapLevel({ config, featureLevel }), stateOf(keyspace, point));
   directory.close();
   console.log(
     `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,

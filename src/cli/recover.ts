@@ -4,6 +4,7 @@
 
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { featureLevel } from "../base/version.ts";
+import { bootstrapLevel } from "../node/membership/feature-level.ts";
 import { leaveOthers } from "../commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../commands/table.ts";
@@ -91,7 +92,11 @@ export async function recover(
     // It may lack the end of the log, and with that the word that slots have gone to other shards.
     leaveOthers(state.keyspace);
     const identity = founderAt(address ?? files.identity.address, config);
-    const { keptAt } = directory.supersede(identity, featureLevel, stateOf(state.keyspace, state.point));
+    const { keptAt } = directory.supersede(
+      identity,
+      bootstrapLevel({ config, featureLevel }),
+      stateOf(state.keyspace, state.point),
+    );
     directory.close();
     tellOutcome(identity, sizeOf(state.keyspace), keptAt);
     return 0;

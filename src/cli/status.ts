@@ -27,6 +27,8 @@ export interface NodeStatus {
   readonly featureLevel: number | null;
   /** At which feature level the cluster runs, as far as it knows. */
   readonly clusterLevel: number | null;
+  /** Its `max-feature-level` keeps the cluster below what its build can do. */
+  readonly holdsLevel: boolean;
   readonly problem: string | null;
 }
 
@@ -49,7 +51,7 @@ export async function status(
   const whole = isAnswering ? await watch.lookIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   if (flags.has("json")) console.log(JSON.stringify({ nodes }, null, 2));
-  else console.log([table(nodes), ...mixedNote(nodes)].join("\n"));
+  else console.log([table(nodes), ...mixedNote(nodes), ...heldNote(nodes)].join("\n"));
   return isHealthy(nodes) ? 0 : 1;
 }
 
@@ -73,7 +75,12 @@ async function statusOfShards(
       nodes: shards[at]?.nodes.map(({ address }) => address),
     }));
     console.log(JSON.stringify({ nodes, shards: shown, moves }, null, 2));
-  } else console.log([...shardLines({ shards, moves }), "", table(nodes), ...mixedNote(nodes)].join("\n"));
+  } else
+    console.log(
+      [...shardLines({ shards, moves }), "", table(nodes), ...mixedNote(nodes), ...heldNote(nodes)].join(
+        "\n",
+      ),
+    );
   const isServed = cluster.findings.every(({ severity }) => severity !== "down");
   return isServed && statuses.every(isHealthy) ? 0 : 1;
 }
@@ -115,6 +122,7 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     lag: index === null || leaderIndex === null ? null : Math.max(0, leaderIndex - index),
     featureLevel: levelIn("raft_feature_level"),
     clusterLevel: levelIn("raft_cluster_feature_level"),
+    holdsLevel: fields.get("raft_feature_level_held") === "yes",
     problem: fields.get("raft_halted") === "yes" ? "halted at a command: see vlot doctor" : problem,
   };
 }
@@ -150,6 +158,15 @@ function mixedNote(nodes: readonly NodeStatus[]): readonly string[] {
   const names = behind.map(({ address }) => address).join(", ");
   return [
     `Mixed versions: the cluster runs at feature level ${level} until these nodes are upgraded: ${names}`,
+  ];
+}
+
+/** One line while nodes keep the feature level from rising. */
+function heldNote(nodes: readonly NodeStatus[]): readonly string[] {
+  const names = nodes.filter(({ holdsLevel }) => holdsLevel).map(({ address }) => address);
+  if (names.length === 0) return [];
+  return [
+    `The feature level is held. To release it, run CONFIG SET max-feature-level 0 on these nodes: ${names.join(", ")}`,
   ];
 }
 

@@ -54,6 +54,16 @@ export const vlotOptions = [
     help: "Number of nodes to run on this machine, one process per core, on consecutive ports starting at port. The nth process of every machine forms the nth shard, and the keys are divided among the shards. Use the same number on all machines. Limits such as maxmemory apply per process.",
   },
   {
+    name: "max-feature-level",
+    group: "cluster start",
+    type: "integer",
+    min: 0,
+    max: 1000,
+    default: "0",
+    when: "runtime",
+    help: "Keeps the cluster's feature level from rising above this value, so that an upgrade can be rolled back. One member with this option holds its whole shard. It never lowers the level. 0: the level rises as soon as all members are upgraded.",
+  },
+  {
     name: "new-beside-data",
     group: "cluster start",
     type: "boolean",

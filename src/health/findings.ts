@@ -4,7 +4,7 @@
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { accessProblem } from "./access-problems.ts";
-import { evenVoters, nodesAway, selfRedirects } from "./membership-rules.ts";
+import { evenVoters, levelHeld, nodesAway, selfRedirects } from "./membership-rules.ts";
 import type { Finding, Severity } from "./finding.ts";
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
@@ -35,6 +35,7 @@ const clusterRules: readonly ClusterRule[] = [
   (nodes) => nodesAway(nodes, (node) => busyNote([node])),
   nodesRefusing,
   mixedVersions,
+  levelHeld,
   clocksApart,
   followersBehind,
   writesWaiting,

@@ -48,6 +48,22 @@ export function evenVoters(nodes: readonly NodeView[]): readonly Finding[] {
   ];
 }
 
+/** Nodes whose `max-feature-level` keeps the cluster below what their build can do. */
+export function levelHeld(nodes: readonly NodeView[]): readonly Finding[] {
+  const holding = nodes.filter(({ heldLevel }) => heldLevel !== null);
+  const [first] = holding;
+  if (first === undefined) return [];
+  return [
+    {
+      severity: "hint",
+      text: `The feature level is held at ${first.heldLevel} by max-feature-level on ${holding.map(({ address }) => address).join(", ")}: newer features are off.`,
+      advice:
+        "When you no longer need to roll back, remove the option from the configuration, and run this on each of those nodes:",
+      command: `redis-cli ${cliAddress(first)} CONFIG SET max-feature-level 0`,
+    },
+  ];
+}
+
 /** Followers whose MOVED names an address of their own. */
 export function selfRedirects(answers: readonly NodeAnswer[]): readonly Finding[] {
   return answers.flatMap(({ address, info, settings }): readonly Finding[] => {

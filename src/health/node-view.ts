@@ -54,6 +54,8 @@ export interface NodeView {
   /** Its option `processes`; null when its options are not known. */
   readonly processes: number | null;
   readonly version: string;
+  /** The cluster's feature level, if this node's `max-feature-level` keeps it from rising. */
+  readonly heldLevel: number | null;
   readonly term: number | null;
   readonly index: number | null;
   readonly appliedIndex: number | null;
@@ -104,6 +106,7 @@ export function nodeView(
     isVoter: role !== "learner" && state !== "uninitialized",
     processes: numberOf(answer.settings?.get("processes") ?? ""),
     version: info.get("vlot_version"),
+    heldLevel: info.get("raft_feature_level_held") === "yes" ? number("raft_cluster_feature_level") : null,
     term: number("raft_current_term"),
     index,
     appliedIndex: number("raft_last_applied_index"),

@@ -27,6 +27,7 @@ import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
 import { newProxyOrigin, newProxyTarget, newTransport, newUnheardAnswers } from "./member-parts.ts";
+import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
 import { RoleAnnouncer } from "./role-announcer.ts";
 import { OwnSettings } from "./own-settings.ts";
@@ -275,6 +276,11 @@ export class ClusterMember {
   /** The feature level at which the cluster runs. */
   get level(): number {
     return levelOf(this.raft.membership);
+  }
+
+  /** As `RaftStatus.holdsLevel`. */
+  get holdsLevel(): boolean {
+    return Math.max(this.level, allowedLevel(this.#options)) < this.#options.featureLevel;
   }
 
   memberOf(id: NodeId): Member | undefined {

@@ -11,6 +11,7 @@ import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
 import { ProxyOrigin } from "./followers/proxy-origin.ts";
 import { ProxyTarget } from "./followers/proxy-target.ts";
 import { UnheardAnswers } from "./requests/unheard-answers.ts";
+import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
 /** Numbers of requests begin below this, which leaves enough for any life of a node. */
@@ -79,8 +80,16 @@ export function newTransport(
 ): Transport {
   const { identity, log } = options.files;
   const { clusterId, nodeId } = identity;
+  const allowed = (): number => allowedLevel(options);
   return new Transport(
-    { ...options, clusterId, nodeId, options: linkOptions, clusterLevel: () => member.level },
+    {
+      ...options,
+      clusterId,
+      nodeId,
+      options: linkOptions,
+      clusterLevel: () => member.level,
+      allowedLevel: allowed,
+    },
     peerListenerOf({ ...options, member }),
     {
       recordsOf: (from, to) => (from >= log.firstIndex && to <= log.lastIndex ? log.records(from, to) : null),

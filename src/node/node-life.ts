@@ -28,6 +28,7 @@ import { ClusterMember } from "./cluster-member.ts";
 import { credentialsOf, firstSlotsOf, segmentSizeOf } from "./configured.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { Joiner, type JoinWish } from "./membership/join.ts";
+import { bootstrapLevel } from "./membership/feature-level.ts";
 import { firstState } from "./membership/first-state.ts";
 import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
@@ -345,9 +346,9 @@ export class NodeLife {
     });
   }
 
-  /** A founder's cluster begins at the feature level of this build; who joins hears of it from the leader. */
+  /** A founder's cluster begins at the feature level of this build, unless it is held; who joins hears of it from the leader. */
   #becomeMember(identity: Identity, slots: readonly SlotRange[] | null = null): void {
-    const level = identity.founder === null ? 1 : this.#options.featureLevel;
+    const level = identity.founder === null ? 1 : bootstrapLevel(this.#options);
     this.#useDisk(() => {
       this.#directory?.create(identity, level, firstState(identity, { ...this.#options, slots }));
       this.#openMember();

@@ -12,6 +12,7 @@ type ShownMember = Pick<
   | "exchange"
   | "followerReads"
   | "id"
+  | "holdsLevel"
   | "level"
   | "loadingStatus"
   | "members"
@@ -48,6 +49,7 @@ export function raftStatusOf(
     currentTerm: raft?.currentTerm ?? 0,
     leaders,
     clusterLevel: member?.level ?? 0,
+    holdsLevel: member?.holdsLevel === true,
     outdatedShards: member?.sharding.definitions.outdatedCount ?? null,
     nodeCount: members.length,
     votingNodeCount: members.filter(({ voting }) => voting).length,

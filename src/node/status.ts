@@ -56,6 +56,8 @@ export interface RaftStatus {
   readonly outdatedShards: number | null;
   /** What every member can do (base/version.ts); 0 before INIT and JOIN. */
   readonly clusterLevel: number;
+  /** This node's `max-feature-level` keeps the cluster below what its build can do. */
+  readonly holdsLevel: boolean;
   readonly nodeCount: number;
   readonly votingNodeCount: number;
   /** Every member but this node. */

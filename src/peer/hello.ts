@@ -96,6 +96,12 @@ export function versionSpoken(reason: string): number | null {
   return version === undefined ? null : Number(version);
 }
 
+/** The feature level of the cluster whose node refused another one with `reason`; null when it refused for something else. */
+export function levelDemanded(reason: string): number | null {
+  const level = /^ERR this cluster needs a vlot of feature level (\d{1,9}),/.exec(reason)?.[1];
+  return level === undefined ? null : Number(level);
+}
+
 /** The commands that open a link, as bytes. All strings are byte strings. */
 export function encodeHello(hello: Hello, credentials: Credentials | null): Uint8Array {
   const { version, clusterId, from, to, channel, address } = hello;

@@ -18,7 +18,14 @@ import type { Frame } from "./frame.ts";
 import { Handshake } from "./handshake.ts";
 import type { HandshakeOwner } from "./handshake.ts";
 import type { Speaker } from "./heartbeats/heartbeat-thread.ts";
-import { addressSaid, levelOfVersion, peerVersionOf, refusals, versionSpoken } from "./hello.ts";
+import {
+  addressSaid,
+  levelDemanded,
+  levelOfVersion,
+  peerVersionOf,
+  refusals,
+  versionSpoken,
+} from "./hello.ts";
 import type { Channel, Hello, PeerAddress } from "./hello.ts";
 import { Link } from "./link.ts";
 import type { LinkOwner } from "./link.ts";
@@ -64,6 +71,10 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   #handshake: Handshake | null = null;
   /** Of the peer protocol, in the attempt under way. */
   #version = 0;
+  /** `#offeredLevel` when that attempt began. */
+  #lastOffer = 0;
+  /** The level at which the other node has said that the cluster runs; this node may not have that entry yet. */
+  #demandedLevel = 0;
   #link: Link | null = null;
   #retry: Timer | null = null;
   #stopped = false;
@@ -125,6 +136,22 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#attempt();
   }
 
+  /** Opens the link anew if it has told another level than it would now, without a word to the owner about the end of the old one. */
+  renewOffer(): void {
+    if (this.#link === null || this.#lastOffer === this.#offeredLevel) return;
+    this.#link.discard();
+    this.#link = null;
+    this.#attempt();
+  }
+
+  /** The leader raises the cluster's level by what the control links tell. */
+  get #offeredLevel(): number {
+    const { featureLevel, allowedLevel, clusterLevel } = this.#environment;
+    const allowed = this.channel === "control" ? (allowedLevel?.() ?? featureLevel) : featureLevel;
+    if (allowed >= featureLevel) return featureLevel;
+    return Math.min(featureLevel, Math.max(allowed, clusterLevel(), this.#demandedLevel));
+  }
+
   /** Closes the link for good, without a word to its owner. */
   stop(): void {
     this.#stopped = true;
@@ -175,6 +202,8 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#handshake = null;
     this.#triesClaimed = !this.#triesClaimed;
     if (reason.startsWith(notYetPrefix)) return this.#notYet(reason);
+    this.#demandedLevel = Math.max(this.#demandedLevel, levelDemanded(reason) ?? 0);
+    if (this.#offeredLevel > this.#lastOffer) return this.#attempt();
     const spoken = versionSpoken(reason) ?? this.#version;
     if (spoken < this.#version && spoken >= peerVersionOf(1)) return this.#speakOlder(spoken);
     this.#refused(reason);
@@ -227,12 +256,13 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   /** Every attempt begins with the newest version: the other node may have been upgraded since the last one. */
-  #attempt(version = peerVersionOf(this.#environment.featureLevel)): void {
+  #attempt(version = peerVersionOf(this.#offeredLevel)): void {
     const { listed, claimed } = this.#whereabouts;
     const { host, port } = this.#triesClaimed && claimed !== null ? claimed : listed;
     this.#retry = null;
     this.#dialled = { host, port };
     this.#version = version;
+    this.#lastOffer = this.#offeredLevel;
     this.#state = isIpAddress(host) ? "connecting" : "resolving";
     this.#handshake = new Handshake(this.#environment, { host, port }, this.#helloFor(this.channel), this);
   }

@@ -65,6 +65,8 @@ export interface LinkEnvironment {
   readonly heartbeats?: HeartbeatThread | undefined;
   /** What this node can do (base/version.ts). */
   readonly featureLevel: number;
+  /** The highest level to which this node lets the cluster rise; `featureLevel` without it. */
+  readonly allowedLevel?: () => number;
   /** What every member of the cluster has to be able to do by now. */
   readonly clusterLevel: () => number;
 }

@@ -261,6 +261,11 @@ export class Transport {
     return incoming === undefined ? undefined : levelOfVersion(incoming.version);
   }
 
+  /** Opens those control links anew that have told another level than this node allows now. */
+  renewOffers(): void {
+    for (const { control } of this.#members.values()) control.renewOffer();
+  }
+
   /** Where node `id` serves clients by TLS; 0 when it does not, or has not been heard of. */
   tlsPortOf(id: NodeId): number {
     return this.#tlsPorts.get(id) ?? 0;

@@ -312,6 +312,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     leaderId: cluster.leading ? cluster.nodeId : 8,
     currentTerm: cluster.currentTerm,
     clusterLevel: cluster.level,
+    holdsLevel: false,
     halt: null,
     loading: cluster.isLoading
       ? { startedAtSeconds: 1_700_000_000, totalBytes: 400, loadedBytes: 100 }

@@ -58,6 +58,7 @@ function general(status: RaftStatus): readonly Field[] {
     ["raft_leader_changes", status.leaders.count],
     ["raft_feature_level", featureLevel],
     ["raft_cluster_feature_level", status.clusterLevel],
+    ["raft_feature_level_held", yesNo(status.holdsLevel)],
     ...(typeof status.outdatedShards === "number"
       ? [["raft_outdated_shards", status.outdatedShards] satisfies Field]
       : []),

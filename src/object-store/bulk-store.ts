@@ -14,6 +14,9 @@ export interface BulkStore extends ObjectStore {
   getFile(key: string, path: string, progress: TransferProgress): Promise<boolean>;
 }
 
+/** The store's policy does not allow a request, or the credentials are wrong. */
+export class StoreDeniedError extends StoreError {}
+
 /** Throws StoreError for a path with an empty part, `.` or `..`: file systems and HTTP clients would resolve it to another path. */
 export function checkKey(key: string): void {
   if (key.split("/").some((part) => /^\.{0,2}$/.test(part)) || /\p{Cc}|\p{Cs}/u.test(key))

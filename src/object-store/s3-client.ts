@@ -11,6 +11,7 @@ import {
   isRegion,
   readAwsSettings,
 } from "./aws-settings.ts";
+import { StoreDeniedError } from "./bulk-store.ts";
 import { exchange, type HttpResponse } from "./http-exchange.ts";
 import { StoreError } from "./object-store.ts";
 import { type Fields, requestUrl, signedHeaders } from "./s3-signature.ts";
@@ -85,9 +86,9 @@ export class S3Client {
     try {
       return await this.#sendWithRetries(request);
     } catch (error) {
-      throw error instanceof StoreError
-        ? new StoreError(`cannot ${request.purpose}: ${error.message}`)
-        : error;
+      if (!(error instanceof StoreError)) throw error;
+      const message = `cannot ${request.purpose}: ${error.message}`;
+      throw error instanceof StoreDeniedError ? new StoreDeniedError(message) : new StoreError(message);
     }
   }
 
@@ -149,7 +150,7 @@ export class S3Client {
     if (reply.status !== 403 && !credentialCodes.test(reply.code)) throw new StoreError(problem);
     const latest = await this.#currentSettings(0);
     if (!Bun.deepEquals(latest.credentials, credentials)) return problem;
-    throw new StoreError(
+    throw new StoreDeniedError(
       credentialCodes.test(reply.code) ? `${problem}; check or renew the S3 credentials` : problem,
     );
   }

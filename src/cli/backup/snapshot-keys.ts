@@ -1,0 +1,94 @@
+// Reads the keys of a backup's snapshots one after the other, without building a keyspace.
+
+import { keySlot } from "../../base/key-slot.ts";
+import type { StoredKey } from "../../keyspace/key-entry.ts";
+import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import { slotCount } from "../../shard-state/slots.ts";
+import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
+import { StorageError } from "../../storage/errors.ts";
+import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
+import { YoungGarbage } from "../import/young-garbage.ts";
+import { chunksOf, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
+import { slotSources } from "./slot-sources.ts";
+
+export interface SnapshotKey extends Pick<StoredKey, "key" | "value" | "expireAtMs"> {
+  readonly dbIndex: number;
+}
+
+/** The snapshots of all shards of a cluster, or a single snapshot. */
+export class SnapshotKeys {
+  /** The slots of other shards, if the only file is that of one shard among several; otherwise "". */
+  readonly missingSlots: string;
+  readonly #files: readonly string[];
+  readonly #sources: Int16Array;
+  readonly #sizeBytes: number;
+
+  /** Verifies the checksums of all files. Throws StorageError if one is corrupt or missing, or DiskError. */
+  constructor(files: readonly string[]) {
+    this.#files = files;
+    this.#sizeBytes = files.reduce((sum, path) => sum + verifiedSize(path), 0);
+    const shards = files.map(shardOfFile);
+    const sources = slotSources(shards);
+    this.missingSlots = typeof sources === "string" ? sources : "";
+    if (typeof sources === "string" && files.length > 1)
+      throw new StorageError(
+        "SNAPSHOT_DAMAGED",
+        files[0] ?? "",
+        `slots ${sources} are in none of these files: the file of a shard is missing`,
+      );
+    // A shard may hold keys of a slot that it is still receiving or has given away.
+    const ownSource = (_: unknown, slot: number): number =>
+      shards[0]!.table.ownerOf(slot) === shards[0]!.id ? 0 : -1;
+    this.#sources = typeof sources === "string" ? Int16Array.from({ length: slotCount }, ownSource) : sources;
+  }
+
+  /** The keys that `isWanted` accepts, each from the file that has its slot. Memory is bounded by the largest value. */
+  *matching(
+    isWanted: (key: string) => boolean,
+    progress: (doneBytes: number, totalBytes: number) => void,
+  ): Generator<SnapshotKey, void, undefined> {
+    const garbage = new YoungGarbage();
+    let doneBytes = 0;
+    for (const [at, path] of this.#files.entries()) {
+      const found: SnapshotKey[] = [];
+      const isTaken = (key: string): boolean => isWanted(key) && this.#sources[keySlot(key)] === at;
+      const loader = new KeyspaceLoader(new Keyspace(0), receivers(isTaken, found));
+      const reader = new SnapshotReader(new ReadOnlyDisk(), path);
+      try {
+        for (const chunk of chunksOf(reader)) {
+          withFormatFaults(path, () => loader.load(chunk));
+          garbage.passed(chunk.length);
+          progress(doneBytes + reader.offset, this.#sizeBytes);
+          yield* found.splice(0);
+        }
+        withFormatFaults(path, () => loader.finish());
+        doneBytes += reader.sizeBytes;
+      } finally {
+        reader.close();
+      }
+    }
+  }
+}
+
+function receivers(isTaken: (key: string) => boolean, found: SnapshotKey[]): readonly KeyReceiver[] {
+  return Array.from({ length: databaseCount }, (_, index): KeyReceiver & { lastSequence: number } => ({
+    index,
+    lastSequence: 0,
+    restore({ key, value, expireAtMs, sequence }) {
+      this.lastSequence = sequence;
+      if (isTaken(key)) found.push({ dbIndex: index, key, value, expireAtMs });
+      return true;
+    },
+  }));
+}
+
+function verifiedSize(path: string): number {
+  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
+  try {
+    while (reader.next() !== null);
+    return reader.sizeBytes;
+  } finally {
+    reader.close();
+  }
+}

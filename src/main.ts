@@ -60,13 +60,13 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: wait,
   },
   check: {
-    usage: "check <directory> [--json]",
-    summary: "verify the files of a stopped node",
+    usage: "check DIRECTORY|BACKUP [--json]",
+    summary: "verify the files of a stopped node, or a backup",
     run: check,
   },
   backup: {
-    usage: "backup NODE FILE [--rdb]",
-    summary: "write all data of a running cluster to a file",
+    usage: "backup NODE FILE|URL|- [--rdb]",
+    summary: "write all data of a running cluster to a file or a store",
     run: backup,
   },
   restore: {

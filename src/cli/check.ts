@@ -1,6 +1,7 @@
 // `vlot check`: what a data directory holds and whether a node could start on it, told without changing a byte. The exit
 // status is the one with which the server would refuse to start, so that a script can decide by it.
 
+import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import {
   ConfigError,
@@ -11,41 +12,67 @@ import {
 } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { StateLoader } from "../node/replica/state-loader.ts";
+import { isStoreUrl } from "../object-store/open-store.ts";
 import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import type { Finding, Severity } from "../storage/check/check-finding.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { StorageError } from "../storage/errors.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import type { SnapshotReader } from "../storage/snapshots/snapshot-file.ts";
+import { endpointUsage, storeOptionsOf } from "./backup/backup-url.ts";
+import { backupReportText, checkBackup } from "./backup/check-backup.ts";
+import { shardFiles } from "./backup/shard-backups.ts";
 import { subcommandFlags } from "./flags.ts";
+import { Progress } from "./progress.ts";
 
 const usage = `Usage: vlot check <directory> [--json]
+       vlot check FILE|FOLDER|URL|- [--json]
 
 Verifies the data directory of a stopped node: the snapshot, every log record, term and vote, identity and
 metadata files. Changes nothing. Also accepts one node's subdirectory (node, removed-<id>, damaged-<id>).
 The snapshot is loaded as at startup, so the check needs enough memory for the data.
 
+Or verifies a backup by loading it: a snapshot, an RDB file, or the folder or tar archive of several shards, which together
+must have all slots. It may be in an object store (s3://bucket/name, file:///path) or on standard input (-).
+
+${endpointUsage}
+
 Exit status:
-  0  sound: a node can start on it, and makes any listed repairs at startup
+  0  sound: a node can start on it, and makes any listed repairs at startup; a backup can be restored
   1  there is nothing to check, or it cannot be read
   2  invalid command line
   3  in use by a running server, owned by another cluster or node, or written by a newer version
   4  corrupt; each finding gives the file, the offset and how to recover`;
 
 /** Prints what was found; the exit status as `usage` says. */
-export async function check(args: readonly string[]): Promise<number> {
-  const { words, flags } = subcommandFlags("check", args, ["json", "help"], 1);
+export async function check(
+  args: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<number> {
+  const { words, flags } = subcommandFlags("check", args, ["json", "archive-endpoint", "help"], 1);
   if (flags.has("help")) {
     console.log(usage);
     return 0;
   }
   const [directory] = words;
   if (directory === undefined) {
-    throw new ConfigError("BAD_ARGUMENTS", "vlot check takes a directory", usageExitStatus);
+    throw new ConfigError("BAD_ARGUMENTS", "vlot check takes a directory or a backup", usageExitStatus);
   }
   const json = flags.has("json");
   try {
-    const report = checkDirectory(new ReadOnlyDisk(), resolve(directory), loadAsNode);
+    const isFile =
+      directory === "-" ||
+      isStoreUrl(directory) ||
+      statSync(directory, { throwIfNoEntry: false })?.isFile() === true;
+    const report = isFile ? null : checkDirectory(new ReadOnlyDisk(), resolve(directory), loadAsNode);
+    if (report === null || isBackupFolder(report)) {
+      const backup = await checkBackup(directory, {
+        ...storeOptionsOf(flags, env),
+        progress: new Progress(json),
+      });
+      console.log(json ? JSON.stringify(backup, null, 2) : printable(backupReportText(backup)));
+      return backup.status;
+    }
     const status = statusOf(report);
     console.log(json ? JSON.stringify({ status, ...report }, null, 2) : printable(textOf(report)));
     return status;
@@ -54,6 +81,14 @@ export async function check(args: readonly string[]): Promise<number> {
     console.error(printable(`vlot check: ${error.message}`));
     return error instanceof StorageError ? foreignExitStatus : startExitStatus;
   }
+}
+
+function isBackupFolder({ kind, path }: CheckReport): boolean {
+  return (
+    kind === "nothing" &&
+    statSync(path, { throwIfNoEntry: false })?.isDirectory() === true &&
+    shardFiles(path).length > 0
+  );
 }
 
 /** Builds the keyspace with the loader of a node, and drops it. */

@@ -7,6 +7,7 @@ import {
   foreignExitStatus,
   startExitStatus,
 } from "../config/config-error.ts";
+import { StoreError } from "../object-store/object-store.ts";
 import { RdbError } from "../rdb/rdb-error.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
@@ -51,6 +52,7 @@ function statusOf(error: unknown): number | null {
     return /^(ENOENT|EACCES|EPERM|EISDIR|ENOTDIR)$/.test(error.code) ? startExitStatus : diskExitStatus;
   if (error instanceof StorageError) return isDamage(error) ? damagedExitStatus : foreignExitStatus;
   if (error instanceof RdbError) return error.code === "UNSUPPORTED" ? startExitStatus : damagedExitStatus;
+  if (error instanceof StoreError) return startExitStatus;
   if (error instanceof RedisSourceError || error instanceof FollowError || error instanceof DownloadError)
     return startExitStatus;
   return null;

@@ -5,23 +5,30 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { isStoreUrl } from "../../object-store/open-store.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
 import { subcommandFlags } from "../flags.ts";
 import { megabytes, Progress } from "../progress.ts";
+import { endpointUsage, storeOptionsOf } from "./backup-url.ts";
+import { backupToStandardOutput, backupToUrl } from "./send-backup.ts";
 import { backupShards, shardNodes } from "./shard-backups.ts";
 import { copySnapshot, type SnapshotSource } from "./snapshot-copy.ts";
 import { DownloadError } from "./snapshot-download.ts";
 
-const usage = `Usage: vlot backup NODE FILE [--rdb] [--quiet]
+const usage = `Usage: vlot backup NODE FILE|URL|- [--rdb] [--quiet]
 
 Writes a snapshot of a running cluster to FILE. The snapshot includes every write acknowledged before the backup began, and
 does not block clients. Give any node: vlot finds the leader, and resumes if the connection breaks. For a sharded cluster,
 FILE is a directory with one snapshot per shard.
 
+With - the backup goes to standard output. With s3://bucket/name or file:///path it becomes one object, and never replaces an
+existing one. In both cases it is first written under TMPDIR, and the snapshots of several shards are sent as one tar archive.
+
   --rdb        write an RDB file that Redis can load, instead of a vlot snapshot
   --quiet      print errors only
+${endpointUsage}
 
 ${connectionUsage}`;
 
@@ -32,7 +39,12 @@ export async function backup(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags } = subcommandFlags("backup", args, ["rdb", "quiet", ...connectionFlags, "help"], 2);
+  const { words, flags } = subcommandFlags(
+    "backup",
+    args,
+    ["rdb", "quiet", "archive-endpoint", ...connectionFlags, "help"],
+    2,
+  );
   if (flags.has("help")) {
     console.log(usage);
     return 0;
@@ -45,8 +57,15 @@ export async function backup(
     format: flags.has("rdb") ? "rdb" : "snapshot",
   } as const;
   return withFailuresTold("backup", async () => {
-    const outcome = await writeBackup(source, file, flags.has("quiet"));
-    if (!flags.has("quiet")) console.log(outcome);
+    const progress = new Progress(flags.has("quiet"));
+    const write = (path: string): Promise<string> => writeBackup(source, path, progress);
+    let outcome: string;
+    if (file === "-") outcome = await backupToStandardOutput(write);
+    else if (isStoreUrl(file)) outcome = await backupToUrl(write, file, storeOptionsOf(flags, env), progress);
+    else outcome = await write(file);
+    if (flags.has("quiet")) return 0;
+    if (file === "-") process.stderr.write(`standard output: ${outcome}\n`);
+    else console.log(`${file}: ${outcome}`);
     return 0;
   });
 }
@@ -55,10 +74,9 @@ export async function backup(
 async function writeBackup(
   source: Omit<SnapshotSource, "progress">,
   file: string,
-  isQuiet: boolean,
+  progress: Progress,
 ): Promise<string> {
   const path = resolve(file);
-  const progress = new Progress(isQuiet);
   const { address, login, format } = source;
   if (!existsSync(dirname(path))) throw new DownloadError(`the directory ${dirname(path)} does not exist`);
   const nodes = await shardNodes(address, login);
@@ -71,7 +89,7 @@ async function writeBackup(
     if (nodes.length > 0) {
       const snapshots = await backupShards({ nodes, login, folder: path, progress });
       const bytes = snapshots.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-      return `${file}: all data of ${nodes.length} shards, ${megabytes(bytes)}`;
+      return `all data of ${nodes.length} shards, ${megabytes(bytes)}`;
     }
     const partial = `${path}${partialEnd}`;
     const show = (received: number, total: number): void => progress.show(received, total);
@@ -79,7 +97,7 @@ async function writeBackup(
     const disk = new SystemDisk();
     disk.rename(partial, path);
     disk.syncDirectory(dirname(path));
-    return `${file}: all data up to index ${index}, ${megabytes(sizeBytes)}`;
+    return `all data up to index ${index}, ${megabytes(sizeBytes)}`;
   } finally {
     progress.clear();
   }

@@ -20,11 +20,12 @@ describe.skipIf(goWithRedis === null)("go-redis", () => {
       GO111MODULE: "off",
       GOPATH: goLibraries,
       GOCACHE: join(place.folder, "cache"),
-      CGO_ENABLED: "0",
+      // Debian's standard library is precompiled with cgo. To compile it again without takes three times the CPU time.
+      CGO_ENABLED: Bun.which("gcc") === null ? "0" : "1",
     };
     const [cluster, messages] = await Promise.all([
       Cluster.form(place, 3),
-      outputOf(place, [goWithRedis, "build", "-o", program, source], env),
+      outputOf(place, [goWithRedis, "build", "-ldflags=-s -w", "-o", program, source], env),
     ]);
     expect(messages).toBe("");
     for (const [at, mode] of ["redirect", "proxy", "auto", "standalone"].entries()) {

@@ -69,7 +69,9 @@ scenario(
   "a script that goes on making calls runs to its end, also when its leader dies",
   120,
   async (place) => {
-    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"] });
+    // Without the optimizing compiler, which `npm test` turns off, the script can outlast the wait for a leader on a busy machine.
+    const envOf = (): Record<string, string> => ({ BUN_JSC_useDFGJIT: "1" });
+    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"], envOf });
     const leader = await cluster.leader();
     const client = await leader.connect(60_000);
     await client.ask("RPUSH", "{q}", ...Array.from({ length: jobs }, (_, at) => String(at + 1)));

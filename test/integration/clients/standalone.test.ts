@@ -11,6 +11,7 @@ import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
 const flags = ["--follower-mode", "standalone"];
+const channel = "socket.io-request#/#";
 
 /** Counts by commands, scripts and transactions in turn. */
 function countWith(client) {
@@ -26,6 +27,12 @@ async function startOn(place, node) {
 }
 
 async function expectChat(users, text) {
+  // Each node learns of the other nodes' subscribers by itself, and Socket.IO waits for as many answers as its node counts.
+  for (const { node } of users)
+    await until(
+      "all subscribers to count",
+      async () => (await node.ask("PUBSUB", "NUMSUB", channel))[1] === 3,
+    );
   for (const { chat } of users) expect(await chat.socketCount()).toBe(3);
   users[0].chat.broadcast(text);
   await until("the broadcast", () => users.every(({ chat }) => chat.received.includes(text)));
@@ -53,7 +60,6 @@ scenario(
     await leader.kill();
     await allWork(survivors);
     const [{ node: survivor, chat }] = survivors;
-    const channel = "socket.io-request#/#";
     await until(
       "the dead node's subscriber to stop counting",
       async () => (await survivor.ask("PUBSUB", "NUMSUB", channel))[1] === 2,
@@ -62,10 +68,6 @@ scenario(
 
     await leader.start();
     await allWork(users);
-    await until(
-      "its subscriber to be back",
-      async () => (await survivor.ask("PUBSUB", "NUMSUB", channel))[1] === 3,
-    );
     await expectChat(users, "after");
 
     for (const { counters } of users) await Promise.all(counters.map((counter) => counter.end()));

@@ -82,6 +82,10 @@ scenario(
       const views = await Promise.all(nodes.map(async (node) => String(await node.ask("CLUSTER", "NODES"))));
       return views.filter((view) => view.includes(to)).length === 0;
     });
+    // The replica of the deleted node is still joining another shard, and shows slots of its own until it has that shard's state.
+    await until("all nodes agree", async () =>
+      (await manage("check", first.address)).includes("[OK] All nodes agree about slots"),
+    );
     expect(
       await manage(
         "add-node",

@@ -2,12 +2,13 @@
 // tests counts as one check.
 
 import { Glob } from "bun";
-import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { leftOut, otherPrograms, releasesLeftOut, s3LeftOut } from "./comparisons.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
+import { sized } from "./support/long-tests.ts";
 import { countTests, type TestCount } from "./test-report.ts";
 
 const root = join(import.meta.dir, "..");
@@ -18,6 +19,18 @@ const timed = "test/integration/timed/*.test.ts";
 
 /** Tests that run whole nodes in this process, under virtual time. */
 const simulated = ["sim", "jepsen", "hostile", "raft"];
+
+/** How many histories the simulator runs. */
+const seeds = sized({ quick: { cluster: "8", shards: "4" }, long: { cluster: "24", shards: "10" } });
+
+/** The integration tests that take longest start first, so that the stage does not end with one file running and a core idle. */
+const slowFiles = [
+  "data/{redis-data,following,following-servers}",
+  "clients/{applications,standalone,cluster-clients}",
+  "cluster/{failover,processes,shard-backup,shards,startup,upgrade}",
+  "faults/{names,nemesis,tls-input}",
+  "operators/{console,procedures}",
+];
 
 /**
  * Tests run much code, each part of it for a short time, and spend up to half of their processor time on optimizing it. So only what
@@ -47,6 +60,8 @@ const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vl
 
 /** For tests without a limit of their own: a machine may be busy with something else. */
 const patience = "--timeout=30000";
+
+const slowFirst = `--timings=${writeTimings()}`;
 
 const stages: readonly Stage[] = [
   { name: "types", run: () => check(["check", "--no-script"]) },
@@ -78,15 +93,18 @@ const stages: readonly Stage[] = [
         withinRunner,
       ),
   },
-  { name: "simulator", run: () => check(["test/sim/simulate.ts", "--seeds", "24"], withinRunner) },
-  { name: "shards", run: () => check(["test/sim/simulate.ts", "--shards", "--seeds", "10"], withinRunner) },
+  { name: "simulator", run: () => check(["test/sim/simulate.ts", "--seeds", seeds.cluster], withinRunner) },
+  {
+    name: "shards",
+    run: () => check(["test/sim/simulate.ts", "--shards", "--seeds", seeds.shards], withinRunner),
+  },
   { name: "build", run: () => check(["build.ts"]) },
   {
     name: "integration",
     run: () =>
       tests(
         "integration",
-        ["./test/integration/", "--parallel=5", "--no-isolate", `--path-ignore-patterns=${timed}`],
+        ["./test/integration/", "--parallel=5", slowFirst, "--no-isolate", `--path-ignore-patterns=${timed}`],
         { ...hardlyCompiling, TMPDIR: nodesFolder },
       ),
   },
@@ -100,6 +118,17 @@ const isWell = runStages(stages, {
 });
 for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });
 process.exit(isWell ? 0 : 1);
+
+/** Writes the durations by which `bun test` orders files; only their order matters. Returns the path. */
+function writeTimings(): string {
+  const slow = slowFiles.map((pattern) => new Glob(`test/integration/${pattern}.test.ts`));
+  const files: Record<string, number> = {};
+  for (const file of new Glob("test/integration/**/*.test.ts").scanSync(root))
+    files[file] = slow.some((glob) => glob.match(file)) ? 10_000 : 1000;
+  const path = join(reports, "timings.json");
+  writeFileSync(path, JSON.stringify({ version: 1, files }));
+  return path;
+}
 
 function roomInMemory(): boolean {
   const tmpfs = 0x01021994;

@@ -12,9 +12,10 @@ import { CommandGenerator } from "../differential/generator/generator.ts";
 import type { Args } from "../differential/targets/target.ts";
 import { startMs } from "./harness.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 30_000);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 10_000, long: 30_000 }));
 const table = new CommandTable(allCommands);
 
 class Replica {

@@ -10,6 +10,7 @@ import { dumpOf, isIntact, restoredValue } from "../../src/rdb/dump.ts";
 import { awkwardText, commonText } from "../keyspace/collections/texts.ts";
 import { checksumOf } from "../rdb/rdb-bytes.ts";
 import { values } from "../rdb/values.ts";
+import { sized } from "../support/long-tests.ts";
 import { contentOf, type ValueContent } from "../support/value-content.ts";
 import { contentInRedis } from "./targets/redis-content.ts";
 import { bulkOf } from "./comparison/reply-text.ts";
@@ -19,7 +20,7 @@ import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 300);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 120, long: 300 }));
 
 /** Sizes on both sides of the limits at which encodings change. */
 const sizes = [1, 3, 20, 127, 128, 129, 512, 513, 2000];

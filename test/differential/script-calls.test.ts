@@ -9,9 +9,10 @@ import { comparableCommands } from "./targets/oracle.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args, Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 10_000);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 4000, long: 10_000 }));
 const differencesMax = 8;
 
 /** What differs from node to node is only for scripts that write nothing. */

@@ -9,9 +9,10 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args } from "./targets/target.ts";
 import { chance, pick } from "./generator/values.ts";
 import { withRedis } from "./targets/with-redis.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 1000);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 400, long: 1000 }));
 
 /** One set that is small enough for a listpack, one town, one world. */
 const sets = [

@@ -7,6 +7,7 @@ import { peerVersion } from "../../src/peer/hello.ts";
 import { type Counts, testHistories } from "../sim/histories.ts";
 import { textOf } from "../sim/world/virtual-client.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
+import { sized } from "../support/long-tests.ts";
 
 const calls = 250;
 const together = 10;
@@ -131,4 +132,4 @@ function oddAdministration(seed: number): Counts {
   return counts;
 }
 
-testHistories("odd administration is answered and harmless", 6, oddAdministration);
+testHistories("odd administration is answered and harmless", sized({ quick: 2, long: 6 }), oddAdministration);

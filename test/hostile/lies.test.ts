@@ -8,6 +8,7 @@ import { type Counts, testHistories } from "../sim/histories.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
 import { CommittedStates } from "./committed-states.ts";
 import { LyingMember, startWithoutLiar } from "./lying-member.ts";
+import { sized } from "../support/long-tests.ts";
 
 const rounds = 150;
 const pauseMsMax = 12;
@@ -50,4 +51,8 @@ function write(world: VirtualWorld, target: string, number: number): void {
   client.send(["SET", `w${number}`, "v"], () => client.close());
 }
 
-testHistories("whatever a member says, no node ends, hangs or takes back what it knew", 12, liesToAll);
+testHistories(
+  "whatever a member says, no node ends, hangs or takes back what it knew",
+  sized({ quick: 4, long: 12 }),
+  liesToAll,
+);

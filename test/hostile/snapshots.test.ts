@@ -19,6 +19,7 @@ import { LyingMember, startWithoutLiar } from "./lying-member.ts";
 import { PeerImpostor } from "./peer-impostor.ts";
 import { sendSnapshot, snapshotBytes, snapshotIdOf } from "./snapshot-bytes.ts";
 import { SnapshotForgery } from "./snapshot-forgery.ts";
+import { sized } from "../support/long-tests.ts";
 
 const rounds = 120;
 const settings = { "log-segment-size": "4kb", "log-max-file-size": "4kb" };
@@ -73,7 +74,7 @@ function falseSnapshots(seed: number): Counts {
 
 testHistories(
   "no snapshot ends a node, whatever it says, or takes back what the node knew",
-  16,
+  sized({ quick: 6, long: 16 }),
   falseSnapshots,
 );
 

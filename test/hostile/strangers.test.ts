@@ -12,6 +12,7 @@ import { VirtualWorld } from "../sim/world/virtual-world.ts";
 import { CheckedLoad } from "../sim/workload/checked-load.ts";
 import type { ForgedFrame } from "./forgery.ts";
 import { LyingMember } from "./lying-member.ts";
+import { sized } from "../support/long-tests.ts";
 
 const attacks = 120;
 const pauseMsMax = 25;
@@ -174,4 +175,8 @@ function amongStrangers(seed: number): Counts {
   };
 }
 
-testHistories("strangers cost time, and nothing that was acknowledged", 5, amongStrangers);
+testHistories(
+  "strangers cost time, and nothing that was acknowledged",
+  sized({ quick: 2, long: 5 }),
+  amongStrangers,
+);

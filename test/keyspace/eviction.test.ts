@@ -62,8 +62,9 @@ test("no more goes than has to: large keys count as such", () => {
   const keyspace = filled();
   const small = numbersOf(keyspace, "allkeys-lru", { bytes: 700 });
   expect(small.length).toBeWithin(5, 15);
+  const large = "v".repeat(100_000);
   for (const database of keyspace.databases)
-    for (const entry of database.entries()) database.replaceValue(entry, "v".repeat(100_000));
+    for (const entry of database.entries()) database.replaceValue(entry, large);
   expect(numbersOf(keyspace, "allkeys-lru", { bytes: 150_000 }).length).toBe(2);
 });
 

@@ -3,9 +3,10 @@
 import { test } from "bun:test";
 import { messageOf } from "../../src/base/message-of.ts";
 import { runRandomMerges } from "./random-merges.ts";
+import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
-const count = Number(process.env["SEEDS"] ?? 60);
+const count = Number(process.env["SEEDS"] ?? sized({ quick: 20, long: 60 }));
 
 test("clusters that meet have no slot twice, whoever meets whom and whatever becomes of messages", () => {
   const first = only === undefined ? 1 : Number(only);

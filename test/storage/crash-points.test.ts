@@ -16,8 +16,11 @@ import type { ChainPoint } from "../../src/storage/log/record.ts";
 import { SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
 import { commandEntry, dropAllBefore, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
+/** The quick run takes every i. After the first three it takes every third j, from an offset that changes with i. */
+const strideAt = (at: number): number => sized({ quick: at <= 3 ? 1 : 3, long: 1 });
 const path = "var/data";
 const firstMember = { id: 815, host: "127.0.0.1", port: 6379, voting: true };
 const identity: Identity = {
@@ -298,7 +301,8 @@ describe.each(operations.map((operation) => [operation.title, operation] as cons
     expect(after).not.toEqual(before);
     let starts = 0;
     for (let at = 1, hasReturned = false; !hasReturned; at++) {
-      for (let again = 1, hasStarted = false; !hasStarted; again++) {
+      const stride = strideAt(at);
+      for (let again = 1 + (at % stride), hasStarted = false; !hasStarted; again += stride) {
         const random = new SeededRandom(seed + at * 1000 + again);
         const disk = start.copy();
         const opened = open(disk);

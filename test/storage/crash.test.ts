@@ -8,13 +8,14 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { Log } from "../../src/storage/log/log.ts";
 import { commandEntry, logOptions, newLog, textOf } from "./log-fixture.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
+import { sized } from "../support/long-tests.ts";
 
 interface ModelEntry {
   readonly term: number;
   readonly body: string;
 }
 
-const seedCount = Number(process.env["SEEDS"] ?? 100);
+const seedCount = Number(process.env["SEEDS"] ?? sized({ quick: 40, long: 100 }));
 const stepsPerSeed = 60;
 
 class History {

@@ -11,9 +11,10 @@ import { recordHeaderBytes } from "../../src/storage/log/record.ts";
 import { segmentHeaderBytes } from "../../src/storage/log/segment.ts";
 import { commandEntry, logDirectory, logOptions, newLog, plainEntry, textOf } from "./log-fixture.ts";
 import { MemoryDisk } from "./memory-disk.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 20240811);
-const rounds = Number(process.env["ROUNDS"] ?? 400);
+const rounds = Number(process.env["ROUNDS"] ?? sized({ quick: 150, long: 400 }));
 const sectorBytes = 512;
 const options = { segmentSizeBytes: 65536 };
 const path = `${logDirectory}/0000000000000001.segment`;

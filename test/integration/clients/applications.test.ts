@@ -1,4 +1,4 @@
-// Applications that people run on Redis, unchanged, on a cluster whose leader is killed twice. Each is held against its
+// Applications that people run on Redis, unchanged, on a cluster whose leader is killed. Each is held against its
 // own promises; what its users noticed is printed.
 
 import { Cluster as IoRedisCluster } from "ioredis";
@@ -9,10 +9,12 @@ import { Locks } from "../../applications/locks.ts";
 import { RateLimits } from "../../applications/rate-limits.ts";
 import { WebSessions } from "../../applications/web-sessions.ts";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
+import { sized } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
 const host = "127.0.0.1";
+const kills = sized({ quick: 1, long: 2 });
 
 async function startAll(place: Place, ports: readonly number[], proxyPort: number): Promise<Application[]> {
   const open = (): IoRedisCluster => {
@@ -54,7 +56,7 @@ scenario("applications keep their promises while leaders are killed", 150, async
 
   await works();
   const killsMs: number[] = [];
-  for (let round = 0; round < 2; round++) {
+  for (let round = 0; round < kills; round++) {
     let leader = await cluster.leader();
     if (leader === gate) {
       await gate.ask("RAFT.TRANSFER_LEADER");

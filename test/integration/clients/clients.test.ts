@@ -6,6 +6,7 @@ import { Cluster as IoRedisCluster, Redis as IoRedis } from "ioredis";
 import { createClient, createCluster } from "redis";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -85,7 +86,7 @@ async function failuresUntilServed(application: Application, key: string): Promi
   return failures;
 }
 
-scenario("cluster clients find the leader, and follow it when it is killed", 60, async (place) => {
+long(scenario)("cluster clients find the leader, and follow it when it is killed", 60, async (place) => {
   const cluster = await shared.lend(place);
   const applications = new Map<string, Application>([
     ["ioredis", ioredisCluster(place, cluster)],

@@ -6,6 +6,7 @@ import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { plain } from "../../server/test-client.ts";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
 import { checkOrder, CommandModel } from "../../support/command-model.ts";
+import { sized } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
@@ -114,7 +115,7 @@ describe("with follower-proxy", () => {
     expect(replies).toEqual(["before", "OK", "after"]);
   });
 
-  for (const ending of ["killed", "stopped", "made to hand over"] as const) {
+  for (const ending of sized({ quick: ["killed"], long: ["killed", "stopped", "made to hand over"] })) {
     scenario(
       `a leader ${ending} amid proxied writes: each is done once, and answered as if nothing had happened`,
       60,

@@ -4,6 +4,7 @@
 import { expect } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { sized } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 
@@ -45,7 +46,7 @@ scenario(`every command has its reply in its place (SEED=${seed})`, 60, async (p
 
 async function checkOrder(client: RespClient, random: SeededRandom): Promise<void> {
   const some = (): string[] => (lines[random.below(lines.length)] ?? "").split(" ");
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < sized({ quick: 1, long: 3 }); round++) {
     const sent: string[][] = [];
     for (let at = 0; at < 30; at++) {
       if (random.below(3) > 0) sent.push(some());

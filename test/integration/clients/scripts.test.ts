@@ -2,6 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
@@ -49,6 +50,8 @@ scenario("a script that does not end is stopped by all nodes at the same place",
 });
 
 const jobs = 30_000;
+/** Without the optimizing compiler, which the gate turns off, the script can outlast the wait for a leader on a busy machine. */
+const envOf = (): Record<string, string> => ({ BUN_JSC_useDFGJIT: "1" });
 
 /** What BullMQ does when it drains a queue. */
 const drain = `
@@ -65,12 +68,10 @@ const drain = `
   redis.call('DEL', KEYS[1])
   return #ids`;
 
-scenario(
+long(scenario)(
   "a script that goes on making calls runs to its end, also when its leader dies",
   120,
   async (place) => {
-    // Without the optimizing compiler, which `npm test` turns off, the script can outlast the wait for a leader on a busy machine.
-    const envOf = (): Record<string, string> => ({ BUN_JSC_useDFGJIT: "1" });
     const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"], envOf });
     const leader = await cluster.leader();
     const client = await leader.connect(60_000);

@@ -10,12 +10,13 @@ import { SessionGenerator, type Step } from "../../differential/sessions/session
 import { SessionServer } from "../../differential/sessions/session-server.ts";
 import { shrink } from "../../differential/comparison/shrink.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
+import { sized } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 /** Sessions. */
-const count = Number(process.env["COUNT"] ?? 10);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 4, long: 10 }));
 const stepsPerSession = 50;
 /** Shorter than for the first run: each part that matters is waited for once more. */
 const shrinkingPatienceMs = 500;

@@ -6,6 +6,7 @@ import { createCluster } from "redis";
 import { type CertificatePaths, TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCli, redisCliPath } from "../../support/redis-cli.ts";
 import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
 import type { ClientTls } from "../../support/resp-client.ts";
@@ -93,7 +94,7 @@ function redisPyCounter(ports: readonly number[], ca: string, { cert, key }: Cer
   return { name: "redis-py", increment: async () => Number(await redisPy(pythonProgram, settings)) };
 }
 
-scenario("clients with certificates follow a killed leader by TLS", 60, async (place) => {
+long(scenario)("clients with certificates follow a killed leader by TLS", 60, async (place) => {
   const authority = new TestAuthority(place);
   const { cluster, tlsPorts } = await form(place, authority);
   const paths = authority.issue("client");

@@ -3,6 +3,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
@@ -26,7 +27,7 @@ async function fill(node: VlotProcess, name: string, bytes: number): Promise<voi
   }
 }
 
-scenario(
+long(scenario)(
   "a node that was away for twelve megabytes of log gets them, and so does one that joins",
   60,
   async (place) => {

@@ -7,6 +7,7 @@ import { plain } from "../../server/test-client.ts";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { FollowingClient } from "../../support/following-client.ts";
+import { long } from "../../support/long-tests.ts";
 import { isUnanswered } from "../../support/resp-client.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
@@ -140,7 +141,7 @@ scenario(
   },
 );
 
-scenario(
+long(scenario)(
   "writes that a hung leader had taken up are answered once it is known what became of them",
   60,
   async (place) => {

@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { vlotExecutable } from "../../support/executable.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 
 const root = join(import.meta.dir, "..", "..", "..");
@@ -43,7 +44,7 @@ scenario("the package for Debian holds a service with its options", 60, async (p
   expect(config).toContain("\nsupervised systemd\n");
 });
 
-scenario("the npm package has a command that builds what it needs, once", 60, async (place) => {
+long(scenario)("the npm package has a command that builds what it needs, once", 60, async (place) => {
   await run(place, ["npm", "pack", "--pack-destination", place.folder], root);
   const [file = ""] = readdirSync(place.folder);
   const modules = join(place.folder, "node_modules");

@@ -5,6 +5,7 @@ import { expect } from "bun:test";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
@@ -81,7 +82,7 @@ scenario(
   },
 );
 
-scenario(
+long(scenario)(
   "a node whose snapshot is damaged comes back by itself, as a new one with all data",
   60,
   async (place) => {

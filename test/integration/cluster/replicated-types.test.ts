@@ -8,14 +8,15 @@ import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import type { Args } from "../../differential/targets/target.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 250);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 100, long: 250 }));
 const batchLength = 50;
 /** Between two kills. */
-const familiesAtOnce = 4;
+const familiesAtOnce = sized({ quick: 8, long: 4 });
 
 /** One for each family of commands that change data. */
 function generatorsOf(seedOfAll: number): CommandGenerator[] {

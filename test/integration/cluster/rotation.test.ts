@@ -6,6 +6,7 @@ import { readPages } from "../../docs/pages.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { Openssl, opensslPath } from "../../support/openssl.ts";
 import { redisCliPath } from "../../support/redis-cli.ts";
 import {
@@ -177,7 +178,7 @@ async function rotatePasswords(site: Site, load: CounterLoad): Promise<void> {
 }
 
 describe.skipIf(redisCliPath === null || opensslPath === null)("on three nodes under load", () => {
-  scenario(
+  long(scenario)(
     "a renewal without clientAuth is refused, and the CA and passwords are rotated",
     90,
     async (place) => {

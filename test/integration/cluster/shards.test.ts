@@ -9,6 +9,7 @@ import { plain } from "../../server/test-client.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { FollowingClient } from "../../support/following-client.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCli } from "../../support/redis-cli.ts";
 import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -173,7 +174,7 @@ async function checkDeaths(place: Place, clusters: Shards): Promise<void> {
   });
 }
 
-scenario("redis-cli moves slots between shards, and finds nothing wrong", 120, async (place) => {
+long(scenario)("redis-cli moves slots between shards, and finds nothing wrong", 120, async (place) => {
   const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
   const [one, two] = clusters.map(({ nodes }) => nodes[0] as VlotProcess) as [VlotProcess, VlotProcess];
   await one.ask("MSET", ...Array.from({ length: 50 }, (_, key) => [`key:${key}`, String(key)]).flat());

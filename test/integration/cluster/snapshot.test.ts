@@ -9,12 +9,13 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { FollowingClient } from "../../support/following-client.ts";
+import { sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const kills = Number(process.env["KILLS"] ?? 5);
+const kills = Number(process.env["KILLS"] ?? sized({ quick: 2, long: 5 }));
 
 const shortLogs = ["--log-max-file-size", "128kb", "--log-segment-size", "32kb"];
 const keyCount = 20;

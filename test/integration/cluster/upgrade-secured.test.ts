@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { featureLevel } from "../../../src/base/version.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { releasedCommits } from "../../support/history.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCliPath } from "../../support/redis-cli.ts";
 import { securedNodes } from "../../support/secured-nodes.ts";
 import { until } from "../../support/until.ts";
@@ -12,7 +13,7 @@ import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 const scenario = scenarioFrom(releasedCommits.level8);
 
 if (redisCliPath !== null)
-  scenario("a cluster with passwords and TLS is upgraded node by node", 60, async (place) => {
+  long(scenario)("a cluster with passwords and TLS is upgraded node by node", 60, async (place) => {
     const site = await securedNodes(place);
     const nodes = ["a", "b", "c"].map((name) => site.node(name));
     const [first] = nodes;

@@ -5,6 +5,7 @@ import { keySlot } from "../../../src/base/key-slot.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
+import { long } from "../../support/long-tests.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import { releasedCommits } from "../../support/history.ts";
@@ -20,7 +21,7 @@ async function upgrade(node: VlotProcess): Promise<void> {
   await until("its vote", async () => (await node.field("is_voting")) === "yes");
 }
 
-scenario(
+long(scenario)(
   "shards of builds old and new hand slots to each other, and hold the same on all nodes",
   60,
   async (place) => {

@@ -13,6 +13,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { contentsOf, writeSamples } from "../../support/contents.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
+import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import type { Place } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -77,7 +78,7 @@ scenario("a cluster is upgraded node by node under load, and nobody notices", 30
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-scenario("old and new nodes join each other, until the cluster has risen", 30, async (place) => {
+long(scenario)("old and new nodes join each other, until the cluster has risen", 30, async (place) => {
   const cluster = await Cluster.form(place, 1, { executable: executableOf(releasedCommit) });
   const [founder] = cluster.nodes as [VlotProcess];
   expect(await founder.ask("SET", "k", "v")).toBe("OK");
@@ -180,7 +181,7 @@ async function limitsOf(nodes: readonly VlotProcess[]): Promise<unknown[]> {
   );
 }
 
-scenario(
+long(scenario)(
   "what feature level 4 has stored and set goes on, and settings become the cluster's",
   60,
   async (place) => {

@@ -7,11 +7,12 @@ import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { comparableCommands } from "../../differential/targets/oracle.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
+import { sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 3000);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 800, long: 3000 }));
 const single = new SharedCluster(1);
 
 withRedis(

@@ -20,6 +20,7 @@ import {
   startRedisCluster,
   startShards,
 } from "../../support/live-import.ts";
+import { long } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -108,7 +109,7 @@ else {
       await until("it has the function", async () => (await node.ask("FCALL", "f", "0")) === 1);
   });
 
-  scenario(
+  long(scenario)(
     "one server is followed into two shards, with TLS, named users and standalone mode",
     60,
     async (place) => {

@@ -9,6 +9,7 @@ import { encodeRequest, encodeRequests } from "../../../src/resp/request-encoder
 import { Forgery } from "../../hostile/forgery.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
+import { long } from "../../support/long-tests.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -184,7 +185,7 @@ scenario(
   },
 );
 
-scenario(`crowds and floods pass (SEED=${seed})`, 60, async (place) => {
+long(scenario)(`crowds and floods pass (SEED=${seed})`, 60, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "3000"] });
   const node = cluster.nodes[0] as VlotProcess;
   const pid = node.pid;

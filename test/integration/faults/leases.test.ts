@@ -5,10 +5,11 @@ import { expect } from "bun:test";
 import { PeerNetwork } from "../../nemesis/peer-network.ts";
 import { plain } from "../../server/test-client.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { sized } from "../../support/long-tests.ts";
 import { isUnanswered, type RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 
-const rounds = 2;
+const rounds = sized({ quick: 1, long: 2 });
 const readers = 8;
 /** Reads that each client has sent ahead when the leader goes on. */
 const readsAhead = 50;

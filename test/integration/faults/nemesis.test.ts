@@ -5,11 +5,12 @@
 import { expect } from "bun:test";
 import { schedules } from "../../nemesis/hands.ts";
 import { NemesisRun } from "../../nemesis/nemesis-run.ts";
+import { sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 
-for (const isProxied of [false, true]) {
+for (const isProxied of sized({ quick: [true], long: [false, true] })) {
   const how = isProxied ? "through followers" : "at the leader";
   scenario(
     `nothing is lost, done twice, or read too late under faults of all kinds, ${how} (SEED=${seed})`,

@@ -4,6 +4,7 @@
 import { expect } from "bun:test";
 import { readdirSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
+import { sized } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -24,7 +25,7 @@ function leaveFiles(node: VlotProcess, count: number): void {
 
 scenario("a cluster whose nodes may open none, one or two more files loses nobody", 90, async (place) => {
   const cluster = await Cluster.form(place, 3);
-  for (const count of [0, 1, 2]) {
+  for (const count of sized({ quick: [0], long: [0, 1, 2] })) {
     const leader = await cluster.leader();
     const client = await leader.connect();
     for (const node of cluster.nodes) leaveFiles(node, count);

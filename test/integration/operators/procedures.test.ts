@@ -2,6 +2,7 @@
 
 import { expect } from "bun:test";
 import { rmSync } from "node:fs";
+import { long } from "../../support/long-tests.ts";
 import { redisCliPath } from "../../support/redis-cli.ts";
 import { scenario } from "../../support/scenario.ts";
 import { securedNodes } from "../../support/secured-nodes.ts";
@@ -42,7 +43,7 @@ async function expectMembers(site, nodes) {
   await until("the key", async () => (await site.ask(nodes.at(-1), "GET", "key")) === "kept");
 }
 
-procedure("members are added, replaced, moved, wiped and removed", async (site) => {
+long(procedure)("members are added, replaced, moved, wiped and removed", async (site) => {
   const [a, b, c] = await formed(site);
   const [d, e] = await started(site, "d", "e");
   const deadId = await site.field(c, "node_id");
@@ -103,7 +104,7 @@ procedure("an operator who is locked out gets back in", async (site) => {
   await expectMembers(site, nodes);
 });
 
-procedure("redis-cli creates, grows and shrinks shards, which are restored as two", async (site) => {
+long(procedure)("redis-cli creates, grows and shrinks shards, which are restored as two", async (site) => {
   const [a, b, c, d] = await started(site, "a", "b", "c", "d");
   const manage = (...args) => site.redisCli("--cluster", ...args, "--cluster-yes");
   expect(await manage("create", a.address, b.address, c.address)).toContain("All 16384 slots covered");

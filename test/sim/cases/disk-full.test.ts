@@ -8,6 +8,7 @@ import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const plentyBytes = 1e9;
 const ownDiskFull = "-MISCONF Errors writing to the Raft log: ENOSPC";
@@ -317,7 +318,11 @@ function underFullDisks(seed: number, proxy: boolean): Counts {
   return { ...counts, acknowledged: load.counts.acknowledged / 50 };
 }
 
-testHistories("disks that fill up and are cleared lose nothing that was acknowledged", 2, (seed) =>
-  underFullDisks(seed, false),
+testHistories(
+  "disks that fill up and are cleared lose nothing that was acknowledged",
+  sized({ quick: 1, long: 2 }),
+  (seed) => underFullDisks(seed, false),
 );
-testHistories("disks that fill up and are cleared, with the proxy", 2, (seed) => underFullDisks(seed, true));
+testHistories("disks that fill up and are cleared, with the proxy", sized({ quick: 1, long: 2 }), (seed) =>
+  underFullDisks(seed, true),
+);

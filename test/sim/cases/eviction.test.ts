@@ -11,6 +11,7 @@ import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const limitBytes = 60_000;
 const pauseMsMax = 6;
@@ -139,43 +140,48 @@ function evictedKeys(world: VirtualWorld): number[] {
   return world.running.map(({ process }) => process?.node.keyspaceStatus().evictedKeys ?? 0);
 }
 
-testHistories("replicas stay equal and small while keys are evicted and leaders die", 7, (seed) => {
-  const world = new VirtualWorld({
-    seed,
-    machines: 3,
-    // What is evicted must not come back from a snapshot either.
-    settings: {
-      "log-segment-size": "16kb",
-      "log-max-file-size": "8kb",
-      "follower-proxy": seed % 2 === 0 ? "yes" : "no",
-      maxmemory: String(limitBytes),
-      "maxmemory-policy": policies[seed % policies.length] as string,
-    },
-  });
-  world.formCluster();
-  const loads = ["a", "b"].map((name) => new CacheLoad(world, name));
-  const faults = new ChosenFaults(world, ["transfer", "kill"]);
-  for (const load of loads) load.start();
-  faults.run(2500, 300);
-  for (const load of loads) load.sending = false;
-  faults.end();
-  world.settle();
-  world.runUntil("its data to fit", () => {
-    const leader = world.running.findIndex(({ process }) => process?.node.leading === true);
-    return (dataBytes(world)[leader] ?? Infinity) <= limitBytes;
-  });
-  world.settle();
-  expect(Math.min(...dataBytes(world))).toBeGreaterThan(limitBytes / 2);
-  expect(new Set(dataBytes(world)).size).toBe(1);
-  expect(Math.max(...dataBytes(world))).toBeLessThanOrEqual(limitBytes);
-  const sum = (of: (load: CacheLoad) => number): number => loads.reduce((total, load) => total + of(load), 0);
-  return {
-    evicted: Math.max(...evictedKeys(world)) / 50,
-    seen: sum(({ seen }) => seen) / 50,
-    missed: sum(({ missed }) => missed) / 20,
-    ...faults.counts,
-  };
-});
+testHistories(
+  "replicas stay equal and small while keys are evicted and leaders die",
+  sized({ quick: 2, long: 7 }),
+  (seed) => {
+    const world = new VirtualWorld({
+      seed,
+      machines: 3,
+      // What is evicted must not come back from a snapshot either.
+      settings: {
+        "log-segment-size": "16kb",
+        "log-max-file-size": "8kb",
+        "follower-proxy": seed % 2 === 0 ? "yes" : "no",
+        maxmemory: String(limitBytes),
+        "maxmemory-policy": policies[seed % policies.length] as string,
+      },
+    });
+    world.formCluster();
+    const loads = ["a", "b"].map((name) => new CacheLoad(world, name));
+    const faults = new ChosenFaults(world, ["transfer", "kill"]);
+    for (const load of loads) load.start();
+    faults.run(2500, 300);
+    for (const load of loads) load.sending = false;
+    faults.end();
+    world.settle();
+    world.runUntil("its data to fit", () => {
+      const leader = world.running.findIndex(({ process }) => process?.node.leading === true);
+      return (dataBytes(world)[leader] ?? Infinity) <= limitBytes;
+    });
+    world.settle();
+    expect(Math.min(...dataBytes(world))).toBeGreaterThan(limitBytes / 2);
+    expect(new Set(dataBytes(world)).size).toBe(1);
+    expect(Math.max(...dataBytes(world))).toBeLessThanOrEqual(limitBytes);
+    const sum = (of: (load: CacheLoad) => number): number =>
+      loads.reduce((total, load) => total + of(load), 0);
+    return {
+      evicted: Math.max(...evictedKeys(world)) / 50,
+      seen: sum(({ seen }) => seen) / 50,
+      missed: sum(({ missed }) => missed) / 20,
+      ...faults.counts,
+    };
+  },
+);
 
 test("nothing is evicted while a node of an older build is a member: what needs memory is refused", () => {
   const world = new VirtualWorld({ seed: 7, machines: 3 });

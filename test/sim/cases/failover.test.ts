@@ -7,6 +7,7 @@ import { textOf } from "../world/virtual-client.ts";
 import type { Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function clusterOf(seed: number, settings: Settings = {}): VirtualWorld {
   const world = new VirtualWorld({ seed, machines: 3, settings });
@@ -286,7 +287,7 @@ testHistories("a follower vouches for nothing that its disk would lose", 30, (se
 });
 
 // An election takes less time than commands are held: nobody sees more of it than a redirection.
-testHistories("the death of a leader is no error for its clients", 3, (seed) => {
+testHistories("the death of a leader is no error for its clients", sized({ quick: 1, long: 3 }), (seed) => {
   const world = clusterOf(seed);
   const load = new CheckedLoad(world, 4);
   load.start();
@@ -299,19 +300,23 @@ testHistories("the death of a leader is no error for its clients", 3, (seed) => 
   return { acknowledged: load.counts.acknowledged, moved: load.errors.get("-MOVED") ?? 0 };
 });
 
-testHistories("an orderly stop hands leadership over and loses no command", 4, (seed) => {
-  const world = clusterOf(seed);
-  const load = new CheckedLoad(world, 4);
-  load.start();
-  world.run(200);
-  const leader = world.machine(leaderOf(world));
-  leader.process?.terminate();
-  world.run(50);
-  const successor = leaderOf(world);
-  expect(successor).not.toBe(leader.name);
-  world.runUntil("the old leader has ended", () => !leader.isRunning);
-  world.settle();
-  load.finish();
-  expect(load.counts.unknown).toBe(0);
-  return { acknowledged: load.counts.acknowledged };
-});
+testHistories(
+  "an orderly stop hands leadership over and loses no command",
+  sized({ quick: 2, long: 4 }),
+  (seed) => {
+    const world = clusterOf(seed);
+    const load = new CheckedLoad(world, 4);
+    load.start();
+    world.run(200);
+    const leader = world.machine(leaderOf(world));
+    leader.process?.terminate();
+    world.run(50);
+    const successor = leaderOf(world);
+    expect(successor).not.toBe(leader.name);
+    world.runUntil("the old leader has ended", () => !leader.isRunning);
+    world.settle();
+    load.finish();
+    expect(load.counts.unknown).toBe(0);
+    return { acknowledged: load.counts.acknowledged };
+  },
+);

@@ -8,6 +8,7 @@ import { testHistories } from "../histories.ts";
 import { commandsWithPlantedSet, PlantedFailure } from "../world/planted-command.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 /** A cluster whose machines crash in a SET of a key that begins with `fatal`, as long as their names are in `weak`. */
 function clusterWith(options) {
@@ -93,36 +94,40 @@ function startOperator(world, random, mayForce) {
   return operator;
 }
 
-testHistories("halted nodes serve again and lose no acknowledged write, whatever else fails", 5, (seed) => {
-  const random = new SeededRandom(seed);
-  const settings = { "follower-mode": "proxy", "log-segment-size": "16kb", "log-max-file-size": "2kb" };
-  const { world, weak } = clusterWith({ seed, machines: [3, 3, 3, 5, 1][seed % 5], settings });
-  // In every third history one machine has enough memory.
-  if (seed % 3 === 0 && weak.size > 1) weak.delete(`n${1 + random.below(3)}`);
-  const load = startLoad(world, random);
-  const operator = startOperator(world, random, weak.size === world.machines.length);
-  const faults = new ChosenFaults(world, ["kill", "power-cut", "transfer"]);
-  faults.run(5000, 2000);
-  load.isSending = false;
-  faults.end();
-  // Until the last connections have been made, or closed.
-  world.run(2000);
-  world.runUntil(
-    "all to serve",
-    () => {
-      for (const machine of world.machines) if (!machine.isRunning) machine.start();
-      return world.running.length === world.machines.length && world.isAtRest;
-    },
-    60_000,
-  );
-  world.settle();
-  const { name } = world.leader;
-  const stored = world.call(name, ["LRANGE", "list", "0", "-1"]).items.map(textOf);
-  expect(load.acknowledged.filter((number) => !stored.includes(number))).toEqual([]);
-  expect(new Set(stored).size).toBe(stored.length);
-  for (const key of load.acknowledgedFatals) world.expectCall(name, ["GET", key], /^x$/);
-  return { skips: operator.skips, refusals: operator.refusals };
-});
+testHistories(
+  "halted nodes serve again and lose no acknowledged write, whatever else fails",
+  sized({ quick: 2, long: 5 }),
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const settings = { "follower-mode": "proxy", "log-segment-size": "16kb", "log-max-file-size": "2kb" };
+    const { world, weak } = clusterWith({ seed, machines: [3, 3, 3, 5, 1][seed % 5], settings });
+    // In every third history one machine has enough memory.
+    if (seed % 3 === 0 && weak.size > 1) weak.delete(`n${1 + random.below(3)}`);
+    const load = startLoad(world, random);
+    const operator = startOperator(world, random, weak.size === world.machines.length);
+    const faults = new ChosenFaults(world, ["kill", "power-cut", "transfer"]);
+    faults.run(5000, 2000);
+    load.isSending = false;
+    faults.end();
+    // Until the last connections have been made, or closed.
+    world.run(2000);
+    world.runUntil(
+      "all to serve",
+      () => {
+        for (const machine of world.machines) if (!machine.isRunning) machine.start();
+        return world.running.length === world.machines.length && world.isAtRest;
+      },
+      60_000,
+    );
+    world.settle();
+    const { name } = world.leader;
+    const stored = world.call(name, ["LRANGE", "list", "0", "-1"]).items.map(textOf);
+    expect(load.acknowledged.filter((number) => !stored.includes(number))).toEqual([]);
+    expect(new Set(stored).size).toBe(stored.length);
+    for (const key of load.acknowledgedFatals) world.expectCall(name, ["GET", key], /^x$/);
+    return { skips: operator.skips, refusals: operator.refusals };
+  },
+);
 
 test("each node crashes twice, and the skip holds for restarts and for a node that joins later", () => {
   const { world, weak, crashes } = clusterWith({});

@@ -5,10 +5,11 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const deaths = 8;
 const clients = 6;
-const seeds = [1, 2];
+const seeds = sized({ quick: [1], long: [1, 2] });
 
 function bury(seed: number): CheckedLoad {
   const random = new SeededRandom(seed);

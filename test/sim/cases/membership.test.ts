@@ -10,6 +10,7 @@ import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { virtualPort } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const votersMin = 3;
 const machinesMax = 8;
@@ -94,4 +95,4 @@ function changingMembers(seed: number): Counts {
   return { added, removed, leaderRemoved, acknowledged: load.counts.acknowledged / 50 };
 }
 
-testHistories("members come and go under load, leaders too", 2, changingMembers);
+testHistories("members come and go under load, leaders too", sized({ quick: 1, long: 2 }), changingMembers);

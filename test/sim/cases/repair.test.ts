@@ -15,6 +15,7 @@ import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { dataPath, type Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function pick<Item>(items: readonly Item[], random: SeededRandom): Item {
   const item = items[random.below(items.length)];
@@ -93,7 +94,7 @@ testHistories("one of three is damaged under load, and the leader dies meanwhile
 
 testHistories(
   "two of five are damaged at the same time under load, and the leader dies meanwhile",
-  3,
+  sized({ quick: 1, long: 3 }),
   (seed) => damagedUnderLoad(seed, { machines: 5, victims: 2 }),
 );
 
@@ -197,7 +198,7 @@ function withDamaged(
   return { world, victim, oldId };
 }
 
-test.each(["power cut", "killed"] as const)(
+test.each(sized({ quick: ["power cut"] as const, long: ["power cut", "killed"] as const }))(
   "%s at any operation of the disk: the next start resumes, under the same id",
   (end) => {
     let struck = 0;

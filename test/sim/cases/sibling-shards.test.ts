@@ -6,11 +6,12 @@ import { formatSlots, slotCount, type SlotRange } from "../../../src/shard-state
 import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const prefixes = ["a", "b", "c"];
 const machines = 3;
 
-testHistories("shards started with one line share the slots", 3, (seed) => {
+testHistories("shards started with one line share the slots", sized({ quick: 1, long: 3 }), (seed) => {
   const whole = new VirtualWorld({ seed, machines: 0 });
   const shards = prefixes.map((prefix, at) => {
     const names = Array.from({ length: machines }, (_, number) => `${prefix}n${number + 1}`);

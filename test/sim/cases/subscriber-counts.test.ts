@@ -6,6 +6,7 @@ import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function clusterOf(settings = {}, seed = 5) {
   const world = new VirtualWorld({
@@ -95,33 +96,38 @@ test("the subscribers of a killed leader stop counting, and one can subscribe wi
   expect(call(world, "n1", "PUBSUB NUMSUB news")).toBe("[news, 1]");
 });
 
-testHistories("the counts are right again after kills, partitions and snapshots", 6, (seed) => {
-  const random = new SeededRandom(seed);
-  const world = clusterOf({ "log-segment-size": "16kb", "log-max-file-size": "2kb" }, seed);
-  const subscribers = [];
-  let isChanging = true;
-  const step = () => {
-    if (!isChanging) return;
-    const channel = `c${random.below(4)}`;
-    const client = world.connect(`n${1 + random.below(3)}`);
-    client.send(["SUBSCRIBE", channel], () => undefined);
-    subscribers.push({ client, channel });
-    if (random.below(2) === 0) subscribers[random.below(subscribers.length)].client.close();
-    world.time.after(random.below(60), step);
-  };
-  step();
-  const faults = new ChosenFaults(world, ["kill", "isolate", "transfer"]);
-  faults.run(5000, 1000);
-  faults.end();
-  world.run(300);
-  isChanging = false;
-  world.settle();
-  world.run(3000);
-  for (const name of ["c0", "c1", "c2", "c3"]) {
-    const count = subscribers.filter(({ client, channel }) => channel === name && !client.isOver).length;
-    expect(call(world, "n2", `PUBSUB NUMSUB ${name}`)).toBe(`[${name}, ${count}]`);
-  }
-  return {
-    snapshots: world.running.filter(({ process }) => process.node.raftStatus().snapshot.lastIndex > 0).length,
-  };
-});
+testHistories(
+  "the counts are right again after kills, partitions and snapshots",
+  sized({ quick: 2, long: 6 }),
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const world = clusterOf({ "log-segment-size": "16kb", "log-max-file-size": "2kb" }, seed);
+    const subscribers = [];
+    let isChanging = true;
+    const step = () => {
+      if (!isChanging) return;
+      const channel = `c${random.below(4)}`;
+      const client = world.connect(`n${1 + random.below(3)}`);
+      client.send(["SUBSCRIBE", channel], () => undefined);
+      subscribers.push({ client, channel });
+      if (random.below(2) === 0) subscribers[random.below(subscribers.length)].client.close();
+      world.time.after(random.below(60), step);
+    };
+    step();
+    const faults = new ChosenFaults(world, ["kill", "isolate", "transfer"]);
+    faults.run(5000, 1000);
+    faults.end();
+    world.run(300);
+    isChanging = false;
+    world.settle();
+    world.run(3000);
+    for (const name of ["c0", "c1", "c2", "c3"]) {
+      const count = subscribers.filter(({ client, channel }) => channel === name && !client.isOver).length;
+      expect(call(world, "n2", `PUBSUB NUMSUB ${name}`)).toBe(`[${name}, ${count}]`);
+    }
+    return {
+      snapshots: world.running.filter(({ process }) => process.node.raftStatus().snapshot.lastIndex > 0)
+        .length,
+    };
+  },
+);

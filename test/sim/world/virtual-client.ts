@@ -20,6 +20,8 @@ export class VirtualClient {
   readonly #parser = new ReplyParser();
   #connection: Connection | null = null;
   #unsent: Buffer = Buffer.alloc(0);
+  /** Free space right behind the unsent bytes. */
+  #spare: Buffer = Buffer.alloc(0);
   #waiting: Answer[] = [];
   #isOver = false;
   /** Something may have arrived. */
@@ -59,7 +61,7 @@ export class VirtualClient {
       return;
     }
     this.#waiting.push(answer);
-    this.#unsent = Buffer.concat([this.#unsent, encodeRequest(args)]);
+    this.#append(encodeRequest(args));
     this.#send();
   }
 
@@ -72,6 +74,19 @@ export class VirtualClient {
     this.hasLeft = !this.#isOver;
     this.#connection?.close();
     this.#end();
+  }
+
+  /** Grows by doubling: to copy all unsent bytes for each command of a long pipeline takes seconds. */
+  #append(request: Uint8Array): void {
+    const length = this.#unsent.length + request.length;
+    if (request.length > this.#spare.length) {
+      const grown = Buffer.alloc(length + this.#unsent.length);
+      grown.set(this.#unsent);
+      this.#spare = grown.subarray(this.#unsent.length);
+    }
+    this.#spare.set(request);
+    this.#unsent = Buffer.from(this.#spare.buffer, this.#spare.byteOffset - this.#unsent.length, length);
+    this.#spare = this.#spare.subarray(request.length);
   }
 
   #send(): void {

@@ -73,6 +73,7 @@ import { relayCommands } from "./shard-entries/relay.ts";
 import { definitionEntryCommands } from "./shard-entries/definition-entries.ts";
 import { shardEntryCommands } from "./shard-entries/shard-entries.ts";
 import { shardedClusterEntryCommands } from "./shard-entries/sharded-cluster-entries.ts";
+import { takeoverEntryCommands } from "./shard-entries/takeover-entries.ts";
 import { functionCallCommands } from "./scripting/calling.ts";
 import { evaluationCommands } from "./scripting/evaluation.ts";
 import { functionCommands } from "./scripting/functions.ts";
@@ -200,6 +201,7 @@ export const allCommands: readonly Command[] = [
   ...definitionEntryCommands,
   ...shardEntryCommands,
   ...shardedClusterEntryCommands,
+  ...takeoverEntryCommands,
   ...relayCommands,
   ...shardGroupCommands,
   ...spreadingCommands,

@@ -43,7 +43,7 @@ export function contestedSlots(
           severity: "down",
           text: `The shards of ${one.address} and ${other.address} both claim the slots ${formatSlots(both)}: a key can have two values.`,
           advice:
-            "Stop the shard that was bootstrapped or restored last, before clients write to it. To bring back a lost shard, restore the backup of all shards as a new cluster.",
+            "Stop the shard that was bootstrapped or restored last, before clients write to it. To bring back a lost shard, use vlot restore --rejoin.",
           command: "",
         },
       ];

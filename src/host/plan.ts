@@ -16,6 +16,7 @@ import { hostedWords } from "./host-link.ts";
 export interface PlannedNode {
   /** By which people know it. */
   readonly port: number;
+  readonly directory: string;
   /** Of its process. */
   readonly args: readonly string[];
 }
@@ -45,6 +46,7 @@ export function planNodes(argv: readonly string[], config: Config, disk: Disk): 
     const shared = flags.filter(({ name }) => !own.has(findOption(name)?.name ?? ""));
     return {
       port: (config.get("port") || config.get("tls-port")) + at,
+      directory: path,
       args: [
         // The first shard looks after the others.
         ...hostedWords(at === 0 ? count - 1 : 0),
@@ -127,7 +129,8 @@ function folderOf(root: string, number: number): string {
   return join(root, `shard-${number}`);
 }
 
-function hasNode(disk: Disk, path: string): boolean {
+/** Whether the directory has a node, or one that is being replaced. */
+export function hasNode(disk: Disk, path: string): boolean {
   const note = replacementNotePath(path).slice(path.length + 1);
   return disk.list(path).some((name) => name === nodeName || name === note);
 }

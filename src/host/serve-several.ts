@@ -1,5 +1,6 @@
 // Puts the host of several nodes together with what it needs of the machine: log, signals, the file with its process id.
 
+import { resolve } from "node:path";
 import { messageOf } from "../base/message-of.ts";
 import { vlotCommit, vlotVersion } from "../base/version.ts";
 import type { Config } from "../config/config.ts";
@@ -12,6 +13,7 @@ import { StandardError } from "../server/log/standard-error.ts";
 import { PidFile, pidFilePath } from "../server/pid-file.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { Host, type HostOptions } from "./host.ts";
+import { withMemberMarks } from "./member-marks.ts";
 import { planNodes } from "./plan.ts";
 
 export interface SeveralOptions extends Pick<HostOptions, "command" | "input" | "listening" | "supervisor"> {
@@ -27,7 +29,8 @@ const standardErrorFd = 2;
 export function serveSeveral(options: SeveralOptions): void {
   demandExecutableMemory();
   const { argv, config, listening } = options;
-  const nodes = planNodes(argv, config, new SystemDisk());
+  const disk = new SystemDisk();
+  const nodes = planNodes(argv, config, disk);
   const isInBackground = listening !== null;
   const standardError = new StandardError();
   const { file, logger } = openLog({ config, clock: systemClock, standardError, isInBackground });
@@ -35,7 +38,7 @@ export function serveSeveral(options: SeveralOptions): void {
   let isWaitedFor = isInBackground;
   const host = new Host({
     ...options,
-    nodes,
+    nodes: withMemberMarks({ root: resolve(config.get("dir")), nodes, disk, clock: systemClock, logger }),
     clock: systemClock,
     logger,
     writeLine: (line) => file.write(line),

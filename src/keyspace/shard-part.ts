@@ -10,7 +10,7 @@ import { anyInteger, more } from "./collections/collection.ts";
 import type { Keyspace } from "./keyspace.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
-/** A shard that has left stands among the others, with gossip that nothing can be newer than. */
+/** A shard that has left stands among the others, with gossip that nothing can be newer than. So does a lost one, with its successor after its id. */
 const departedAge = MAX_SAFE_INTEGER;
 const nowhere = "0/0/-:0";
 const departureStages: readonly DepartureStage[] = ["copying", "fenced", "released", "cancelled"];
@@ -30,7 +30,13 @@ export function* writeShard({ shard }: Keyspace, writer: PartWriter): Generator<
     writer.text(owner);
     yield;
   }
-  writer.number(shard.remoteShards.size + shard.departed.size);
+  writer.number(shard.remoteShards.size + shard.departed.size + shard.lost.size);
+  for (const [id, { successor, nodes }] of shard.lost) {
+    writer.number(departedAge);
+    writer.text(`${id} ${successor}`);
+    writer.text(formatNodes(nodes));
+    yield;
+  }
   for (const id of shard.departed) {
     writer.number(departedAge);
     writer.text(id);
@@ -124,8 +130,12 @@ export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<voi
     const asOf = anyInteger(reader, "age of gossip");
     const id = reader.text();
     const nodes = reader.text();
+    const [lostId = "", successor] = id.split(" ");
+    const listed = nodes.split(",").map((node) => nodeIn(node, reader));
     if (asOf === departedAge && nodes === nowhere) shard.departed.add(id);
-    else shard.remoteShards.set(id, { asOf, nodes: nodes.split(",").map((node) => nodeIn(node, reader)) });
+    else if (asOf === departedAge && successor !== undefined)
+      shard.lost.set(lostId, { successor, nodes: listed });
+    else shard.remoteShards.set(id, { asOf, nodes: listed });
   }
   reader = yield* readDepartures(yield* more(reader), shard);
   yield* readArrivals(yield* more(reader), shard);

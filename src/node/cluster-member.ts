@@ -151,7 +151,7 @@ export class ClusterMember {
     config.onChange("follower-mode", () => this.#changed());
     this.followerReads = new FollowerReads(this, clock);
     this.catchUp = new CatchUp({ ...options, member: this });
-    this.readIndexService = new ReadIndexService(this, clock);
+    this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
     followOptions(config, this.raft, linkOptions);
     onLinksEncrypted(config, () => this.#stopped || this.transport.closePlainLinks());
   }

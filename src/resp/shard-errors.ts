@@ -43,6 +43,9 @@ export const shardErrors = {
   notTheFounder: "ERR this shard has become part of another cluster",
   slotWaits: "TRYAGAIN the slot is migrating to another shard, which does not answer",
   slotNotServed: "CLUSTERDOWN Hash slot not served",
+  shardReplaced:
+    "CLUSTERDOWN this shard was declared lost and serves no slots: use another node of the cluster",
+  otherTakeover: "ERR another restored shard is taking over these slots",
   /** Of a script or function; the same on every node, as it may find its way into the data. */
   keyOfOtherShard: "ERR Script attempted to access a non local key in a cluster node",
   notListening: "TRYAGAIN this shard has not yet recorded the versions of its ACL users and functions",

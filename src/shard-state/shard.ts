@@ -12,6 +12,7 @@ import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from 
 import { type ShardId, SlotTable } from "./slot-table.ts";
 import { slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./sharded-cluster.ts";
+import type { LostShard } from "./lost-shard.ts";
 
 /** Whether a shard answers for a slot: not while it is fenced, and not when it is another's. */
 export type SlotStanding = "served" | "fenced" | "elsewhere";
@@ -29,6 +30,8 @@ export class Shard {
   readonly remoteShards = new Map<ShardId, RemoteShard>();
   /** Shards that have left the sharded cluster, and do not come back under that name: whatever is said of them is old. */
   readonly departed = new Set<ShardId>();
+  /** Shards that were declared lost (takeover.ts). They are never forgotten, because their nodes may come back at any time. */
+  readonly lost = new Map<ShardId, LostShard>();
   readonly departures = new Map<string, Departure>();
   readonly arrivals = new Map<string, Arrival>();
   /** The newest last. Of this node alone, from its start on. */
@@ -150,6 +153,8 @@ export class Shard {
   #advance(id: string, from: Departure["stage"], to: Departure["stage"]): boolean {
     const departure = this.departures.get(id);
     if (departure?.stage !== from) return false;
+    // Only the takeover ends a fence for a lost shard: an answer from before may still arrive.
+    if (from === "fenced" && this.lost.has(departure.target)) return false;
     if (from === "fenced") departure.pausedMs = this.nowMs - departure.changedMs;
     departure.stage = to;
     departure.changedMs = this.nowMs;
@@ -162,6 +167,7 @@ export class Shard {
   /** Makes room for slots that are to come; no effect on a move that is known. False when they cannot come, now or ever. */
   prepare({ id, slots, epoch, source }: ArrivingMove): boolean {
     if (this.arrivals.has(id)) return true;
+    if (this.lost.has(source)) return false;
     for (const slot of slotsOf(slots)) {
       if (this.table.settledEpochOf(slot) >= epoch || this.table.isOwn(slot)) return false;
       // Keys of an earlier stay may still be here.
@@ -212,6 +218,7 @@ export class Shard {
       if (known.stage === "staging") this.#settle(known, "refused");
       return;
     }
+    if (this.lost.has(move.source)) return;
     for (const slot of slotsOf(move.slots)) if (this.table.settledEpochOf(slot) >= move.epoch) return;
     const arrival = this.#newArrival(move, "refused");
     this.arrivals.set(move.id, arrival);
@@ -257,6 +264,7 @@ export class Shard {
   /** Whether `hear` would change anything. */
   isNew({ id, asOf, nodes, slots }: ShardGossip): boolean {
     const known = this.remoteShards.get(id);
+    if (this.lost.has(id) || this.lost.has(this.id)) return false;
     if (id === this.id || this.departed.has(id) || (known !== undefined && asOf <= known.asOf)) return false;
     if (known === undefined || formatNodes(known.nodes) !== formatNodes(nodes)) return true;
     return slots.some((run) => [...slotsOf([run])].some((slot) => this.#isNewOwner(slot, id, run.epoch)));

@@ -17,6 +17,7 @@ import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { type SlotRange, slotsOf } from "./slots.ts";
+import { heirOf } from "./lost-shard.ts";
 
 /** That of a slot's first owner. */
 const firstEpoch = 1;
@@ -25,9 +26,14 @@ const firstEpoch = 1;
 export const noShardedCluster = "-";
 const departedMax = 1000;
 
-/** It has founded the sharded cluster that it belongs to. */
-export function isFounder({ id, shardedClusterId }: Shard): boolean {
-  return id === shardedClusterId;
+/** The shard that has founded the sharded cluster, or has replaced the one that did. */
+export function founderOf({ lost, shardedClusterId }: Shard): ShardId {
+  return heirOf(lost, shardedClusterId);
+}
+
+/** It is the founder of the sharded cluster that it belongs to. */
+export function isFounder(shard: Shard): boolean {
+  return shard.id === founderOf(shard);
 }
 
 /** It owns slots. */
@@ -37,14 +43,15 @@ export function ownsSlots({ id, table }: Shard): boolean {
 
 /** Its founder has yet to say whether it may belong to the sharded cluster with its slots. Whoever has entered one knows somebody there. */
 export function isPledged(shard: Shard): boolean {
-  return !isFounder(shard) && shard.remoteShards.size + shard.departed.size === 0 && ownsSlots(shard);
+  const knownCount = shard.remoteShards.size + shard.departed.size + shard.lost.size;
+  return !isFounder(shard) && knownCount === 0 && ownsSlots(shard);
 }
 
 /** Nobody depends on its sharded cluster: no other shard has ever been in it. */
 export function isAlone(shard: Shard): boolean {
   return (
     isFounder(shard) &&
-    shard.remoteShards.size + shard.departures.size + shard.arrivals.size === 0 &&
+    shard.remoteShards.size + shard.lost.size + shard.departures.size + shard.arrivals.size === 0 &&
     shard.table.runs().every(({ owner }) => owner === shard.id || owner === "")
   );
 }

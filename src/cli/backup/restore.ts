@@ -20,6 +20,7 @@ import {
   slotsOfShare,
 } from "../founding.ts";
 import { Progress } from "../progress.ts";
+import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { unitedData } from "./united-data.ts";
 
@@ -30,14 +31,19 @@ Afterwards, start vlot on that directory and join other nodes with empty directo
 and --id apply as they do for RAFT.CLUSTER INIT.
 
   --shard 2/3   bootstrap the second of three shards, with its slots and their keys; repeat for each shard
-  --quiet       show no progress`;
+  --quiet       show no progress
+${rejoinUsage}`;
 
 /** Restores; the exit status is one of the table in docs/operations.md. */
 export async function restore(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags, config } = foundingArguments("restore", args, env, ["shard", "quiet"]);
+  const { words, flags, config } = foundingArguments("restore", args, env, [
+    "shard",
+    "quiet",
+    ...rejoinFlags,
+  ]);
   if (flags.has("help")) {
     console.log(usage);
     return 0;
@@ -49,6 +55,10 @@ export async function restore(
   const slots = slotsOfShare(flags.get("shard"));
   return withFailuresTold("restore", async () => {
     const directory = openVacant(path, config);
+    if (flags.has("rejoin")) {
+      const isFolder = statSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
+      return rejoin(isFolder ? shardFiles(resolve(file)) : [resolve(file)], flags, config, directory);
+    }
     const data = dataOf(resolve(file), file, new Progress(flags.has("quiet")));
     if (data === null) return startExitStatus;
     found(directory, config, { ...data, slots });

@@ -6,7 +6,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
-import { isFounder, isPledged } from "../../shard-state/sharded-cluster.ts";
+import { founderOf, isFounder, isPledged } from "../../shard-state/sharded-cluster.ts";
 import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
@@ -101,16 +101,11 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
   const take = (): void =>
     cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
   if (isFounder(shard)) return take();
-  const founder = shard.remoteShards.get(shard.shardedClusterId)?.nodes[0];
+  const founder = shard.remoteShards.get(founderOf(shard))?.nodes[0];
   const { shardGossip } = cluster;
   if (isPledged(shard) || founder === undefined || shardGossip === null)
     return done(shardErrors.founderUnknown);
-  const grant = [
-    "grant",
-    shard.shardedClusterId,
-    formatSlots(slots),
-    ...gossipArgs({ ...shardGossip, slots: [] }),
-  ];
+  const grant = ["grant", founderOf(shard), formatSlots(slots), ...gossipArgs({ ...shardGossip, slots: [] })];
   cluster.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
     if (answer === null) done(errors.timeoutNoReply);
     else if (answer.kind === "error") done(answer.text);

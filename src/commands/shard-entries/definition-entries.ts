@@ -95,6 +95,24 @@ export function changesAfter(
 
 const entryBytes = 1024 * 1024;
 
+/** The same for all changes, in one list. */
+export function allDefinitionWords(keyspace: Keyspace): readonly string[] {
+  const parts: (readonly string[])[] = [];
+  for (
+    let next = changesAfter(keyspace, 0);
+    next.words.length > 0;
+    next = changesAfter(keyspace, next.revision)
+  )
+    parts.push(next.words);
+  return parts.flat();
+}
+
+/** Brings the users and functions of a restored shard up to date with `allDefinitionWords` of another shard. */
+export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): void {
+  const editions = (keyspace.editions ??= firstEditions(keyspace));
+  for (const definition of toldIn(words) ?? []) hear(keyspace, editions, definition);
+}
+
 /** Whether the words of an entry tell anything new. */
 export function hasNewDefinitions({ editions }: Keyspace, [, , ...rest]: readonly string[]): boolean {
   const told = toldIn(rest);

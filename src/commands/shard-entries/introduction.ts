@@ -2,7 +2,7 @@
 
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { formatNodes, parseNodes, type ShardGossip, type ShardNode } from "../../shard-state/remote-shard.ts";
-import { isAlone, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
+import { founderOf, isAlone, isFounder, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { LocalCommand } from "../command.ts";
@@ -65,7 +65,11 @@ const introduce: LocalCommand = {
     { name: "argument", type: "string", optional: true, multiple: true },
   ],
   forward({ client, cluster, config }, [, ...call]) {
-    const args = introductionEntry(cluster.keyspace?.shard?.id ?? cluster.clusterId, call);
+    const shard = cluster.keyspace?.shard ?? null;
+    // Whoever asks for slots names the founder by the id of the sharded cluster, also after the founder was replaced.
+    const isForHeir =
+      call[0] === "grant" && shard !== null && shard.shardedClusterId === call[1] && isFounder(shard);
+    const args = introductionEntry(shard?.id ?? cluster.clusterId, isForHeir ? call.with(1, shard.id) : call);
     if (args === null || cluster.clusterId === "" || !mayBeNode(client, config)) return null;
     return { args, answer: (context, encoded) => context.client.pass(encoded) };
   },
@@ -100,12 +104,10 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
   if (keyspace === null || isLoading || shardGossip === null) return null;
   const { shard } = keyspace;
   const shardedClusterId = shard?.shardedClusterId ?? "";
+  const founderId = shard === null ? "" : founderOf(shard);
   // With the founder the last slots that were nobody's are gone: anybody can say so.
-  const isUpToThis =
-    shardedClusterId === "" ||
-    shardedClusterId === shard?.id ||
-    shard?.departed.has(shardedClusterId) === true;
-  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(shardedClusterId);
+  const isUpToThis = founderId === "" || founderId === shard?.id || shard?.departed.has(founderId) === true;
+  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(founderId);
   return {
     shardedClusterId,
     isFree: mayJoin(keyspace, ""),

@@ -8,6 +8,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
+import { isRetired } from "../../shard-state/takeover.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 import { evictCommand } from "../server/eviction.ts";
@@ -82,6 +83,7 @@ export function refusalByShard(keyspace: SlotOwners, slot: CallSlot, sight: Sigh
 /** Sends a client to the owner of a slot that is another shard's. */
 export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sight: Sight): string {
   const node = shard?.nodeFor(slot);
+  if (shard !== null && isRetired(shard)) return shardErrors.shardReplaced;
   if (shard === null || node === undefined) return shardErrors.slotNotServed;
   const announced = announcedIn(settings, shard.table.ownerOf(slot), node.id);
   const { host, port } = addressFor(

@@ -15,6 +15,9 @@ import { giveBackCommand } from "../waiting/give-back.ts";
 import { gossipOf, shardCommand } from "./shard-entries.ts";
 import { spreadCommand } from "./spreading.ts";
 import { shardedClusterCommand } from "./sharded-cluster-entries.ts";
+import { isKnownBar, takeoverCommand } from "./takeover-entries.ts";
+import { isOverruled } from "../../shard-state/takeover.ts";
+import { takeoverLevel } from "../../base/version.ts";
 import { isAnnouncement } from "../../shard-state/client-address.ts";
 import { settingsCommand } from "../server/settings.ts";
 
@@ -42,9 +45,11 @@ const relay: LocalCommand = {
       return null;
     if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
     if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
+    if (call[0] === takeoverCommand.name && (call[1] === "check" || isKnownBar(shard, call))) return null;
     if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
     const gossip = gossipOf(call.slice(2));
-    if (gossip === null || !isOfShardedCluster(shard, call) || !shard.isNew(gossip)) return null;
+    if (gossip === null || !isOfShardedCluster(shard, call)) return null;
+    if (!shard.isNew(gossip) && !(keyspace.level >= takeoverLevel && isOverruled(shard, gossip))) return null;
     return { args: call.slice(0, shardedClusterIdAt), answer: passOn };
   },
   run({ reply, cluster, client, config }, [, id, ...words]) {
@@ -54,6 +59,8 @@ const relay: LocalCommand = {
     else if (shard?.id !== id) reply.error(shardErrors.otherShard);
     else if (call[0] === shardCommand.name && !isOfShardedCluster(shard, call))
       reply.error(shardErrors.otherShardedCluster);
+    else if (call[0] === takeoverCommand.name && call[1] === "check" && shard !== null)
+      reply.integer(shard.shardedClusterId === call[2] && shard.lost.has(call[3] ?? "") ? 1 : 0);
     else if (isForOthers(call)) reply.ok();
     else reply.error(errors.syntax);
   },
@@ -75,6 +82,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
     return word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text));
   // Whoever is asked to move a slot of another shard has that begin, or give up.
   if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
+  if (name === takeoverCommand.name) return true;
   // What was taken here before the slot went.
   if (name === spreadCommand.name || name === giveBackCommand.name) return true;
   if (name === shardedClusterCommand.name) return word === "part" || word === "leave";

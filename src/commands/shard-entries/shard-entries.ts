@@ -6,14 +6,17 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { takeoverLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/remote-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
-import { mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
+import { isPledged, mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
+import { isOverruled, retire } from "../../shard-state/takeover.ts";
 import type { Command, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
 import { shardEntryFacts } from "./facts.ts";
 
 export const shardCommand: DataCommand = {
@@ -21,7 +24,8 @@ export const shardCommand: DataCommand = {
   name: "raft.shard",
   summary: "Internal: makes this cluster a shard, or records another shard.",
   complexity: "O(N) where N is the number of slots.",
-  run({ keyspace, reply }, args) {
+  run(context, args) {
+    const { keyspace, reply } = context;
     const [, word = "", id = "", shardedClusterId = ""] = args;
     const told = args.slice({ found: 3, join: 4, hear: 2 }[word] ?? args.length);
     const gossip = told.length === 0 ? null : gossipOf(told);
@@ -35,10 +39,19 @@ export const shardCommand: DataCommand = {
         keyspace.shard = new Shard(id, shardedClusterId);
     } else if (word !== "hear") return reply.error(errors.syntax);
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    if (gossip !== null) keyspace.shard.hear(gossip);
+    const mayRetire = isGossip && keyspace.level >= takeoverLevel && !isPledged(keyspace.shard);
+    if (gossip !== null && mayRetire && isOverruled(keyspace.shard, gossip))
+      retireShard(context, keyspace.shard);
+    else if (gossip !== null) keyspace.shard.hear(gossip);
     reply.ok();
   },
 };
+
+/** As `retire`. Blocked clients ask anew, and are refused. */
+export function retireShard(context: DataContext, shard: Shard): void {
+  retire(shard);
+  for (const waiter of context.keyspace.waiters.all()) context.end(waiter.id, null);
+}
 
 /** Whether the cluster can be a shard of that sharded cluster, or is one: it must have nothing that it would have to give up. */
 export function mayJoin({ shard, databases }: Keyspace, shardedClusterId: string): boolean {

@@ -27,8 +27,11 @@ export class ReadIndexService {
   readonly #clock: Clock;
   /** Oldest round first. */
   #open: OpenQuestion[] = [];
+  readonly #isHolding: () => boolean;
 
-  constructor(member: AskedMember, clock: Clock) {
+  /** While the leader `isHolding` its own clients' commands, followers must not answer theirs. */
+  constructor(member: AskedMember, clock: Clock, isHolding: () => boolean = () => false) {
+    this.#isHolding = isHolding;
     this.#member = member;
     this.#clock = clock;
   }
@@ -36,6 +39,7 @@ export class ReadIndexService {
   /** Answers now, or once the core has confirmed a round. */
   receive(session: ProxySession, { number, term }: ReadIndexQuestion): void {
     const { raft, replica } = this.#member;
+    if (this.#isHolding()) return this.#refuse(session, number);
     const nowMs = this.#clock.monotonicMs();
     const proof = replica.reads.proof();
     const round =

@@ -4,6 +4,7 @@
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { gossipArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
 import { shardedClusterCommand } from "../../commands/shard-entries/sharded-cluster-entries.ts";
+import { barArgs } from "../../commands/shard-entries/takeover-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../../shard-state/client-address.ts";
 import type { ShardGossip } from "../../shard-state/remote-shard.ts";
@@ -86,6 +87,12 @@ export class ShardGossiper {
           about: announcementPrefix(shard.id),
           content: announced.join(" "),
           args: settingsArgs(announced),
+        });
+      for (const [other, lost] of shard.lost)
+        gossip.push({
+          about: `lost ${other}`,
+          content: lost.successor,
+          args: barArgs(shard.shardedClusterId, other, lost),
         });
       const unheard = gossip.filter(({ about, content }) => told.gossip.get(about) !== content);
       this.#tell(id, told, unheard, (isTold) => {

@@ -85,6 +85,11 @@ export class ShardMoves {
     if (departures.size === 0) this.#lines.close();
     let copying = 0;
     for (const { id, stage, target } of departures.values()) {
+      // The takeover decides about these slots.
+      if (stage === "fenced" && shard.lost.has(target)) {
+        this.#drivers.delete(id);
+        continue;
+      }
       if (stage === "copying" && this.#waitsForNews(shard, target)) continue;
       // The others wait for their turn: what is copied early has to be copied again.
       if (stage === "copying" && ++copying > copyingMax) continue;
@@ -222,8 +227,8 @@ export class ShardMoves {
   #tell({ target }: Departure, args: readonly string[], done: (answer: string | null) => void): void {
     const shard = this.#shard;
     assert(shard !== null, "one of several shards");
-    // It has left, with everything decided and forgotten.
-    if (shard.departed.has(target)) return done("gone 0 ");
+    // It has left, with everything decided and forgotten, or is lost.
+    if (shard.departed.has(target) || shard.lost.has(target)) return done("gone 0 ");
     const nodes = shard.remoteShards.get(target)?.nodes ?? [];
     callRemoteShard({ ...this.#options, lines: this.#lines }, { shard: target, nodes, args }, (answer) => {
       done(answer?.kind === "bulk" ? answer.text : null);

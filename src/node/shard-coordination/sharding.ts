@@ -17,6 +17,7 @@ import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request } from "../requests/request.ts";
 import { DefinitionGossip } from "./definition-gossip.ts";
+import { LostShardWatch } from "./lost-shard-watch.ts";
 import { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import { ShardMoves, type ShardMovesOptions } from "./shard-moves.ts";
 import { ShardMessages } from "./shard-messages.ts";
@@ -41,6 +42,7 @@ const ownSight: Sight = {};
 export class Sharding {
   readonly proxy: RemoteShardProxy;
   readonly definitions: DefinitionGossip;
+  readonly lostShards: LostShardWatch;
   readonly #options: ShardingOptions;
   readonly #moves: ShardMoves;
   readonly #gossip: ShardGossiper;
@@ -67,6 +69,7 @@ export class Sharding {
     });
     this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
     this.#moves = new ShardMoves({ ...options, isInformed: (id) => this.definitions.isInformed(id) });
+    this.lostShards = new LostShardWatch(options);
     this.#gossip = new ShardGossiper(options);
     this.#messages = new ShardMessages(options);
     this.#siblings = new SiblingShards({ ...options, siblings: options.siblings ?? null });
@@ -80,6 +83,7 @@ export class Sharding {
 
   /** To be called when entries have been applied, and now and then. */
   look(): void {
+    this.lostShards.look();
     this.#moves.look();
     this.#gossip.look();
     this.definitions.look();
@@ -106,6 +110,7 @@ export class Sharding {
 
   /** Whether a command has to wait until another shard has decided whose its slot is. */
   holds(request: Request): boolean {
+    if (this.lostShards.isHolding && slotOfCall(this.#options.commands, request) !== "none") return true;
     return this.#moves.holds(request);
   }
 

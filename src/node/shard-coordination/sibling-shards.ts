@@ -114,9 +114,9 @@ export class SiblingShards {
     const united = siblings.filter(
       (sibling) => shardedClusterId !== "" && sibling.shardedClusterId === shardedClusterId,
     );
-    const strangers = addresses.filter((_, at) => {
+    const strangers = addresses.filter((address, at) => {
       const sibling = answers[at] ?? null;
-      return sibling !== null && !united.includes(sibling);
+      return sibling !== null && !united.includes(sibling) && !this.#isInPlaceOfAnother(address);
     });
     // The first of them makes this one a shard of several, which it has to be before it meets more.
     const meeting = strangers.slice(0, shardedClusterId === "" ? 1 : strangers.length);
@@ -133,6 +133,23 @@ export class SiblingShards {
         this.#findNewcomers(united);
       },
     );
+  }
+
+  /** Whether the address belongs to a known shard: a new cluster there means that its nodes have lost their data. */
+  #isInPlaceOfAnother(address: Address): boolean {
+    const place = formatAddress(address);
+    const shard = this.#shard;
+    const lost = [...(shard?.lost ?? [])].filter(([, { successor }]) => successor === "");
+    const [id] =
+      [...(shard?.remoteShards ?? []), ...lost].find(([, { nodes }]) =>
+        nodes.some((node) => node.address === place),
+      ) ?? [];
+    if (id === undefined) return false;
+    this.#tellFailure(`The new cluster at ${place} is not added as a shard`, {
+      kind: "error",
+      text: `that address belongs to shard ${id}. If that shard is lost, bring it back with vlot restore --rejoin`,
+    });
+    return true;
   }
 
   #findNewcomers(united: readonly Introduction[]): void {

@@ -7,6 +7,7 @@ import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
 import { slowDisks } from "./slow-disks.ts";
 import { shardedClusters } from "./sharded-clusters.ts";
+import { takeovers } from "./takeovers.ts";
 
 const nothing = "";
 
@@ -573,4 +574,5 @@ export const mutants: readonly Mutant[] = [
   ...counters,
   ...moves,
   ...shardedClusters,
+  ...takeovers,
 ];

@@ -34,9 +34,9 @@ export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): P
   let missed = 0;
   print(`${"mutant".padEnd(width)}  seed  run  seconds  noticed`);
   for (const mutant of hunted) {
-    const isAboutLeases = mutant.isAboutLeases === true;
-    const { found, seedsRun, seconds } = isAboutLeases
-      ? huntByLeases(mutant, seeds)
+    const hasOwnHunt = mutant.isAboutLeases === true || mutant.isAboutTakeovers === true;
+    const { found, seedsRun, seconds } = hasOwnHunt
+      ? huntByScript(mutant, seeds)
       : await hunt(mutant, seeds, jobs);
     if (found === null) missed++;
     const seed = String(found?.seed ?? "-").padStart(4);
@@ -84,13 +84,13 @@ async function hunt({ name, histories = "cluster" }: Mutant, seeds: number, jobs
 }
 
 /** These histories never fail without the bug: a test of their own sees to that. */
-function huntByLeases({ name }: Mutant, seeds: number): Catch {
+function huntByScript({ name, isAboutLeases }: Mutant, seeds: number): Catch {
   const started = performance.now();
   const command = [
     process.execPath,
     "--preload",
     plant,
-    join(import.meta.dir, "lease-hunt.ts"),
+    join(import.meta.dir, isAboutLeases === true ? "lease-hunt.ts" : "takeover-hunt.ts"),
     String(seeds),
   ];
   const { stdout, exitCode } = Bun.spawnSync(command, { env: { ...process.env, MUTANT: name } });

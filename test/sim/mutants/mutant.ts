@@ -22,6 +22,8 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** It is hunted by lease-hunt.ts. */
   readonly isAboutLeases?: true;
+  /** It is hunted by takeover-hunt.ts. */
+  readonly isAboutTakeovers?: true;
 }
 
 /** `source` with the bug in it. Throws when an edit does not fit. */

@@ -1,0 +1,76 @@
+// The data with which the successor of a lost shard begins: of each of its slots, the keys in the newest snapshot that owns the slot.
+
+import { keySlot } from "../../base/key-slot.ts";
+import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
+import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import { StateLoader } from "../../node/replica/state-loader.ts";
+import { heirOf } from "../../shard-state/lost-shard.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import { rangesOf } from "../../shard-state/slots.ts";
+import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
+import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
+import type { FoundingData } from "../founding.ts";
+import type { Progress } from "../progress.ts";
+import type { Takeover } from "./rejoin-steps.ts";
+import { chunksOf, withFormatFaults } from "./shard-of-file.ts";
+
+/** `files` are those of `takeover.sources`. Scripts, settings, users and functions come from the lost shard's own file, if there is one. Throws StorageError. */
+export function rejoinData(
+  files: readonly string[],
+  takeover: Takeover,
+  progress: Progress,
+): Omit<FoundingData, "slots"> {
+  const { fates, lost, replaced, sources, shardedClusterId } = takeover;
+  const isFrom = (at: number, slot: number): boolean =>
+    fates[slot]?.owner === replaced && fates[slot].source === at;
+  const base = Math.max(
+    0,
+    sources.findLastIndex(({ id }) => heirOf(lost, id) === replaced),
+  );
+  const reader = new SnapshotReader(new ReadOnlyDisk(), files[base] ?? "");
+  const loader = new StateLoader(reader);
+  while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
+  const { keyspace, head } = loader.result;
+  const { editions } = keyspace;
+  const kept = new Shard(replaced, shardedClusterId);
+  for (const range of rangesOf((slot) => isFrom(base, slot)))
+    kept.table.setRun({ ...range, owner: replaced, epoch: 1, settledEpoch: 0 });
+  keepSlots(keyspace, kept);
+  keyspace.editions = editions;
+  for (const [at, path] of files.entries())
+    if (at !== base && fates.some((_, slot) => isFrom(at, slot)))
+      addKeys(keyspace, path, (slot) => isFrom(at, slot), progress);
+  progress.clear();
+  return { keyspace, point: head.point };
+}
+
+function addKeys(
+  keyspace: Keyspace,
+  path: string,
+  isWanted: (slot: number) => boolean,
+  progress: Progress,
+): void {
+  const receivers = keyspace.databases.map((database): KeyReceiver & { lastSequence: number } => ({
+    index: database.index,
+    lastSequence: 0,
+    restore({ key, value, rawEncoded, expireAtMs, sequence }) {
+      this.lastSequence = sequence;
+      if (!isWanted(keySlot(key))) return true;
+      const entry = database.set(key, value);
+      if (rawEncoded) entry.rawEncoded = true;
+      if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);
+      return true;
+    },
+  }));
+  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
+  const loader = new KeyspaceLoader(new Keyspace(0), receivers);
+  withFormatFaults(path, () => {
+    for (const chunk of chunksOf(reader)) {
+      loader.load(chunk);
+      progress.show(reader.offset, reader.sizeBytes);
+    }
+    loader.finish();
+  });
+  reader.close();
+}

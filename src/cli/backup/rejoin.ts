@@ -1,0 +1,165 @@
+// `vlot restore --rejoin`: a restored shard takes the place of a lost one in its sharded cluster.
+
+import { featureLevel, takeoverLevel } from "../../base/version.ts";
+import { adoptDefinitions } from "../../commands/shard-entries/definition-entries.ts";
+import type { Config } from "../../config/config.ts";
+import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
+import { linkEncryptionOf } from "../../config/link-encryption.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { credentialsOf } from "../../node/configured.ts";
+import { bootstrapLevel } from "../../node/membership/feature-level.ts";
+import { heirOf } from "../../shard-state/lost-shard.ts";
+import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
+import type { SlotFate } from "../../shard-state/takeover-plan.ts";
+import type { DataDirectory } from "../../storage/data-directory.ts";
+import { callNode } from "../ask-node.ts";
+import { counted } from "../check.ts";
+import { isConfirmed } from "../confirmation.ts";
+import { commandNetwork, encryptConnections } from "../encryption.ts";
+import { addressArgument } from "../flags.ts";
+import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
+import { Progress } from "../progress.ts";
+import { rejoinData } from "./rejoin-data.ts";
+import {
+  type AskNode,
+  currentDefinitions,
+  described,
+  prepareTakeover,
+  RejoinError,
+  type Takeover,
+  takeOver,
+} from "./rejoin-steps.ts";
+import { shardOfFile } from "./shard-of-file.ts";
+
+/** The flags of `vlot restore` that belong here. */
+export const rejoinFlags = ["rejoin", "lost", "yes"] as const;
+
+export const rejoinUsage = `  --rejoin HOST:PORT  replace a shard that is lost for good, in the sharded cluster of that node; give the same
+                      cluster-password and TLS options as to the server
+  --lost ID,ID        with --rejoin, if several shards are lost: their ids or addresses; the first is replaced
+  --yes               do not ask for confirmation`;
+
+/** Longer than a node without a leader keeps a command waiting by default. */
+const timeoutMs = 15_000;
+
+/**
+ * Makes the vacant `directory` the first node of the successor, from the snapshots in `files`. Reads the flags `rejoinFlags`, `quiet`
+ * and `dry-run`. Returns the exit status; throws ConfigError and StorageError.
+ */
+export async function rejoin(
+  files: readonly string[],
+  flags: ReadonlyMap<string, string>,
+  config: Config,
+  directory: DataDirectory,
+): Promise<number> {
+  if (flags.has("shard"))
+    throw new ConfigError("BAD_ARGUMENTS", "--shard cannot be combined with --rejoin", usageExitStatus);
+  const identity = founderAt(founderAddress(config), config);
+  const address = formatAddress(addressArgument(flags.get("rejoin") ?? ""));
+  const named = (flags.get("lost") ?? "").split(",").filter((name) => name !== "");
+  const ask = askAsNode(config);
+  try {
+    const takeover = await prepareTakeover({ ask, address, named, sources: files.map(shardOfFile) });
+    const own = takeover.fates.filter(({ owner }) => owner === takeover.replaced);
+    if (own.length > 0 && own.every(({ source }) => source < 0))
+      throw new RejoinError(`the backup has none of the slots of the lost shard ${takeover.replaced}`);
+    const { keyspace, point } = rejoinData(files, takeover, new Progress(flags.has("quiet")));
+    console.log(consequences(takeover, sizeOf(keyspace), point.stampMs).join("\n"));
+    if (flags.has("dry-run")) return 0;
+    if (!flags.has("yes") && !isConfirmed("restore", "Replace the lost shard?")) return startExitStatus;
+    for (const words of await currentDefinitions(ask, takeover)) adoptDefinitions(keyspace, words);
+    const node = {
+      id: identity.nodeId,
+      address: formatAddress(identity.address),
+      tlsPort: config.get("tls-port"),
+    };
+    keyspace.shard = await takeOver(ask, takeover, identity.clusterId, node);
+    directory.create(
+      identity,
+      Math.max(takeoverLevel, bootstrapLevel({ config, featureLevel })),
+      stateOf(keyspace, point),
+    );
+    console.log(`Shard ${identity.clusterId} has taken over, with node ${node.id} at ${node.address}.`);
+    console.log(`Start it with the same options: vlot --dir ${directory.path} ...`);
+    console.log("Join other nodes to it with empty directories.");
+    return 0;
+  } catch (error) {
+    if (!(error instanceof RejoinError)) throw error;
+    console.error(`vlot restore: ${error.message}`);
+    return startExitStatus;
+  } finally {
+    directory.close();
+  }
+}
+
+/** Connects as the new node will: with the cluster password, and by TLS if the links between nodes use it. */
+function askAsNode(config: Config): AskNode {
+  if (linkEncryptionOf(config) === "yes") {
+    const isOwnPair = config.get("tls-client-cert-file") !== "";
+    const flags = new Map([
+      ["tls", ""],
+      ["cacert", config.get("tls-ca-cert-file")],
+      ["cacertdir", config.get("tls-ca-cert-dir")],
+      ["cert", config.get(isOwnPair ? "tls-client-cert-file" : "tls-cert-file")],
+      ["key", config.get(isOwnPair ? "tls-client-key-file" : "tls-key-file")],
+    ]);
+    encryptConnections(flags, {
+      VLOT_TLS_KEY_FILE_PASS: config.get(isOwnPair ? "tls-client-key-file-pass" : "tls-key-file-pass"),
+    });
+  }
+  const credentials = credentialsOf(config);
+  return async (address, args) => {
+    const answer = await callNode({
+      ...addressArgument(address),
+      credentials,
+      args,
+      network: commandNetwork,
+      timeoutMs,
+    });
+    return answer.kind === "unreachable" ? answer.reason : answer;
+  };
+}
+
+/** What the operator confirms. */
+function consequences(
+  { fates, lost, replaced, sources }: Takeover,
+  keyCount: number,
+  stampMs: number,
+): readonly string[] {
+  const slotsWhere = (is: (fate: SlotFate, slot: number) => boolean): string =>
+    formatSlots(rangesOf((slot) => fates[slot] !== undefined && is(fates[slot], slot)));
+  const isOwn = (at: number): boolean => heirOf(lost, sources[at]?.id ?? "") === replaced;
+  const ownFiles = sources.filter((_, at) => isOwn(at));
+  const others = [...lost].filter(([id, { successor }]) => id !== replaced && successor === "");
+  return [
+    `Shard ${described(replaced, lost.get(replaced)?.nodes ?? [])} has no leader. A new shard replaces it for good.`,
+    `The new shard gets the slots ${slotsWhere(({ owner }) => owner === replaced) || "(none)"}, with ${counted(keyCount, "key", "keys")} as of ${new Date(stampMs).toISOString()}.`,
+    "All later writes to these slots are lost, even if the old nodes come back: those will stop serving.",
+    ...lineFor(
+      slotsWhere(({ owner, source }) => owner === replaced && source >= 0 && !isOwn(source)),
+      "came to the lost shard after the backup. Their keys are taken from the backup of their previous owner.",
+    ),
+    ...lineFor(
+      slotsWhere(({ owner, source }) => owner === replaced && source < 0),
+      "are not in the backup. They will be EMPTY.",
+    ),
+    ...lineFor(
+      slotsWhere(({ isKept }) => isKept),
+      "were migrating to the lost shard. They stay with their previous owner, with the keys that it has.",
+    ),
+    ...lineFor(
+      slotsWhere(
+        ({ owner, isKept }, slot) =>
+          owner !== replaced && !isKept && ownFiles.some(({ table }) => table.isOwn(slot)),
+      ),
+      "have left the lost shard since the backup. Their keys in the backup are dropped.",
+    ),
+    ...others.map(
+      ([id, { nodes }]) => `Shard ${described(id, nodes)} is declared lost too. Restore it next.`,
+    ),
+  ];
+}
+
+function lineFor(slots: string, text: string): readonly string[] {
+  return slots === "" ? [] : [`Slots ${slots} ${text}`];
+}

@@ -1,0 +1,65 @@
+// Remembers which nodes of this machine have been members of a shard, in a file beside each node's folder. Such a node that finds its
+// folder empty may join its shard again, but must not bootstrap a new one in the old one's place.
+
+import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/logger.ts";
+import { messageOf } from "../base/message-of.ts";
+import type { Disk } from "../storage/disk/disk.ts";
+import { hasNode, type PlannedNode } from "./plan.ts";
+
+export interface MemberMarksOptions {
+  /** The option `dir`. */
+  readonly root: string;
+  readonly nodes: readonly PlannedNode[];
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const pollMs = 500;
+const markText =
+  "The node of this shard has been a member. If its folder is empty, it bootstraps no new shard while this file exists.\n";
+
+/** Keeps the marks from now on, and returns the nodes with arguments that follow them at each start. */
+export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNode[] {
+  const { root, nodes, disk, logger } = options;
+  keepMarks(options);
+  return nodes.map((node, at) => ({
+    port: node.port,
+    directory: node.directory,
+    get args(): readonly string[] {
+      const mark = markPath(root, at + 1);
+      if (!existsSync(mark) || hasNode(disk, node.directory)) return node.args;
+      logger.warning(
+        `${node.directory} has lost its data. The node on port ${node.port} can join its shard again, but does not bootstrap a new one. ` +
+          `If the whole shard is lost, bring it back with vlot restore --rejoin. If it was removed on purpose, delete ${mark} and restart.`,
+      );
+      return [...node.args, "--init=no", "--bootstrap-expect=0"];
+    },
+  }));
+}
+
+/** Polls until every node has its mark. */
+function keepMarks(options: MemberMarksOptions): void {
+  const { root, nodes, disk, clock, logger } = options;
+  try {
+    // Shards beyond `processes` have been removed, or `planNodes` would have refused.
+    for (const name of existsSync(root) ? readdirSync(root) : [])
+      if (Number(/^shard-(\d+)\.member$/.exec(name)?.[1]) > nodes.length) rmSync(join(root, name));
+    let isComplete = true;
+    for (const [at, { directory }] of nodes.entries()) {
+      if (existsSync(markPath(root, at + 1))) continue;
+      if (hasNode(disk, directory)) writeFileSync(markPath(root, at + 1), markText);
+      else isComplete = false;
+    }
+    if (!isComplete) clock.after(pollMs, () => keepMarks(options));
+  } catch (error) {
+    logger.warning(`Could not record in ${root} which shards have members here: ${messageOf(error)}`);
+  }
+}
+
+function markPath(root: string, number: number): string {
+  return join(root, `shard-${number}.member`);
+}

@@ -1,0 +1,104 @@
+// How a restored shard takes the place of one that is lost for good. Each word in capitals is an entry in the log of every surviving shard:
+//
+//   BAR       nothing passes between this shard and the lost one any more; slots that are fenced for it stay so
+//   REPLACE   who owns which slots from here on (takeover-plan.ts); the fenced slots are served here again, or given up
+//
+// The new shard starts only after all survivors have both. A shard that is told its own BAR retires. docs/architecture.md has the argument.
+
+import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
+import type { Departure } from "./move.ts";
+import type { ShardGossip } from "./remote-shard.ts";
+import type { Shard } from "./shard.ts";
+import { noShardedCluster } from "./sharded-cluster.ts";
+import type { ShardId } from "./slot-table.ts";
+import { hasSlot, rangesIn, slotCount, slotsOf } from "./slots.ts";
+
+/** Whether `bar` would change anything. */
+export function isNewBar({ lost }: Shard, id: ShardId, successor: ShardId): boolean {
+  const known = lost.get(id);
+  return known === undefined || (known.successor === "" && successor !== "");
+}
+
+/** Ends all dealings with another shard, which is lost. */
+export function bar(shard: Shard, id: ShardId, lost: LostShard): void {
+  if (!isNewBar(shard, id, lost.successor)) return;
+  shard.lost.set(id, lost);
+  shard.remoteShards.delete(id);
+  for (const arrival of [...shard.arrivals.values()]) {
+    if (arrival.source !== id) continue;
+    shard.refuse(arrival);
+    // If the lost shard lives and heard of the refusal, it would serve the slots again.
+    shard.forget(arrival.id);
+  }
+  for (const departure of shard.departures.values())
+    if (departure.target === id && departure.stage === "copying") shard.cancel(departure.id);
+  shard.revision++;
+  shard.departuresRevision++;
+}
+
+/**
+ * Puts `successor` in the place of the barred shard `id`; `owners` are all shards with the slots that they have from here on.
+ * False when another shard has that place, or the successor is barred itself.
+ */
+export function replace(
+  shard: Shard,
+  id: ShardId,
+  successor: ShardGossip,
+  owners: readonly ShardGossip[],
+): boolean {
+  const lost = shard.lost.get(id);
+  if (lost === undefined || shard.lost.has(successor.id)) return false;
+  if (lost.successor !== "" && lost.successor !== successor.id) return false;
+  shard.lost.set(id, { ...lost, successor: successor.id });
+  for (const departure of [...shard.departures.values()])
+    if (departure.stage === "fenced" && heirOf(shard.lost, departure.target) === successor.id)
+      decideFence(shard, departure, [successor, ...owners]);
+  shard.meet(successor);
+  shard.revision++;
+  return true;
+}
+
+/** The lost target cannot say whether it accepted, so the plan decides for each slot. */
+function decideFence(shard: Shard, departure: Departure, owners: readonly ShardGossip[]): void {
+  for (const { id, slots } of owners)
+    for (const run of slots)
+      for (const slot of slotsOf([run]))
+        if (hasSlot(departure.slots, slot)) shard.table.set(slot, id, run.epoch);
+  drop(shard, departure);
+  const given = [...slotsOf(departure.slots)].filter((slot) => !shard.table.isOwn(slot));
+  if (given.length === 0) return;
+  // Their keys are freed as after any migration.
+  shard.past.pop();
+  shard.addDeparture({ ...departure, slots: rangesIn(given), stage: "released" });
+}
+
+/** Whether another shard owns a slot that this one serves, with a higher epoch: a takeover has happened that knew nothing of this shard. */
+export function isOverruled(shard: Shard, { id, slots }: ShardGossip): boolean {
+  if (id === shard.id || shard.lost.has(id)) return false;
+  for (const run of slots)
+    for (let slot = run.first; slot <= run.last; slot++)
+      if (shard.standingOf(slot) === "served" && run.epoch > shard.table.epochOf(slot)) return true;
+  return false;
+}
+
+/** This shard has been replaced: from here on it owns nothing, knows nobody and gets nothing. Its keys stay. */
+export function retire(shard: Shard): void {
+  for (const departure of [...shard.departures.values()]) drop(shard, departure);
+  shard.arrivals.clear();
+  shard.remoteShards.clear();
+  shard.lost.clear();
+  shard.lost.set(shard.id, { successor: "", nodes: [unknownNode] });
+  shard.table.setRun({ first: 0, last: slotCount - 1, owner: "", epoch: 1, settledEpoch: 0 });
+  shard.shardedClusterId = noShardedCluster;
+  shard.revision++;
+}
+
+/** Whether `retire` has happened. */
+export function isRetired({ id, lost }: Shard): boolean {
+  return lost.has(id);
+}
+
+function drop(shard: Shard, departure: Departure): void {
+  departure.stage = "cancelled";
+  shard.end(departure.id);
+}

@@ -1,0 +1,25 @@
+// Lost shards are replaced. `SEED=42` replays one history, and `SEEDS=500` runs more.
+
+import { expect, test } from "bun:test";
+import { messageOf } from "../../../src/base/message-of.ts";
+import { runTakeoverSeed } from "./takeover-history.ts";
+
+const only = process.env["SEED"];
+const count = Number(process.env["SEEDS"] ?? 5);
+const seeds = only === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(only)];
+
+test(
+  "after a takeover every slot has one owner, and the old shard serves nothing",
+  async () => {
+    const seen = new Set<string>();
+    for (const seed of seeds) {
+      const counts = await runTakeoverSeed(seed).catch((error: unknown) => {
+        throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
+      });
+      for (const name of Object.keys(counts)) seen.add(name);
+    }
+    if (only === undefined)
+      expect([...seen].sort()).toEqual(["cut off", "fence lifted", "interrupted", "killed", "two lost"]);
+  },
+  30_000 + 2000 * seeds.length,
+);

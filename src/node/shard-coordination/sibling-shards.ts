@@ -116,7 +116,7 @@ export class SiblingShards {
     );
     const strangers = addresses.filter((address, at) => {
       const sibling = answers[at] ?? null;
-      return sibling !== null && !united.includes(sibling) && !this.#isInPlaceOfAnother(address);
+      return sibling !== null && !united.includes(sibling) && !this.#isInPlaceOfAnother(address, sibling);
     });
     // The first of them makes this one a shard of several, which it has to be before it meets more.
     const meeting = strangers.slice(0, shardedClusterId === "" ? 1 : strangers.length);
@@ -135,8 +135,8 @@ export class SiblingShards {
     );
   }
 
-  /** Whether the address belongs to a known shard: a new cluster there means that its nodes have lost their data. */
-  #isInPlaceOfAnother(address: Address): boolean {
+  /** Whether the address belongs to another known shard: a new cluster there means that its nodes have lost their data. */
+  #isInPlaceOfAnother(address: Address, { gossip }: Introduction): boolean {
     const place = formatAddress(address);
     const shard = this.#shard;
     const lost = [...(shard?.lost ?? [])].filter(([, { successor }]) => successor === "");
@@ -144,7 +144,7 @@ export class SiblingShards {
       [...(shard?.remoteShards ?? []), ...lost].find(([, { nodes }]) =>
         nodes.some((node) => node.address === place),
       ) ?? [];
-    if (id === undefined) return false;
+    if (id === undefined || id === gossip.id) return false;
     this.#tellFailure(`The new cluster at ${place} is not added as a shard`, {
       kind: "error",
       text: `that address belongs to shard ${id}. If that shard is lost, bring it back with vlot restore --rejoin`,

@@ -74,9 +74,12 @@ scenario("under processes, an emptied folder does not become a new shard", 60, a
   const port = freePortRow(2);
   const host = new VlotProcess(place, { name: "m1", port, flags: ["--init"] });
   const askSecond = async (...args: string[]): Promise<unknown> => {
- const client = await RespClient.connect(port + 1);
- return client.call(...args).then(plain).finally(() => client.close());
-};
+    const client = await RespClient.connect(port + 1);
+    return client
+      .call(...args)
+      .then(plain)
+      .finally(() => client.close());
+  };
   await host.start(["--processes", "2"]);
   await until("the second shard", async () => (await askSecond("SET", "a", "saved")) === "OK");
   await until("the mark", () => existsSync(join(place.folder, "m1/shard-2.member")));
@@ -84,7 +87,9 @@ scenario("under processes, an emptied folder does not become a new shard", 60, a
   await host.stop();
   renameSync(join(place.folder, "m1/shard-2"), join(place.folder, "gone"));
   await host.start(["--processes", "2"]);
-  await until("the empty node", async () => String(await askSecond("INFO", "raft")).includes("raft_state:uninitialized"));
+  await until("the empty node", async () =>
+    String(await askSecond("INFO", "raft")).includes("raft_state:uninitialized"),
+  );
   expect(host.log).toContain("shard-2 has lost its data");
 
   const flags = ["--port", String(port + 1), "--rejoin", host.address, "--yes"];

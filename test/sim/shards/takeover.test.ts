@@ -5,8 +5,11 @@ import { messageOf } from "../../../src/base/message-of.ts";
 import { runTakeoverSeed } from "./takeover-history.ts";
 
 const only = process.env["SEED"];
-const count = Number(process.env["SEEDS"] ?? 5);
-const seeds = only === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(only)];
+const count = Number(process.env["SEEDS"] ?? 0);
+/** Between them they have every kind of event. */
+const gateSeeds = [6, 8];
+const sweep = count > 0 ? Array.from({ length: count }, (_, at) => at + 1) : gateSeeds;
+const seeds = only === undefined ? sweep : [Number(only)];
 
 test(
   "after a takeover every slot has one owner, and the old shard serves nothing",

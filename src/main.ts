@@ -1,6 +1,8 @@
 // The program: reads the command line and does what it asks for. `serve.ts` puts the server together.
 
 import { vlotCommit, vlotVersion } from "./base/version.ts";
+import { archive } from "./cli/archive/archive-command.ts";
+import { log } from "./cli/archive/log-command.ts";
 import { backup } from "./cli/backup/backup.ts";
 import { certs } from "./cli/certs.ts";
 import { check } from "./cli/check.ts";
@@ -70,9 +72,19 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     run: backup,
   },
   restore: {
-    usage: "restore FILE --dir D",
-    summary: "bootstrap a new cluster from a backup",
+    usage: "restore FILE|URL --dir D [--at TIME]",
+    summary: "restore a cluster or some keys from a backup or an archive",
     run: restore,
+  },
+  archive: {
+    usage: "archive list|verify|prune URL",
+    summary: "inspect, verify or prune a continuous archive",
+    run: archive,
+  },
+  log: {
+    usage: "log URL|DIR [--since TIME] [--key K]",
+    summary: "list the logged commands, to find an accident",
+    run: log,
   },
   import: {
     usage: "import FILE|redis://... --dir D",

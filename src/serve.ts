@@ -1,6 +1,10 @@
 // The process that serves clients as a node of a cluster. Everything that touches the machine (clock, disk, network,
 // chance, signals, files of its own) is made here and handed in; how the parts belong together is in serving-node.ts.
 
+import { ArchiveError } from "./archive/archive-error.ts";
+import { archiveSettingsOf, openArchive } from "./archive/open-archive.ts";
+import type { Archive } from "./archive/shard-archive.ts";
+import { StoreError } from "./object-store/object-store.ts";
 import type { LineLogger } from "./base/line-logger.ts";
 import { featureLevel, redisVersion, vlotCommit, vlotVersion } from "./base/version.ts";
 import { messageOf } from "./base/message-of.ts";
@@ -21,7 +25,7 @@ import { advertisedAddress } from "./node/membership/advertised-address.ts";
 import { CommandFailure } from "./node/replica/command-failure.ts";
 import type { SnapshotWorker } from "./node/snapshots/snapshot-worker.ts";
 import { systemClock } from "./node/system-clock.ts";
-import { systemRandom } from "./node/system-random.ts";
+import { fillRandom, systemRandom } from "./node/system-random.ts";
 import { BunNetwork } from "./peer/sockets/bun-network.ts";
 import { HeartbeatThread } from "./peer/heartbeats/heartbeat-thread.ts";
 import { platform } from "./platform/platform.ts";
@@ -256,6 +260,7 @@ class ServingProcess {
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,
       siblings: this.#options.host?.siblings,
+      archive: archiveOf(this.#config),
       firstSlots: this.#options.host?.firstSlots,
       clientsPossible: clientsFor(this.#openFilesMax),
       mappedFiles: { release: platform.releaseMappedFiles, keepProgram: platform.keepProgramInMemory },
@@ -339,6 +344,17 @@ function statusOf(error: Error): number {
 }
 
 /** Reads the certificate, or throws ConfigError. */
+/** Throws ConfigError. */
+function archiveOf(config: Config): Archive | undefined {
+  if (config.get("archive-url") === "") return undefined;
+  try {
+    return openArchive(archiveSettingsOf(config, process.env), fillRandom);
+  } catch (error) {
+    if (!(error instanceof ArchiveError || error instanceof StoreError)) throw error;
+    throw new ConfigError("BAD_FILE", error.message, startExitStatus);
+  }
+}
+
 function openSecurity(options: SecurityOptions): Security {
   try {
     return new Security(options);

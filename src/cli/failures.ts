@@ -1,12 +1,15 @@
 // What can go wrong in a subcommand that works with data: one line for people, and the exit status that docs/operations.md lists.
 
+import { ArchiveError, type ArchiveErrorCode } from "../archive/archive-error.ts";
 import { messageOf } from "../base/message-of.ts";
 import {
+  commandExitStatus,
   damagedExitStatus,
   diskExitStatus,
   foreignExitStatus,
   startExitStatus,
 } from "../config/config-error.ts";
+import { CommandFailure } from "../node/replica/command-failure.ts";
 import { StoreError } from "../object-store/object-store.ts";
 import { RdbError } from "../rdb/rdb-error.ts";
 import { DiskError } from "../storage/disk/disk.ts";
@@ -16,6 +19,15 @@ import { RedisSourceError } from "./import/redis-source-error.ts";
 import { DownloadError } from "./backup/snapshot-download.ts";
 import { printable } from "./printable.ts";
 
+/** A wrong key is like a file of another cluster: it may be sound, but cannot be used. */
+export const archiveExitStatuses: Readonly<Record<ArchiveErrorCode, number>> = {
+  CORRUPT: damagedExitStatus,
+  MISSING: damagedExitStatus,
+  WRONG_KEY: foreignExitStatus,
+  NEWER_FORMAT: foreignExitStatus,
+  NOT_ARCHIVED: startExitStatus,
+};
+
 /** Runs `work`; what the world does wrong becomes a line that begins with the subcommand's name, and a status. */
 export async function withFailuresTold(name: string, work: () => Promise<number>): Promise<number> {
   try {
@@ -24,7 +36,11 @@ export async function withFailuresTold(name: string, work: () => Promise<number>
     const status = statusOf(error);
     if (status === null || !(error instanceof Error)) throw error;
     const text = error instanceof StorageError ? error.finding : error.message;
-    console.error(`vlot ${name}: ${text}`);
+    const advice =
+      error instanceof CommandFailure
+        ? `. --to-index ${error.command.index - 1} stops before that entry`
+        : "";
+    console.error(`vlot ${name}: ${text}${advice}`);
     return status;
   }
 }
@@ -52,6 +68,8 @@ function statusOf(error: unknown): number | null {
     return /^(ENOENT|EACCES|EPERM|EISDIR|ENOTDIR)$/.test(error.code) ? startExitStatus : diskExitStatus;
   if (error instanceof StorageError) return isDamage(error) ? damagedExitStatus : foreignExitStatus;
   if (error instanceof RdbError) return error.code === "UNSUPPORTED" ? startExitStatus : damagedExitStatus;
+  if (error instanceof ArchiveError) return archiveExitStatuses[error.code];
+  if (error instanceof CommandFailure) return commandExitStatus;
   if (error instanceof StoreError) return startExitStatus;
   if (error instanceof RedisSourceError || error instanceof FollowError || error instanceof DownloadError)
     return startExitStatus;

@@ -47,6 +47,8 @@ export function subcommandFlags(
 /** Flags without a value, in any subcommand. */
 const switches: ReadonlySet<string> = new Set([
   "as-is",
+  "deep",
+  "dry-run",
   "follow",
   "force",
   "force-new-cluster",
@@ -58,6 +60,7 @@ const switches: ReadonlySet<string> = new Set([
   "promote",
   "quiet",
   "rdb",
+  "replace",
   "skip-damaged",
   "skip-unsupported",
   "tls",

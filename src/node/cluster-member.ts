@@ -11,6 +11,7 @@ import { errors } from "../resp/errors.ts";
 import type { SnapshotStore } from "../storage/snapshots/snapshot-store.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
 import { Administration } from "./membership/administration.ts";
+import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
 import { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
@@ -26,7 +27,13 @@ import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
-import { newProxyOrigin, newProxyTarget, newTransport, newUnheardAnswers } from "./member-parts.ts";
+import {
+  newArchiver,
+  newProxyOrigin,
+  newProxyTarget,
+  newTransport,
+  newUnheardAnswers,
+} from "./member-parts.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
 import { RoleAnnouncer } from "./role-announcer.ts";
@@ -62,6 +69,8 @@ export class ClusterMember {
   readonly followerReads: FollowerReads;
   readonly catchUp: CatchUp;
   readonly compactor: Compactor;
+  /** Null without `archive-url`. */
+  readonly archiver: Archiver | null;
   readonly exchange: SnapshotExchange;
   readonly lending: SnapshotLending;
   readonly staleReads: StaleReads;
@@ -140,8 +149,10 @@ export class ClusterMember {
       worker: options.snapshotWorker,
       isAllowed: () => this.level >= snapshotLevel,
       neededIndex: () => this.exchange.neededIndex,
+      unarchivedIndex: () => this.archiver?.unarchivedIndex ?? Infinity,
       failed: (error) => options.events.failed(error),
     });
+    this.archiver = newArchiver(this, options);
     this.lending = new SnapshotLending({ ...options, worker: options.snapshotWorker, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
     this.proxyOrigin = newProxyOrigin(this, options);
@@ -215,6 +226,7 @@ export class ClusterMember {
     this.#reactions.loading?.cancel();
     this.exchange.stop();
     this.lending.stop();
+    this.archiver?.stop();
     this.sharding.stop();
     this.compactor.stop();
     this.#relocation.stop();
@@ -345,6 +357,7 @@ export class ClusterMember {
     this.followerReads.changed();
     this.catchUp.changed();
     this.readIndexService.settle();
+    this.archiver?.look();
     const before = this.disposition;
     this.disposition = this.#currentDisposition();
     if (before !== this.disposition) this.proxyTarget.standingChanged();

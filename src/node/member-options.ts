@@ -1,5 +1,6 @@
 // What a member of a cluster is given, and what it tells the node that it is part of.
 
+import type { Archive } from "../archive/shard-archive.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
@@ -49,6 +50,8 @@ export interface ClusterMemberOptions {
   readonly featureLevel: number;
   /** Left out where nobody has started nodes of other shards beside this one. */
   readonly siblings?: Siblings | undefined;
+  /** Left out without `archive-url`. */
+  readonly archive?: Archive | undefined;
   /** Told of requests that were executed here for clients of other nodes. */
   readonly executedFor?: ProxyTargetOptions["executed"];
   readonly events: MemberEvents;

@@ -6,6 +6,7 @@ import { usersOf } from "../commands/acl/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
 import { noNode } from "../raft/types.ts";
+import { Archiver } from "./archiving/archiver.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
 import { ProxyOrigin } from "./followers/proxy-origin.ts";
@@ -70,6 +71,13 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     submitWrite: (request) => member.replica.submitWrite(request),
     send: (session, response) => member.transport.sendProxyResponse(session, response),
   });
+}
+
+/** Null without `archive-url`. */
+export function newArchiver(member: ClusterMember, options: ClusterMemberOptions): Archiver | null {
+  const { archive, events } = options;
+  if (archive === undefined) return null;
+  return new Archiver({ ...options, archive, member, failed: (error) => events.failed(error) });
 }
 
 /** The links to the other members. */

@@ -70,6 +70,7 @@ export class MemberReactions {
     if (member.disposition === "wait") changed();
     limits.look();
     member.sharding.look();
+    member.archiver?.look();
   }
 
   /** As `ReplicaEvents.restored`. */
@@ -105,6 +106,7 @@ export class MemberReactions {
     member.ownSettings.look();
     member.compactor.tick();
     member.lending.tick();
+    member.archiver?.look();
     member.checkpoint.look();
   }
 

@@ -8,6 +8,7 @@ import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus } from "./s
 /** What INFO tells of a member. */
 type ShownMember = Pick<
   ClusterMember,
+  | "archiver"
   | "compactor"
   | "exchange"
   | "followerReads"
@@ -77,6 +78,7 @@ export function raftStatusOf(
       longWait: longWaitOf(member, nowMs),
     },
     snapshot: snapshotOf(member, nowMs),
+    archive: member?.archiver?.status ?? null,
     proxy: {
       requests: passedOn.reduce((sum, { requests }) => sum + requests, 0),
       answeredReads: member?.followerReads.answered ?? 0,

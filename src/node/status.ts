@@ -1,6 +1,7 @@
 // The numbers of a node that INFO shows: a picture of the moment, made on demand. The node fills it; who prints it knows
 // only these records.
 
+import type { ArchiveStatus } from "./archiving/archive-progress.ts";
 import type { LeaderHistory } from "./leader-history.ts";
 import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";
@@ -68,6 +69,8 @@ export interface RaftStatus {
   readonly halt: NamedCommand | null;
   readonly log: LogStatus;
   readonly snapshot: SnapshotStatus;
+  /** Null without `archive-url`, and while the node is not part of a cluster. */
+  readonly archive: ArchiveStatus | null;
   readonly proxy: ProxyStatus;
   readonly counts: MessageCounts;
 }

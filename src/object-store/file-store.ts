@@ -50,15 +50,15 @@ export class FileStore implements BulkStore {
     );
   }
 
-  async list(folder: string, startAfter = ""): Promise<readonly StoredObject[]> {
+  async list(folder: string, startAfter = "", endBefore?: string): Promise<readonly StoredObject[]> {
     checkFolder(folder);
     const found: StoredObject[] = [];
     try {
-      await this.#collect(folder, startAfter, found);
+      await this.#collect(folder, startAfter, endBefore, found);
     } catch (cause) {
       throw this.#failure("list", folder, cause);
     }
-    return found.sort(byKey);
+    return found.filter(({ key }) => endBefore === undefined || key < endBefore).sort(byKey);
   }
 
   remove(key: string): Promise<void> {
@@ -137,7 +137,12 @@ export class FileStore implements BulkStore {
     }
   }
 
-  async #collect(folder: string, startAfter: string, found: StoredObject[]): Promise<void> {
+  async #collect(
+    folder: string,
+    startAfter: string,
+    endBefore: string | undefined,
+    found: StoredObject[],
+  ): Promise<void> {
     const entries: readonly Dirent[] | null = await queue.run(() =>
       unless(["ENOENT"], fs.readdir(join(this.#root, folder), { withFileTypes: true })),
     );
@@ -146,9 +151,10 @@ export class FileStore implements BulkStore {
       if (entry.name.startsWith(temporaryPrefix) || /^(\.nfs[0-9a-f]+|lost\+found)$/i.test(entry.name))
         continue;
       const key = folder + entry.name;
+      if (endBefore !== undefined && (entry.isDirectory() ? `${key}/` : key) >= endBefore) continue;
       if (entry.isDirectory()) {
         if (`${key}/` > startAfter || startAfter.startsWith(`${key}/`))
-          await this.#collect(`${key}/`, startAfter, found);
+          await this.#collect(`${key}/`, startAfter, endBefore, found);
       } else if (key > startAfter) {
         const sizeBytes = await fileSize(join(this.#root, key));
         if (sizeBytes !== null) found.push({ key, sizeBytes });

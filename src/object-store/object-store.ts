@@ -15,8 +15,8 @@ export interface ObjectStore {
   put(key: string, bytes: Uint8Array): Promise<boolean>;
   /** The whole object, never a part of it; null when it does not exist. */
   get(key: string): Promise<Uint8Array | null>;
-  /** All objects at any depth under `folder` ("" or a path that ends with `/`) whose keys sort after `startAfter`, sorted by key. */
-  list(folder: string, startAfter?: string): Promise<readonly StoredObject[]>;
+  /** All objects at any depth under `folder` ("" or a path that ends with `/`) whose keys sort after `startAfter` and before `endBefore`, sorted by key. */
+  list(folder: string, startAfter?: string, endBefore?: string): Promise<readonly StoredObject[]>;
   /** Removing an object that does not exist is no error. */
   remove(key: string): Promise<void>;
 }

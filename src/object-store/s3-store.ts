@@ -52,7 +52,7 @@ export class S3Store implements BulkStore {
     return isMissing(reply) ? null : reply.body;
   }
 
-  async list(folder: string, startAfter = ""): Promise<readonly StoredObject[]> {
+  async list(folder: string, startAfter = "", endBefore?: string): Promise<readonly StoredObject[]> {
     checkFolder(folder);
     const found: StoredObject[] = [];
     const query = { "list-type": "2", "encoding-type": "url", prefix: this.#prefix + folder };
@@ -72,6 +72,7 @@ export class S3Store implements BulkStore {
       const xml = body.toString();
       for (const { key: fullKey, sizeBytes } of objectsIn(xml)) {
         const key = fullKey.slice(this.#prefix.length);
+        if (endBefore !== undefined && key >= endBefore) return found.sort(byKey);
         // Web consoles create empty objects that stand for folders.
         if (key > startAfter && !key.endsWith("/")) found.push({ key, sizeBytes });
       }

@@ -35,6 +35,7 @@ const all = [
   "health",
   "web",
   "object-store",
+  "archive",
 ];
 
 export const rooms: Readonly<Record<string, Room>> = {
@@ -52,6 +53,10 @@ export const rooms: Readonly<Record<string, Room>> = {
   "object-store": {
     rooms: ["base", platform, "node/system-clock.ts", "node/system-random.ts"],
     modules: ["bun", "node:*"],
+  },
+  archive: {
+    rooms: ["base", "config/config.ts", "object-store", "raft/types.ts", "storage/log/record.ts"],
+    modules: ["node:crypto", "node:fs"],
   },
   // Whose slots the keys are in is state that replicas share as well.
   keyspace: { rooms: ["base", platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
@@ -93,6 +98,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "script",
       "commands",
       "resp",
+      "archive",
+      "object-store/object-store.ts",
     ],
     // A node writes replies, and asks other nodes as a client; what clients send is the server's to read.
     except: ["resp/request-parser.ts", "resp/byte-input.ts"],
@@ -169,6 +176,9 @@ export const rooms: Readonly<Record<string, Room>> = {
       "health",
       "host/host-link.ts",
       "object-store",
+      "archive",
+      "raft/types.ts",
+      "server/messaging/shown-arguments.ts",
     ],
     // Subcommands that read all data collect garbage more often than the runtime would.
     modules: ["bun:jsc", "node:*"],
@@ -216,6 +226,7 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/replica": ["requests", "configured.ts"],
   "node/followers": ["requests", "replica"],
   "node/snapshots": ["requests", "replica"],
+  "node/archiving": ["replica", "snapshots"],
   "node/membership": ["requests", "configured.ts"],
   "node/shard-coordination": [
     "requests",

@@ -34,10 +34,10 @@ import { shardOfFile } from "./shard-of-file.ts";
 /** The flags of `vlot restore` that belong here. */
 export const rejoinFlags = ["rejoin", "lost", "yes"] as const;
 
-export const rejoinUsage = `  --rejoin HOST:PORT  replace a shard that is lost for good, in the sharded cluster of that node; give the same
-                      cluster-password and TLS options as to the server
-  --lost ID,ID        with --rejoin, if several shards are lost: their ids or addresses; the first is replaced
-  --yes               do not ask for confirmation`;
+export const rejoinUsage = `  --rejoin HOST:PORT      replace a shard that is lost for good, in the sharded cluster of that node; give the same
+                          cluster-password and TLS options as to the server
+  --lost ID,ID            with --rejoin, if several shards are lost: their ids or addresses; the first is replaced
+  --yes                   do not ask for confirmation`;
 
 /** Longer than a node without a leader keeps a command waiting by default. */
 const timeoutMs = 15_000;

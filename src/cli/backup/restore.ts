@@ -1,106 +1,127 @@
-// `vlot restore`: a new cluster with the data of a backup.
+// `vlot restore`: makes a new cluster, a lost shard's successor or some keys out of a backup, an archive or a stopped node.
 
-import { statSync } from "node:fs";
-import { resolve } from "node:path";
-import { leaveOthers } from "../../commands/shard-entries/shard-entries.ts";
+import { archiveSettingsOf } from "../../archive/open-archive.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
-import { StateLoader } from "../../node/replica/state-loader.ts";
-import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
-import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
+import { archiveUsage, selectionFlags } from "../archive/history-source.ts";
+import { targetFlags, targetOf } from "../archive/point-in-time.ts";
+import { timeText } from "../archive/restore-plan.ts";
 import { counted } from "../check.ts";
+import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
-import { importFile } from "../import/file-import.ts";
-import {
-  found,
-  foundingArguments,
-  type FoundingData,
-  namedDirectory,
-  openVacant,
-  sizeOf,
-  slotsOfShare,
-} from "../founding.ts";
+import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
+import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
-import { shardFiles } from "./shard-backups.ts";
-import { unitedData } from "./united-data.ts";
+import { restoreKeys } from "./restore-keys.ts";
+import { openSource, type RestoreSource } from "./restore-source.ts";
+import { withScratchFolder } from "./scratch-folder.ts";
 
-const usage = `Usage: vlot restore FILE|FOLDER --dir DIRECTORY [--port 6379]
+const usage = `Usage: vlot restore SOURCE --dir DIRECTORY [--at TIME] [--port 6379]
+       vlot restore SOURCE --keys PATTERN --into NODE [--at TIME] [--replace]
 
-Bootstraps a new cluster from a backup written by vlot backup, with or without --rdb. The directory must not contain a node.
-Afterwards, start vlot on that directory and join other nodes with empty directories. Server options such as --addr
-and --id apply as they do for RAFT.CLUSTER INIT.
+The first form bootstraps a new cluster in a directory that contains no node. Afterwards, start vlot on that directory, and join
+other nodes with empty directories. Server options such as --addr and --id apply as they do for RAFT.CLUSTER INIT.
+The second form puts some keys back into a running cluster.
 
-  --shard 2/3   bootstrap the second of three shards, with its slots and their keys; repeat for each shard
-  --quiet       show no progress
-${rejoinUsage}`;
+SOURCE is an archive (s3://bucket/prefix or file:///path), the directory of a stopped node, or a backup: a file, a folder, a URL,
+or - for standard input.
+
+  --at TIME               the state at a time such as 2026-03-01T14:02:59Z or "10 minutes ago"; by default the newest
+  --to-index N            the state after this log entry; see vlot log
+  --dry-run               read everything and say what would be restored, but change nothing
+  --quiet                 show no progress
+  --shard 2/3             bootstrap the second of three shards, with its slots and their keys; repeat for each shard
+${rejoinUsage}
+  --keys PATTERN          the keys that match, as for KEYS, in all databases
+  --into NODE             any node of the cluster, with --user, --password and --tls as for vlot status
+  --replace               overwrite keys that exist; by default they are left as they are
+${archiveUsage}`;
+
+const keyFlags = ["keys", "into", "replace", ...connectionFlags] as const;
+const ownFlags = [
+  "shard",
+  "quiet",
+  "dry-run",
+  ...targetFlags,
+  ...selectionFlags,
+  ...rejoinFlags,
+  ...keyFlags,
+];
 
 /** Restores; the exit status is one of the table in docs/operations.md. */
 export async function restore(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const { words, flags, config } = foundingArguments("restore", args, env, [
-    "shard",
-    "quiet",
-    ...rejoinFlags,
-  ]);
+  const { words, flags, config } = foundingArguments("restore", args, env, ownFlags);
   if (flags.has("help")) {
     console.log(usage);
     return 0;
   }
-  const [file] = words;
-  if (file === undefined)
-    throw new ConfigError("BAD_ARGUMENTS", "vlot restore takes a backup file", usageExitStatus);
-  const path = namedDirectory("restore", config);
+  const [name] = words;
+  if (name === undefined)
+    throw misuse("vlot restore takes a backup, an archive or the directory of a stopped node; see --help");
+  checkCombination(flags, config.origin("dir").kind === "flag");
+  const target = targetOf(flags);
   const slots = slotsOfShare(flags.get("shard"));
-  return withFailuresTold("restore", async () => {
-    const directory = openVacant(path, config);
-    if (flags.has("rejoin")) {
-      const isFolder = statSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
-      return rejoin(isFolder ? shardFiles(resolve(file)) : [resolve(file)], flags, config, directory);
-    }
-    const data = dataOf(resolve(file), file, new Progress(flags.has("quiet")));
-    if (data === null) return startExitStatus;
-    found(directory, config, { ...data, slots });
-    return 0;
+  const progress = new Progress(flags.has("quiet"));
+  const settings = { ...archiveSettingsOf(config, env), url: name };
+  const open = (scratch: string): Promise<RestoreSource> =>
+    openSource({ settings, flags, target, scratch, progress });
+  const pattern = flags.get("keys");
+  const dryRun = flags.has("dry-run");
+  if (pattern !== undefined) {
+    const wanted = {
+      pattern,
+      target: nodeTarget(flags.get("into") ?? "", flags, env),
+      replace: flags.has("replace"),
+      dryRun,
+      progress,
+    };
+    return withFailuresTold("restore", () =>
+      withScratchFolder(async (scratch) =>
+        restoreKeys({ ...wanted, files: await (await open(scratch)).files() }),
+      ),
+    );
+  }
+  const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
+  return withFailuresTold("restore", () => {
+    const directory = path === null ? null : openVacant(path, config);
+    // The data directory has room for the data, while the temporary directory may be small or in memory.
+    return withScratchFolder(async (scratch) => {
+      const source = await open(scratch);
+      if (directory !== null && flags.has("rejoin"))
+        return rejoin(await source.files(), flags, config, directory);
+      const data = await source.data();
+      if (data === null) return startExitStatus;
+      console.log(
+        printable(
+          `${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}, as of ${timeText(data.point.stampMs)}`,
+        ),
+      );
+      if (directory === null) console.log("This was a dry run: nothing has been changed.");
+      else found(directory, config, { ...data, slots });
+      return 0;
+    }, path ?? undefined);
   });
 }
 
-type Data = Omit<FoundingData, "slots">;
-
-/** Null when there is no place for all of it. `name` is the path as the user gave it. */
-function dataOf(path: string, name: string, progress: Progress): Data | null {
-  const files = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? shardFiles(path) : [];
-  if (files.length === 0 && isRdb(path)) return dataOfRdb(name, progress);
-  const data = files.length === 0 ? dataOfSnapshot(path, progress) : unitedData(files, progress);
-  const asOf = new Date(data.point.stampMs).toISOString();
-  console.log(`${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}, as of ${asOf}`);
-  return data;
+/** Throws ConfigError for a flag that would be ignored. */
+function checkCombination(flags: ReadonlyMap<string, string>, hasDirectory: boolean): void {
+  if (flags.has("keys") !== flags.has("into")) throw misuse("--keys and --into are needed together");
+  if (flags.has("keys") && hasDirectory) throw misuse("--dir cannot be combined with --into");
+  const unused = flags.has("keys")
+    ? ["shard", "rejoin", "lost"]
+    : [...keyFlags, ...(flags.has("rejoin") ? [] : ["lost"])];
+  const flag = unused.find((each) => flags.has(each));
+  if (flag === undefined) return;
+  throw misuse(
+    flags.has("keys")
+      ? `--${flag} cannot be combined with --into`
+      : `--${flag} needs ${flag === "lost" ? "--rejoin" : "--into"}`,
+  );
 }
 
-function isRdb(path: string): boolean {
-  const file = new ReadOnlyDisk().open(path);
-  const start = new Uint8Array(5);
-  file.read(start, 0);
-  file.close();
-  return Buffer.from(start).toString("latin1") === "REDIS";
-}
-
-function dataOfSnapshot(path: string, progress: Progress): Data {
-  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
-  const loader = new StateLoader(reader);
-  while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
-  progress.clear();
-  const { keyspace, head } = loader.result;
-  leaveOthers(keyspace);
-  return { keyspace, point: head.point };
-}
-
-/** Null when it is not a backup of vlot's but one of Redis', with more in it than vlot has a place for. */
-function dataOfRdb(file: string, progress: Progress): Data | null {
-  const { findings, leftOut, keyspace, point } = importFile(resolve(file), { progress, skipsDamage: false });
-  for (const finding of findings) console.log(finding);
-  if (leftOut === "") return { keyspace, point };
-  console.error(`vlot restore: vlot does not support ${leftOut}. Nothing has been changed; see vlot import.`);
-  return null;
+function misuse(text: string): ConfigError {
+  return new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
 }

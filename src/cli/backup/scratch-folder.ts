@@ -6,9 +6,12 @@ import { join } from "node:path";
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** Runs `work` with a new folder under TMPDIR. The folder is removed afterwards, and also if the process exits or is interrupted. */
-export async function withScratchFolder<Result>(work: (folder: string) => Promise<Result>): Promise<Result> {
-  const folder = mkdtempSync(join(tmpdir(), "vlot-"));
+/** Runs `work` with a new folder in `parent`. The folder is removed afterwards, and also if the process exits or is interrupted. */
+export async function withScratchFolder<Result>(
+  work: (folder: string) => Promise<Result>,
+  parent = tmpdir(),
+): Promise<Result> {
+  const folder = mkdtempSync(join(parent, "vlot-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
   process.on("exit", remove);
   for (const signal of signals) process.on(signal, exitOnSignal);

@@ -71,9 +71,11 @@ export function leaveOthers(keyspace: Keyspace): void {
 /** Makes of the data those of `shard`: what is not in its slots goes. */
 export function keepSlots(keyspace: Keyspace, shard: Shard): void {
   keyspace.shard = null;
-  for (const database of keyspace.databases)
-    for (const { key } of [...database.storedEntries()])
-      if (!shard.table.isOwn(keySlot(key))) database.remove(key);
+  for (const database of keyspace.databases) {
+    const foreign: string[] = [];
+    for (const { key } of database.storedEntries()) if (!shard.table.isOwn(keySlot(key))) foreign.push(key);
+    for (const key of foreign) database.remove(key);
+  }
   keyspace.shard = shard;
 }
 

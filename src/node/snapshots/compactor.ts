@@ -15,6 +15,7 @@
 //
 // Some of the log that it covers is kept: a quarter of that size, so that a follower which is a little behind still finds its
 // entries; and what a follower needs that is getting a snapshot now, or it would never catch up, up to twice that size.
+// What the archive lacks is kept too, up to `archive-backlog-size` on top of the limits below, unless the disk is filling up.
 //
 // Should more be written than the snapshots can keep up with, writes wait once the log is four times that size. So log
 // and snapshots never take more of the disk than six times `log-max-file-size` (or the snapshot's size) and the snapshot
@@ -50,6 +51,8 @@ export interface CompactorOptions {
   readonly isAllowed: () => boolean;
   /** The first entry that a follower still needs which is getting a snapshot; Infinity when there is none. */
   readonly neededIndex: () => LogIndex;
+  /** The first entry that may not be in the archive; Infinity without an archive. */
+  readonly unarchivedIndex: () => LogIndex;
   /** The disk failed in a way that no node may survive. */
   readonly failed: (error: Error) => void;
 }
@@ -115,10 +118,14 @@ export class Compactor {
   #doubted = "";
   #holdsWrites = false;
   #isFreeing = false;
+  /** The log may have entries that are kept only for the archive; and some of them are being removed. */
+  #hasBacklog: boolean;
+  #isDroppingBacklog = false;
   #stopped = false;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
+    this.#hasBacklog = options.config.get("archive-url") !== "";
   }
 
   /** Null when none is being made. */
@@ -182,6 +189,7 @@ export class Compactor {
     this.#options.files.log.releaseMemory();
     this.#hurryWhenLate();
     this.#beginWhenDue();
+    if (this.#hasBacklog) this.#dropBacklog();
     this.#holdsWrites = this.#making !== null && this.#logSizes >= heldFactor;
   }
 
@@ -196,7 +204,7 @@ export class Compactor {
   #beginWhenDue(): void {
     const { clock, replica, isAllowed } = this.#options;
     if (this.#stopped || this.#making !== null || clock.monotonicMs() < this.#retryAtMs) return;
-    if (!replica.stateMachine.isLoaded || !isAllowed()) return;
+    if (!replica.stateMachine.isLoaded || !isAllowed() || this.#isDroppingBacklog) return;
     const wantedIndex = Math.max(this.#waiting.at(-1)?.index ?? 0, this.#isReplaySlow ? this.#slowIndex : 0);
     if (wantedIndex === 0 && !this.#isInDoubt && this.#logSizes < this.#patience) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
@@ -458,6 +466,30 @@ export class Compactor {
 
   /** The first entry that the log keeps; see the file's header. */
   #firstKept(coveredIndex: LogIndex): LogIndex {
+    const { config, replica, unarchivedIndex } = this.#options;
+    const { log, isDiskFull } = replica;
+    const forFollowers = this.#firstKeptForFollowers(coveredIndex);
+    this.#hasBacklog = unarchivedIndex() < forFollowers && !isDiskFull && log.prepareError === null;
+    if (!this.#hasBacklog) return forFollowers;
+    const limit = log.firstIndexWithin(coveredIndex, config.get("archive-backlog-size"));
+    return Math.min(forFollowers, Math.max(unarchivedIndex(), limit));
+  }
+
+  /** Removes what was kept for the archive and is no longer needed, without waiting for the next snapshot. */
+  #dropBacklog(): void {
+    const { log, stateMachine } = this.#options.replica;
+    if (this.#stopped || this.#making !== null || this.#isDroppingBacklog || !stateMachine.isLoaded) return;
+    if (this.#coveredIndex < log.firstIndex || this.#coveredIndex > log.durableIndex) return;
+    this.#isDroppingBacklog = true;
+    this.#useDisk(() =>
+      log.dropBefore(this.#firstKept(this.#coveredIndex), (error) => {
+        this.#isDroppingBacklog = false;
+        if (error !== null && !this.#stopped) this.#options.failed(error);
+      }),
+    );
+  }
+
+  #firstKeptForFollowers(coveredIndex: LogIndex): LogIndex {
     const { neededIndex, replica } = this.#options;
     const enoughBytes = this.#enoughBytes;
     const usual = replica.log.firstIndexWithin(coveredIndex, enoughBytes / keptBehindFraction);

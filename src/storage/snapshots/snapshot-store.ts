@@ -127,7 +127,7 @@ export class SnapshotStore {
   }
 
   /** Opens the one in force. Its bytes stay as they are until it is closed, also when another has taken its place. */
-  openNewest(): SnapshotFile {
+  openNewest(): SnapshotFile & Pick<DiskFile, "readInBackground"> {
     assert(this.#newest !== null, "a snapshot to open");
     const file = this.#disk.open(this.#newest.path);
     const holding = this.#holding;
@@ -135,6 +135,7 @@ export class SnapshotStore {
     let isOpen = true;
     return {
       read: (into, offset) => file.read(into, offset),
+      readInBackground: (into, offset, done) => file.readInBackground(into, offset, done),
       close: () => {
         if (isOpen) holding.readers--;
         isOpen = false;

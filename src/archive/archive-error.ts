@@ -1,0 +1,21 @@
+// What can be wrong with the contents of an archive. A store that cannot be reached throws StoreError instead.
+
+export type ArchiveErrorCode =
+  | "CORRUPT"
+  | "MISSING"
+  /** The object needs a key that was not given. */
+  | "WRONG_KEY"
+  | "NEWER_FORMAT"
+  /** The archive is sound, but does not have what was asked for. */
+  | "NOT_ARCHIVED";
+
+/** Its message names the object or the range of entries. */
+export class ArchiveError extends Error {
+  override readonly name = "ArchiveError";
+  readonly code: ArchiveErrorCode;
+
+  constructor(code: ArchiveErrorCode, message: string) {
+    super(message);
+    this.code = code;
+  }
+}

@@ -1,0 +1,109 @@
+// What a listing says about the archive of one shard: which states can be restored, and from which objects.
+
+import type { LogIndex } from "../raft/types.ts";
+import {
+  type IndexRange,
+  type LogObject,
+  parseGapName,
+  parseLogName,
+  parseSnapshotName,
+  type SnapshotObject,
+} from "./object-names.ts";
+
+/** An entry, by its index and its time. */
+export interface Position {
+  readonly last: LogIndex;
+  readonly stampMs: number;
+}
+
+/** A snapshot and the unbroken log after it: every state from `start` to `end` can be restored. */
+export interface Chain {
+  readonly start: SnapshotObject;
+  readonly end: Position;
+}
+
+/** Immutable. */
+export class Catalog {
+  /** Oldest first. */
+  readonly snapshots: readonly SnapshotObject[];
+  /** The log objects that no other contains, oldest first. Neighbours may overlap. */
+  readonly logs: readonly LogObject[];
+  /** Log objects whose entries are all in one other object. */
+  readonly redundant: readonly LogObject[];
+  readonly gaps: readonly IndexRange[];
+  /** For each of `logs`, the position of the last object of the unbroken run that it is in. */
+  readonly #runEnds: number[] = [];
+
+  constructor(snapshots: readonly SnapshotObject[], logs: readonly LogObject[], gaps: readonly IndexRange[]) {
+    this.snapshots = snapshots.toSorted((one, other) => one.last - other.last);
+    this.gaps = gaps;
+    const kept: LogObject[] = [];
+    const redundant: LogObject[] = [];
+    for (const log of logs.toSorted((one, other) => one.first - other.first || other.last - one.last))
+      (log.last > (kept.at(-1)?.last ?? 0) ? kept : redundant).push(log);
+    this.logs = kept;
+    this.redundant = redundant;
+    this.#runEnds.length = kept.length;
+    for (let at = kept.length - 1; at >= 0; at--) {
+      const continues = (kept[at + 1]?.first ?? Infinity) <= kept[at]!.last + 1;
+      this.#runEnds[at] = continues ? this.#runEnds[at + 1]! : at;
+    }
+  }
+
+  /** From names relative to the shard's folder; other names are ignored. */
+  static of(names: readonly string[]): Catalog {
+    return new Catalog(
+      names.flatMap((name) => parseSnapshotName(name) ?? []),
+      names.flatMap((name) => parseLogName(name) ?? []),
+      names.flatMap((name) => parseGapName(name) ?? []),
+    );
+  }
+
+  /** The log has been dealt with up to here, by objects or by gaps; 0 in an empty archive. */
+  get lastIndex(): LogIndex {
+    const ends = [this.snapshots[0]?.last ?? 0, this.logs.at(-1)?.last ?? 0];
+    return Math.max(...ends, ...this.gaps.map(({ last }) => last));
+  }
+
+  /** The position in `logs` of the first object with entries after `index`; their count if there is none. O(log n). */
+  positionAfter(index: LogIndex): number {
+    let low = 0;
+    let high = this.logs.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.logs[middle]!.last > index) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  /** The chain that begins with `start`. */
+  chainFrom(start: SnapshotObject): Chain {
+    const at = this.positionAfter(start.last);
+    const continues = (this.logs[at]?.first ?? Infinity) <= start.last + 1;
+    return { start, end: continues ? this.logs[this.#runEnds[at]!]! : start };
+  }
+
+  /** The longest chains, oldest first: all that can be restored. */
+  get chains(): readonly Chain[] {
+    const chains: Chain[] = [];
+    for (const snapshot of this.snapshots)
+      if (snapshot.last > (chains.at(-1)?.end.last ?? -1)) chains.push(this.chainFrom(snapshot));
+    return chains;
+  }
+
+  /** The entries after `index` that the archive lacks although it has later ones; null if it has the next entry, or no later one. */
+  holeAfter(index: LogIndex): IndexRange | null {
+    const nextLog = this.logs[this.positionAfter(index)]?.first ?? Infinity;
+    if (nextLog <= index + 1) return null;
+    const nextSnapshot = this.snapshots.find(({ last }) => last > index)?.last ?? Infinity;
+    const last = Math.min(nextLog - 1, nextSnapshot);
+    if (last !== Infinity) return { first: index + 1, last };
+    return this.gaps.find((gap) => gap.last > index) ?? null;
+  }
+
+  /** Whether the archiver has recorded that it could not archive the entry at `index`. */
+  isRecordedGap(index: LogIndex): boolean {
+    return this.gaps.some(({ first, last }) => first <= index && index <= last);
+  }
+}

@@ -1,0 +1,88 @@
+// The objects of one shard in an archive: listing them, and reading and writing their contents.
+
+import type { ObjectStore } from "../object-store/object-store.ts";
+import type { LogIndex } from "../raft/types.ts";
+import { Catalog } from "./catalog.ts";
+import { seal, unseal } from "./envelope.ts";
+import type { KeyRing } from "./key-ring.ts";
+import { boundaryName, logFolder, snapshotsFolder } from "./object-names.ts";
+import { awaited, type Task } from "./task.ts";
+
+/** A store, and what it takes to read and write an archive in it. */
+export interface Archive {
+  readonly store: ObjectStore;
+  readonly keys: KeyRing;
+  /** From a cryptographic generator. */
+  readonly fillRandom: (bytes: Uint8Array) => void;
+  /** With Zstandard. */
+  readonly compress: (bytes: Uint8Array) => PromiseLike<Uint8Array>;
+}
+
+/** Contents of a log object or of a snapshot's part, unless one entry is larger. Handling one holds up the node for about 2 ms. */
+export const objectBytesMax = 4 * 1024 * 1024;
+
+/** Names are relative to the shard's folder. Methods throw StoreError. */
+export class ShardArchive {
+  readonly archive: Archive;
+  /** `<cluster>/<shard>/` */
+  readonly folder: string;
+  readonly #prefetched = new Map<string, PromiseLike<Uint8Array | null>>();
+
+  constructor(archive: Archive, folder: string) {
+    this.archive = archive;
+    this.folder = folder;
+  }
+
+  /** For messages. */
+  urlOf(name: string): string {
+    return `${this.archive.store.url.replace(/\/$/, "")}/${this.folder}${name}`;
+  }
+
+  /** The names in one of the shard's folders whose last index is in `[from, to)`. */
+  *names(folder: string, from: LogIndex = 0, to: LogIndex | null = null): Task<readonly string[]> {
+    const nameAt = (index: LogIndex): string => this.folder + boundaryName(folder, index);
+    const listing = this.archive.store.list(
+      this.folder + folder,
+      nameAt(from),
+      to === null ? undefined : nameAt(to),
+    );
+    return (yield* awaited(listing)).map(({ key }) => key.slice(this.folder.length));
+  }
+
+  /** All snapshots, and the log from the index on that `from` chooses by them. */
+  *catalog(from: (snapshots: Catalog["snapshots"]) => LogIndex = () => 0): Task<Catalog> {
+    const snapshots = yield* this.names(snapshotsFolder);
+    const logs = yield* this.names(logFolder, from(Catalog.of(snapshots).snapshots));
+    return Catalog.of([...snapshots, ...logs]);
+  }
+
+  /** Returns the stored size. The caller keeps `contents` unchanged until then. */
+  *write(name: string, contents: Uint8Array): Task<number> {
+    const { store, keys, fillRandom, compress } = this.archive;
+    const bytes = yield* awaited(compress(contents));
+    const object = seal(this.folder + name, { bytes, sizeBytes: contents.length }, keys[0], fillRandom);
+    yield* awaited(store.put(this.folder + name, object));
+    return object.length;
+  }
+
+  /** The verified contents; null if there is no such object. Starts to download `next`, the names that will be read after it. Throws ArchiveError. */
+  *read(name: string, next: readonly string[] = []): Task<Uint8Array | null> {
+    const { store, keys } = this.archive;
+    const download = this.#prefetched.get(name) ?? store.get(this.folder + name);
+    for (const other of this.#prefetched.keys()) if (!next.includes(other)) this.#prefetched.delete(other);
+    for (const other of next) if (!this.#prefetched.has(other)) this.#prefetch(other);
+    const object = yield* awaited(download);
+    return object === null ? null : unseal(this.folder + name, object, keys, this.urlOf(name));
+  }
+
+  *remove(names: readonly string[]): Task<void> {
+    for (const name of names) yield* awaited(this.archive.store.remove(this.folder + name));
+  }
+
+  #prefetch(name: string): void {
+    const download = this.archive.store.get(this.folder + name);
+    // A failure counts only if the object is read.
+    download.then(null, () => null);
+    this.#prefetched.set(name, download);
+  }
+}

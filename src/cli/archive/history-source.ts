@@ -1,0 +1,124 @@
+// From a URL or a directory on the command line to the histories of the shards that it means.
+
+import { statSync } from "node:fs";
+import { resolve } from "node:path";
+import { ArchiveError } from "../../archive/archive-error.ts";
+import { type ArchiveSettings, openArchive } from "../../archive/open-archive.ts";
+import { promiseOf } from "../../archive/task.ts";
+import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { fillRandom } from "../../node/system-random.ts";
+import { isStoreUrl } from "../../object-store/open-store.ts";
+import { type ArchivedCluster, archivedClusters } from "./archived-history.ts";
+import { DirectoryHistory, nodeDirectoriesIn } from "./directory-history.ts";
+import type { History } from "./history.ts";
+import { isWithin, type Target, timeText } from "./restore-plan.ts";
+
+type Flags = ReadonlyMap<string, string>;
+
+/** The flags that say how to read an archive, and which part of it. */
+export const archiveFlags = ["archive-endpoint", "archive-key-file"] as const;
+export const selectionFlags = ["cluster", "from-shard"] as const;
+
+export const archiveUsage = `  --cluster ID            which cluster, if the archive has several; the start of its id is enough
+  --from-shard ID         only this shard
+  --archive-endpoint URL  address of an S3-compatible store other than AWS; or set VLOT_ARCHIVE_ENDPOINT
+  --archive-key-file F    the keys of an encrypted archive; or set VLOT_ARCHIVE_KEY_FILE
+
+S3 credentials come from the usual AWS variables and files.`;
+
+/** From `archiveFlags` and the environment. */
+export function settingsOf(source: string, flags: Flags, env: ArchiveSettings["env"]): ArchiveSettings {
+  return {
+    url: source,
+    endpoint: flags.get("archive-endpoint") ?? env["VLOT_ARCHIVE_ENDPOINT"] ?? "",
+    keyFile: flags.get("archive-key-file") ?? env["VLOT_ARCHIVE_KEY_FILE"] ?? "",
+    env,
+  };
+}
+
+/** The clusters in the archive at `settings.url`, a URL or a path, narrowed by `selectionFlags`; at least one. Throws ArchiveError or StoreError. */
+export async function clustersIn(
+  settings: ArchiveSettings,
+  flags: Flags,
+): Promise<readonly ArchivedCluster[]> {
+  const url = isStoreUrl(settings.url) ? settings.url : Bun.pathToFileURL(resolve(settings.url)).href;
+  const archive = openArchive({ ...settings, url }, fillRandom);
+  const all = await promiseOf(archivedClusters(archive));
+  if (all.length === 0) throw new ArchiveError("NOT_ARCHIVED", `there is no archive at ${archive.store.url}`);
+  const clusters = chosen("cluster", flags, all, ({ id }) => id);
+  const shards = chosen(
+    "from-shard",
+    flags,
+    clusters.flatMap((cluster) => cluster.shards),
+    ({ shardId }) => shardId,
+  );
+  return clusters
+    .map(({ id, shards: own }) => ({ id, shards: own.filter((shard) => shards.includes(shard)) }))
+    .filter((cluster) => cluster.shards.length > 0);
+}
+
+/** The shards of one cluster, from an archive or the directory of a stopped node. Throws ConfigError if several clusters have `target`. */
+export async function historiesIn(
+  settings: ArchiveSettings,
+  flags: Flags,
+  target: Target,
+): Promise<readonly History[]> {
+  const path = resolve(settings.url);
+  const isDirectory =
+    !isStoreUrl(settings.url) && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  const nodes = isDirectory ? nodeDirectoriesIn(path) : [];
+  if (nodes.length > 0)
+    return chosen(
+      "from-shard",
+      flags,
+      nodes.map((node) => new DirectoryHistory(node)),
+      ({ shardId }) => shardId,
+    );
+  const clusters = await clustersIn(settings, flags);
+  const candidates = clustersAt(clusters, target);
+  const [first, second] = candidates.length > 0 ? candidates : clusters;
+  if (first !== undefined && second === undefined) return first.shards;
+  const lines = clusters.map((cluster) => `  --cluster ${cluster.id}   ${periodText(cluster)}`);
+  const text = [
+    "the archive has several clusters, for example because one was restored from another. Choose one:",
+    ...lines,
+  ];
+  throw new ConfigError("BAD_ARGUMENTS", text.join("\n"), usageExitStatus);
+}
+
+/** Those that had begun by `target`, except a cluster whose shards had all joined another by then. */
+export function clustersAt(clusters: readonly ArchivedCluster[], target: Target): readonly ArchivedCluster[] {
+  const startsOf = ({ shards }: ArchivedCluster): Map<string, number> =>
+    new Map(
+      shards.flatMap(({ shardId, catalog }) => {
+        const start = catalog.snapshots.findLast((snapshot) => isWithin(snapshot, target));
+        return start === undefined ? [] : [[shardId, start.last]];
+      }),
+    );
+  const starts = clusters.map(startsOf);
+  const continuesElsewhere = ([shardId, index]: [string, number]): boolean =>
+    starts.some((other) => (other.get(shardId) ?? 0) > index);
+  return clusters.filter((_, at) => ![...starts[at]!].every(continuesElsewhere));
+}
+
+function periodText({ shards }: ArchivedCluster): string {
+  const chains = shards.flatMap(({ catalog }) => catalog.chains);
+  if (chains.length === 0) return "no complete snapshot";
+  const fromMs = Math.min(...chains.map(({ start }) => start.stampMs));
+  return `${timeText(fromMs)} to ${timeText(Math.max(...chains.map(({ end }) => end.stampMs)))}`;
+}
+
+/** The items whose id begins with the flag's value, if they all have one id; all items without the flag. Throws ConfigError. */
+function chosen<Item>(
+  flag: string,
+  flags: Flags,
+  items: readonly Item[],
+  idOf: (item: Item) => string,
+): readonly Item[] {
+  const start = flags.get(flag);
+  if (start === undefined) return items;
+  const matching = items.filter((item) => idOf(item).startsWith(start));
+  if (new Set(matching.map(idOf)).size === 1) return matching;
+  const ids = [...new Set(items.map(idOf))].join(", ");
+  throw new ConfigError("BAD_VALUE", `--${flag} must match exactly one of: ${ids}`, usageExitStatus);
+}

@@ -1,0 +1,218 @@
+// `vlot log`: lists the commands in an archive or in a stopped node's log, so that an operator can find an accident.
+
+import type { ArchivedEntry } from "../../archive/log-objects.ts";
+import { promiseOf } from "../../archive/task.ts";
+import { allCommands } from "../../commands/all-commands.ts";
+import { CommandTable } from "../../commands/table.ts";
+import { ConfigError, damagedExitStatus, usageExitStatus } from "../../config/config-error.ts";
+import { systemClock } from "../../node/system-clock.ts";
+import { bodyOf } from "../../storage/log/record.ts";
+import { withFailuresTold } from "../failures.ts";
+import { subcommandFlags } from "../flags.ts";
+import { printable } from "../printable.ts";
+import { forEachEntry, type History, isMissing, missingError } from "./history.ts";
+import { archiveFlags, archiveUsage, historiesIn, selectionFlags, settingsOf } from "./history-source.ts";
+import { commandsIn, escapedBytes, isMatch, type LoggedCommand } from "./logged-commands.ts";
+import { parseMoment } from "./moment.ts";
+import { newestState, timeText } from "./restore-plan.ts";
+
+const usage = `Usage: vlot log URL|DIRECTORY [--since TIME] [--until TIME] [--key PATTERN] [--command NAME] [--json]
+
+Lists the logged commands in an archive, or in the directory of a stopped node, oldest first: index, time, database, user and
+arguments. Commands that failed are listed too. Passwords are never shown.
+
+  --since, --until        a time such as 2026-03-01T14:00:00Z or "10 minutes ago"
+  --key PATTERN           only commands with a key that matches, as for KEYS; and FLUSHALL, FLUSHDB and SWAPDB
+  --command NAME,NAME     only these commands
+  --json                  one JSON object per line, with whole arguments
+${archiveUsage}`;
+
+/** The text form shortens longer arguments, and commands with more. */
+const argumentBytesMax = 128;
+const argumentsMax = 32;
+const outputBytes = 64 * 1024;
+
+interface Period {
+  readonly sinceMs: number;
+  readonly untilMs: number;
+}
+
+/** The exit status is one of the table in docs/operations.md. */
+export async function log(
+  args: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<number> {
+  const known = ["since", "until", "key", "command", "json", ...selectionFlags, ...archiveFlags, "help"];
+  const { words, flags } = subcommandFlags("log", args, known, 1);
+  if (flags.has("help")) {
+    console.log(usage);
+    return 0;
+  }
+  const [source] = words;
+  if (source === undefined)
+    throw new ConfigError(
+      "BAD_ARGUMENTS",
+      "vlot log takes the URL of an archive, or the directory of a stopped node",
+      usageExitStatus,
+    );
+  const commands = new CommandTable(allCommands);
+  const period = { sinceMs: timeFlag("since", flags) ?? 0, untilMs: timeFlag("until", flags) ?? Infinity };
+  const keyPattern = flags.has("key") ? Buffer.from(flags.get("key") ?? "").toString("latin1") : null;
+  const names = commandNames(flags.get("command"), commands);
+  return withFailuresTold("log", async () => {
+    const histories = await historiesIn(settingsOf(source, flags, env), flags, {
+      ...newestState,
+      atMs: period.untilMs,
+    });
+    const readers = histories.map((history) => new EntryReader(history, period));
+    let output = "";
+    try {
+      for (let next = await earliest(readers); next !== null; next = await earliest(readers)) {
+        const entry = next.take();
+        const shardId = flags.has("json") || readers.length > 1 ? next.history.shardId : null;
+        for (const command of commandsIn(bodyOf(entry.record), commands))
+          if (isMatch(command, keyPattern, names))
+            output += `${(flags.has("json") ? jsonOf : textOf)(entry, command, shardId)}\n`;
+        if (output.length < outputBytes) continue;
+        await print(output);
+        output = "";
+      }
+    } finally {
+      await print(output);
+    }
+    return readers.some(({ hasMissed }) => hasMissed) ? damagedExitStatus : 0;
+  });
+}
+
+function timeFlag(flag: string, flags: ReadonlyMap<string, string>): number | null {
+  const text = flags.get(flag);
+  if (text === undefined) return null;
+  const { atMs, echo } = parseMoment(flag, text, systemClock.wallMs());
+  if (echo !== null) console.error(`${echo}.`);
+  return atMs;
+}
+
+/** Throws ConfigError for a name that no command has, which would silently match nothing. */
+function commandNames(text: string | undefined, commands: CommandTable): readonly string[] | null {
+  const names =
+    text
+      ?.toLowerCase()
+      .split(",")
+      .map((name) => name.trim().replace(" ", "|")) ?? null;
+  const unknown = names?.find(
+    (name) => !commands.commands.some((command) => command.name === name.split("|")[0]),
+  );
+  if (unknown === undefined) return names;
+  throw new ConfigError(
+    "BAD_VALUE",
+    printable(`--command: there is no command '${unknown}'`),
+    usageExitStatus,
+  );
+}
+
+/** The reader with the oldest next entry; null when all have ended. */
+async function earliest(readers: readonly EntryReader[]): Promise<EntryReader | null> {
+  let best: EntryReader | null = null;
+  for (const reader of readers) {
+    if (reader.nextMs === Infinity) await reader.fill();
+    if (reader.nextMs < (best?.nextMs ?? Infinity)) best = reader;
+  }
+  return best;
+}
+
+/** The `command` entries of one shard within a period, one log object at a time. */
+class EntryReader {
+  readonly history: History;
+  /** A log object in the period is missing. */
+  hasMissed = false;
+  readonly #period: Period;
+  /** The next entry is the last. */
+  #entries: ArchivedEntry[] = [];
+  /** The last entry that has been read; null after the end. */
+  #index: number | null;
+
+  constructor(history: History, period: Period) {
+    const { logs } = history.catalog;
+    const at = logs.findIndex(({ stampMs }) => stampMs >= period.sinceMs);
+    this.history = history;
+    this.#period = period;
+    this.#index = at === -1 ? null : (logs[at - 1]?.last ?? logs[at]!.first - 1);
+  }
+
+  /** Infinity if `fill` must be called first, or has found no more. */
+  get nextMs(): number {
+    return this.#entries.at(-1)?.stampMs ?? Infinity;
+  }
+
+  take(): ArchivedEntry {
+    return this.#entries.pop()!;
+  }
+
+  async fill(): Promise<void> {
+    const { history } = this;
+    while (this.#entries.length === 0 && this.#index !== null) {
+      const next = history.catalog.logs[history.catalog.positionAfter(this.#index)];
+      if (next === undefined) break;
+      if (next.first > this.#index + 1) this.#skip(this.#index + 1, next.first - 1);
+      const from = { index: Math.max(this.#index, next.first - 1), crc: null };
+      await promiseOf(forEachEntry(history, from, (entry) => this.#add(entry) && entry.index < next.last));
+      this.#entries.reverse();
+    }
+  }
+
+  /** False at the end of the period. */
+  #add(entry: ArchivedEntry): boolean {
+    const { sinceMs, untilMs } = this.#period;
+    this.#index = entry.stampMs > untilMs ? null : entry.index;
+    if (this.#index !== null && entry.kind === "command" && entry.stampMs >= sinceMs)
+      this.#entries.push(entry);
+    return this.#index !== null;
+  }
+
+  #skip(first: number, last: number): void {
+    const { history } = this;
+    const isLost = isMissing(history, { first, last });
+    const text = isLost
+      ? missingError(history, { first, last }).message
+      : `entries ${first} to ${last} of shard ${history.shardId} were never archived`;
+    console.error(printable(`vlot log: ${text}`));
+    this.hasMissed ||= isLost;
+  }
+}
+
+function textOf({ index, stampMs }: ArchivedEntry, command: LoggedCommand, shardId: string | null): string {
+  const { args, dbIndex, user, isInTransaction } = command;
+  const words = args.slice(0, argumentsMax).map(wordOf);
+  if (args.length > argumentsMax) words.push(`(${args.length - argumentsMax} more arguments)`);
+  const place = shardId === null ? `${index}` : `${shardId.slice(0, 8)} ${index}`;
+  const origin = `db${dbIndex} ${user === null ? "-" : wordOf(user)}${isInTransaction ? " (MULTI)" : ""}`;
+  return `${place} ${timeText(stampMs)} ${origin} ${words.join(" ")}`;
+}
+
+/** Quoted as redis-cli would read it, where that is needed. */
+function wordOf(bytes: string): string {
+  const text = escapedBytes(bytes.slice(0, argumentBytesMax)).replaceAll('"', '\\"');
+  if (bytes.length > argumentBytesMax) return `"${text}"...(${bytes.length} bytes)`;
+  return /^[^\s\\']+$/.test(text) ? text : `"${text}"`;
+}
+
+function jsonOf({ index, stampMs }: ArchivedEntry, command: LoggedCommand, shardId: string | null): string {
+  const { args, dbIndex, user, position, isInTransaction } = command;
+  return JSON.stringify({
+    shard: shardId,
+    index,
+    position,
+    time: timeText(stampMs),
+    db: dbIndex,
+    user: user === null ? null : escapedBytes(user),
+    transaction: isInTransaction,
+    args: args.map(escapedBytes),
+  });
+}
+
+/** Waits for a slow reader, so that the output does not pile up in memory. */
+function print(text: string): Promise<void> {
+  return new Promise((resolve) => {
+    process.stdout.write(text, () => resolve());
+  });
+}

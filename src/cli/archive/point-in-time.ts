@@ -1,0 +1,139 @@
+// The part of `vlot restore` that reads an archive or a stopped node's directory: `--at`, `--to-index`, and what it tells the operator.
+
+import { promiseOf } from "../../archive/task.ts";
+import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
+import { systemClock } from "../../node/system-clock.ts";
+import type { ChainPoint } from "../../storage/log/record.ts";
+import { counted } from "../check.ts";
+import { numberFlag } from "../flags.ts";
+import { megabytes, type Progress } from "../progress.ts";
+import { cutOf, stateAt, writeFile } from "./cut.ts";
+import { DirectoryHistory } from "./directory-history.ts";
+import type { History } from "./history.ts";
+import { parseMoment } from "./moment.ts";
+import type { ReplayContext } from "./replay.ts";
+import { replayContext } from "./replay-context.ts";
+import {
+  newestState,
+  notArchived,
+  planOf,
+  positionText,
+  type RestorePlan,
+  type Target,
+  timeText,
+} from "./restore-plan.ts";
+
+export const targetFlags = ["at", "to-index"] as const;
+
+/** From `targetFlags`; prints how a time was understood. Throws ConfigError. */
+export function targetOf(flags: ReadonlyMap<string, string>): Target {
+  const at = flags.get("at");
+  const toIndex = flags.get("to-index");
+  if (at !== undefined && toIndex !== undefined)
+    throw new ConfigError("BAD_ARGUMENTS", "give either --at or --to-index", usageExitStatus);
+  if (toIndex !== undefined)
+    return { ...newestState, toIndex: numberFlag("to-index", toIndex, 1, Number.MAX_SAFE_INTEGER) };
+  if (at === undefined) return newestState;
+  const nowMs = systemClock.wallMs();
+  const { atMs, echo } = parseMoment("at", at, nowMs);
+  if (echo !== null) console.log(`${echo}.`);
+  if (atMs > nowMs + clockErrorMsMax)
+    throw new ConfigError(
+      "BAD_VALUE",
+      `--at ${timeText(atMs)} is in the future; it is now ${timeText(nowMs)}`,
+      usageExitStatus,
+    );
+  return { ...newestState, atMs };
+}
+
+const clockErrorMsMax = 60_000;
+
+export interface PointInTimeOptions {
+  readonly histories: readonly History[];
+  readonly target: Target;
+  /** One shard is meant by itself, even if it is one of several. */
+  readonly isOneShard: boolean;
+  readonly scratch: string;
+  readonly progress: Progress;
+}
+
+/** One restore. Methods throw ArchiveError, CommandFailure, and the errors of the store or the disk. */
+export class PointInTime {
+  readonly #options: PointInTimeOptions;
+  readonly #plans: ReadonlyMap<History, RestorePlan>;
+  readonly #context: ReplayContext;
+
+  /** Prints the plan. */
+  constructor(options: PointInTimeOptions) {
+    const { histories, target, scratch, progress } = options;
+    if (target.toIndex !== Infinity && histories.length > 1) {
+      const ids = histories.map(({ shardId }) => shardId).join(", ");
+      const text = `each shard has its own indexes: use --at, or choose one shard with --from-shard: ${ids}`;
+      throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+    }
+    this.#options = options;
+    this.#plans = new Map(
+      histories.flatMap((history) => {
+        const plan = planOf(history, target);
+        return plan === null ? [] : [[history, plan]];
+      }),
+    );
+    if (this.#plans.size === 0) throw notArchived(histories[0]!, target);
+    let totalBytes = 0;
+    for (const [history, plan] of this.#plans) {
+      const [start] = plan.starts;
+      const logBytes = plan.logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      const snapshot =
+        start.last === 0
+          ? "no snapshot"
+          : `the snapshot of ${positionText(start)}, ${megabytes(start.sizeBytes)}`;
+      const unit = history instanceof DirectoryHistory ? "log segment" : "log object";
+      console.log(
+        `Shard ${history.shardId}: ${snapshot}, and ${counted(plan.logs.length, unit, `${unit}s`)}, ${megabytes(logBytes)}.`,
+      );
+      totalBytes += (history instanceof DirectoryHistory ? 1 : 2) * start.sizeBytes + logBytes;
+    }
+    this.#context = replayContext(scratch, progress, totalBytes);
+  }
+
+  /** The state in memory where one shard has it all, and else as snapshot files. */
+  async read(): Promise<ReplayedState | readonly string[]> {
+    const { histories, target, isOneShard } = this.#options;
+    const [history] = histories;
+    if (history !== undefined && histories.length === 1) {
+      const state = await promiseOf(stateAt(this.#context, history, target));
+      const runs = state.keyspace.shard?.table.runs() ?? [];
+      if (isOneShard || runs.every(({ owner }) => owner === "" || owner === state.keyspace.shard?.id)) {
+        this.#report(history, state.point);
+        return state;
+      }
+    }
+    const { files, points } = await promiseOf(cutOf(this.#context, histories, target));
+    for (const [each, point] of points) this.#report(each, point);
+    return files;
+  }
+
+  /** The state as snapshot files. */
+  async files(): Promise<readonly string[]> {
+    const result = await this.read();
+    return "keyspace" in result ? [writeFile(this.#context, result, 0)] : result;
+  }
+
+  #report(history: History, { index, stampMs }: ChainPoint): void {
+    const { progress, target } = this.#options;
+    const plan = this.#plans.get(history);
+    progress.clear();
+    console.log(`Shard ${history.shardId}: replayed up to ${positionText({ last: index, stampMs })}.`);
+    if (plan?.isCutShort === true)
+      this.#context.warn(`shard ${history.shardId} had later writes, which were never archived`);
+    else if (target.atMs !== Infinity && plan?.end !== null)
+      console.log(
+        "  That is the last entry in this source. Either the shard had no later writes, or the source lacks them.",
+      );
+    if (history instanceof DirectoryHistory && index > history.committedIndex)
+      console.log(
+        `  The node does not know whether the entries after ${history.committedIndex} were committed, so a write that failed may be included.`,
+      );
+  }
+}

@@ -1,0 +1,127 @@
+// Which state of which shard has each slot's keys at a cut (cut.ts): the last one in which the slot had an owner.
+
+import { ArchiveError } from "../../archive/archive-error.ts";
+import { folderName } from "../../archive/object-names.ts";
+import type { Task } from "../../archive/task.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import type { Departure } from "../../shard-state/move.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, rangesOf, slotCount, slotsOf } from "../../shard-state/slots.ts";
+import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
+import type { History } from "./history.ts";
+import type { Replay } from "./replay.ts";
+import { notArchived, type Target, timeText } from "./restore-plan.ts";
+
+/** A shard that has joined a cluster may need this long for its first snapshot to reach the archive. */
+const firstSnapshotMsMax = 10 * 60_000;
+
+/** What is known of one shard in the cut. */
+export interface Part {
+  readonly history: History;
+  /** Its last entry in the cut. */
+  point: ChainPoint;
+  /** The oldest snapshot that has been replayed from, and the epochs in it of the slots that the shard did not own. */
+  searchedIndex: LogIndex;
+  foreignEpochs: Float64Array;
+}
+
+/** A state of a shard in which it owns a slot. */
+interface Claim {
+  readonly epoch: number;
+  readonly part: Part;
+  /** The entry that released the slot; null if the shard owns it at the cut. */
+  readonly release: { readonly index: LogIndex; readonly stampMs: number } | null;
+}
+
+/** For each slot, the claim with the highest epoch, and the newest owner that any shard knows of. */
+export class SlotClaims {
+  readonly #claims: (Claim | undefined)[] = Array.from({ length: slotCount });
+  readonly #knownEpochs = new Float64Array(slotCount);
+  readonly #knownOwners: string[] = Array.from({ length: slotCount }, () => "");
+
+  /** Advances `replay`, which is at its snapshot, to the cut. */
+  *advanceToCut(history: History, replay: Replay, target: Target): Task<Part> {
+    const part: Part = { history, point: chainStart, searchedIndex: 0, foreignEpochs: new Float64Array(0) };
+    yield* this.search(part, replay, target);
+    const { keyspace, point } = replay.state;
+    const { table } = keyspace.shard ?? Shard.first(history.shardId);
+    part.point = point;
+    for (let slot = 0; slot < slotCount; slot++) {
+      const epoch = table.epochOf(slot);
+      if (table.isOwn(slot)) this.#note(slot, { epoch, part, release: null });
+      if (epoch <= this.#knownEpochs[slot]!) continue;
+      this.#knownEpochs[slot] = epoch;
+      this.#knownOwners[slot] = folderName(table.ownerOf(slot));
+    }
+    return part;
+  }
+
+  /** Advances `replay`, which is at its snapshot, and notes each release on the way. */
+  *search(part: Part, replay: Replay, target: Target): Task<void> {
+    const { keyspace } = replay.state;
+    const table = keyspace.shard?.table;
+    part.searchedIndex = replay.start.last;
+    part.foreignEpochs = Float64Array.from({ length: slotCount }, (_, slot) =>
+      table === undefined || table.isOwn(slot) ? 0 : table.epochOf(slot),
+    );
+    const fencedNow = (): Departure[] =>
+      [...(keyspace.shard?.departures.values() ?? [])].filter(({ stage }) => stage === "fenced");
+    let fenced = fencedNow();
+    let revision = keyspace.shard?.departuresRevision;
+    yield* replay.advance(target, ({ index, stampMs }) => {
+      if (keyspace.shard?.departuresRevision === revision) return;
+      for (const { slots, epoch } of fenced.filter(({ stage }) => stage === "released"))
+        for (const slot of slotsOf(slots)) this.#note(slot, { epoch, part, release: { index, stampMs } });
+      fenced = fencedNow();
+      revision = keyspace.shard?.departuresRevision;
+    });
+  }
+
+  /** A release at epoch e leaves the slot at e + 1 in the shard's table. */
+  mayHideRelease({ foreignEpochs }: Part): boolean {
+    return foreignEpochs.some((epoch, slot) => epoch - 1 > (this.#claims[slot]?.epoch ?? 0));
+  }
+
+  /** The states before these entries are needed; of each shard, the latest first. */
+  get releases(): readonly { readonly history: History; readonly index: LogIndex }[] {
+    const all = this.#claims.flatMap((claim) =>
+      claim?.release ? [{ history: claim.part.history, index: claim.release.index }] : [],
+    );
+    const distinct = new Map(all.map((one) => [`${one.history.shardId} ${one.index}`, one]));
+    return [...distinct.values()].toSorted((one, other) => other.index - one.index);
+  }
+
+  /** Warnings about slots that are taken from a former owner. Throws ArchiveError if a shard that the cut needs has no history at that time. */
+  check(histories: readonly History[], parts: readonly Part[], target: Target): readonly string[] {
+    const atMs = Math.min(target.atMs, Math.max(...parts.map(({ point }) => point.stampMs)));
+    const owners = this.#knownOwners;
+    const sourceOf = (slot: number): string | undefined => this.#claims[slot]?.part.history.shardId;
+    const groups = Map.groupBy(
+      owners.keys().filter((slot) => owners[slot] !== "" && owners[slot] !== sourceOf(slot)),
+      (slot) => `${owners[slot]} ${sourceOf(slot)} ${this.#claims[slot]?.release?.index}`,
+    );
+    return [...groups.values()].map((group) => {
+      const members = new Set(group);
+      const names = formatSlots(rangesOf((slot) => members.has(slot)));
+      const claim = this.#claims[group[0]!];
+      const owner = owners[group[0]!];
+      const isInCut = parts.some(({ history }) => history.shardId === owner);
+      const asOfMs = claim?.release?.stampMs ?? claim?.part.point.stampMs ?? 0;
+      if (claim !== undefined && (isInCut || atMs - asOfMs <= firstSnapshotMsMax))
+        return `slots ${names} were moving to shard ${owner}; their keys are those of shard ${claim.part.history.shardId} at ${timeText(asOfMs)}`;
+      const history = histories.find(({ shardId }) => shardId === owner);
+      const reason =
+        history === undefined || isInCut
+          ? "their keys are not in this source"
+          : notArchived(history, target).message;
+      throw new ArchiveError(
+        "NOT_ARCHIVED",
+        `slots ${names} belong to shard ${owner} at that time, but ${reason}. --from-shard restores the keys of one shard alone`,
+      );
+    });
+  }
+
+  #note(slot: number, claim: Claim): void {
+    if (claim.epoch > (this.#claims[slot]?.epoch ?? 0)) this.#claims[slot] = claim;
+  }
+}

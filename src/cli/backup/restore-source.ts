@@ -1,0 +1,98 @@
+// What `vlot restore` reads: a backup, wherever it is, or a point in the history of an archive or of a stopped node.
+
+import { statSync } from "node:fs";
+import type { ArchiveSettings } from "../../archive/open-archive.ts";
+import { leaveOthers } from "../../commands/shard-entries/shard-entries.ts";
+import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { StateLoader } from "../../node/replica/state-loader.ts";
+import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
+import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
+import { DirectoryHistory, nodeDirectoriesIn } from "../archive/directory-history.ts";
+import { historiesIn, selectionFlags } from "../archive/history-source.ts";
+import { PointInTime, targetFlags } from "../archive/point-in-time.ts";
+import type { Target } from "../archive/restore-plan.ts";
+import type { FoundingData } from "../founding.ts";
+import { importFile } from "../import/file-import.ts";
+import type { Progress } from "../progress.ts";
+import { backupFormatOf } from "./backup-format.ts";
+import { fetchBackup } from "./fetch-backup.ts";
+import { shardFiles } from "./shard-backups.ts";
+import { unitedData } from "./united-data.ts";
+
+export type RestoredData = Omit<FoundingData, "slots">;
+
+/** Either method may be called, once. */
+export interface RestoreSource {
+  /** Local files: one, or one or more snapshots per shard. */
+  files(): Promise<readonly string[]>;
+  /** The data of all shards in one keyspace. Null, after an error message, if vlot does not support all of it. */
+  data(): Promise<RestoredData | null>;
+}
+
+export interface SourceOptions {
+  /** Its `url` is the source as the user gave it. */
+  readonly settings: ArchiveSettings;
+  readonly flags: ReadonlyMap<string, string>;
+  readonly target: Target;
+  /** A temporary folder. */
+  readonly scratch: string;
+  readonly progress: Progress;
+}
+
+/** Finds out what the source is, and downloads it if it is a backup. */
+export async function openSource(options: SourceOptions): Promise<RestoreSource> {
+  const { settings, flags, scratch, progress } = options;
+  const path = await fetchBackup(settings.url, scratch, { ...settings, progress });
+  const isDirectory = path !== null && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  const shards = isDirectory && nodeDirectoriesIn(path).length === 0 ? shardFiles(path) : [];
+  if (path === null || (isDirectory && shards.length === 0)) return historySource(options);
+  const isRdb = !isDirectory && backupFormatOf(path) === "rdb";
+  const misplaced = [...targetFlags, ...selectionFlags].find((flag) => flags.has(flag));
+  if (misplaced !== undefined) {
+    const text = `--${misplaced} needs an archive or the directory of a stopped node; ${settings.url} is a backup of one moment`;
+    throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+  }
+  return {
+    files: () => Promise.resolve(isDirectory ? shards : [path]),
+    data: () =>
+      Promise.resolve(
+        isDirectory ? unitedData(shards, progress) : (isRdb ? dataOfRdb : dataOfSnapshot)(path, progress),
+      ),
+  };
+}
+
+async function historySource(options: SourceOptions): Promise<RestoreSource> {
+  const { settings, flags, target, progress } = options;
+  const histories = await historiesIn(settings, flags, target);
+  const isOneShard =
+    flags.has("from-shard") || (histories.length === 1 && histories[0] instanceof DirectoryHistory);
+  const restore = new PointInTime({ ...options, histories, isOneShard });
+  return {
+    files: () => restore.files(),
+    data: async () => {
+      const result = await restore.read();
+      if (!("keyspace" in result)) return unitedData(result, progress);
+      leaveOthers(result.keyspace);
+      return result;
+    },
+  };
+}
+
+function dataOfSnapshot(path: string, progress: Progress): RestoredData {
+  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
+  const loader = new StateLoader(reader);
+  while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
+  progress.clear();
+  const { keyspace, head } = loader.result;
+  leaveOthers(keyspace);
+  return { keyspace, point: head.point };
+}
+
+/** Null when it is not a backup of vlot's but one of Redis', with more in it than vlot has a place for. */
+function dataOfRdb(path: string, progress: Progress): RestoredData | null {
+  const { findings, leftOut, keyspace, point } = importFile(path, { progress, skipsDamage: false });
+  for (const finding of findings) console.log(finding);
+  if (leftOut === "") return { keyspace, point };
+  console.error(`vlot restore: vlot does not support ${leftOut}. Nothing has been changed; see vlot import.`);
+  return null;
+}

@@ -1,0 +1,148 @@
+// The leader's periodic work on its archive: it uploads a snapshot when one is needed, merges small log objects, and removes what
+// has expired. Each pass starts from a listing, so it also repairs what a failed leader, or somebody else, has left incomplete.
+
+import { ArchiveError } from "../../archive/archive-error.ts";
+import type { Catalog } from "../../archive/catalog.ts";
+import { merge, mergeGroups, periodsPerHour } from "../../archive/merging.ts";
+import { logName } from "../../archive/object-names.ts";
+import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
+import type { Task } from "../../archive/task.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import { Alarm, type ArchivingContext, minuteMsOf, retried } from "./archiving-context.ts";
+import type { LogUploader } from "./log-uploader.ts";
+import { uploadSnapshot } from "./snapshot-upload.ts";
+
+/** A new snapshot is due when the log after the last is as large as that snapshot, and at least this many times `log-max-file-size`. */
+const logSizesPerSnapshot = 4;
+const logSizeWithoutCompaction = 64 * 1024 * 1024;
+/** It is also due after this many hours with any writes, so that old log objects can expire. */
+const hoursPerSnapshot = 24;
+
+/** One for each term of leadership. */
+export class ArchiveUpkeep {
+  /** Rung when a snapshot may be needed. */
+  readonly needed: Alarm;
+  readonly #context: ArchivingContext;
+  /** Log objects before this index are merged as far as they will be; null before the first pass. */
+  #mergedIndex: LogIndex | null = null;
+  /** Log objects up to this index may be unreadable: they are not merged, and a later snapshot is needed. */
+  #unreadableIndex: LogIndex = 0;
+  /** The snapshot before which everything has been removed. */
+  #prunedIndex: LogIndex = 0;
+
+  constructor(context: ArchivingContext) {
+    this.#context = context;
+    this.needed = new Alarm(context.clock);
+  }
+
+  /** Never ends. The first pass waits for `needed`. */
+  *run(uploader: LogUploader): Task<void> {
+    yield* this.needed.wait(Infinity);
+    for (;;) {
+      yield* retried(this.#context, "upkeep", () => this.#pass(uploader));
+      yield* this.needed.wait(minuteMsOf(this.#context.config));
+    }
+  }
+
+  *#pass(uploader: LogUploader): Task<void> {
+    const { logger, progress, shard } = this.#context;
+    const { loggedIndex } = progress;
+    const catalog = yield* shard.catalog((snapshots) => this.#listedFrom(snapshots));
+    const newest = catalog.snapshots.at(-1);
+    progress.oldestRestorableMs = catalog.snapshots[0]?.stampMs ?? null;
+    const end = newest === undefined ? null : catalog.chainFrom(newest).end;
+    const isBroken = end === null || end.last < loggedIndex;
+    if (isBroken) uploader.runStart = Math.max(uploader.runStart, runStartOf(catalog, loggedIndex));
+    progress.restorable = end;
+    uploader.extendChain();
+    const index = isBroken ? uploader.runStart : this.#dueIndex(catalog, loggedIndex);
+    if (index !== null) {
+      const snapshot = yield* uploadSnapshot(this.#context, index);
+      logger.notice(`Archive: uploaded the snapshot at index ${snapshot.last} to ${shard.urlOf("")}`);
+      progress.oldestRestorableMs ??= snapshot.stampMs;
+      if (snapshot.last > (progress.restorable?.last ?? 0)) progress.restorable = snapshot;
+      uploader.extendChain();
+    }
+    yield* shard.remove(catalog.redundant.map(logName));
+    yield* this.#merge(catalog);
+    yield* this.#prune(catalog);
+  }
+
+  #listedFrom(snapshots: Catalog["snapshots"]): LogIndex {
+    const sinceMs = this.#context.clock.wallMs() - 2 * this.#hourMs;
+    this.#mergedIndex ??= snapshots.findLast(({ stampMs }) => stampMs <= sinceMs)?.last ?? 0;
+    return Math.min(this.#mergedIndex, snapshots.at(-1)?.last ?? 0);
+  }
+
+  get #hourMs(): number {
+    return periodsPerHour * minuteMsOf(this.#context.config);
+  }
+
+  /** The entry that a new snapshot must cover although the newest chain is whole; null if none is due. */
+  #dueIndex(catalog: Catalog, loggedIndex: LogIndex): LogIndex | null {
+    const { archive, clock, config } = this.#context;
+    const newest = catalog.snapshots.at(-1);
+    if (newest === undefined) return null;
+    const after = catalog.logs.slice(catalog.positionAfter(newest.last));
+    const hasKey = catalog.snapshots.some(
+      ({ last, keyId }) => last === newest.last && keyId === archive.keys[0].id,
+    );
+    if (!hasKey) return this.#context.member.replica.stateMachine.appliedIndex;
+    if (newest.last < this.#unreadableIndex) return this.#unreadableIndex;
+    if (loggedIndex <= newest.last) return null;
+    const periodMs = Math.min(
+      hoursPerSnapshot * this.#hourMs,
+      1000 * config.get("archive-retention") || Infinity,
+    );
+    if (clock.wallMs() - newest.stampMs >= periodMs) return this.#ownIndexAfter(newest.last, loggedIndex);
+    const logBytes = after.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const leastBytes = logSizesPerSnapshot * (config.get("log-max-file-size") || logSizeWithoutCompaction);
+    return logBytes >= Math.max(leastBytes, newest.sizeBytes)
+      ? this.#ownIndexAfter(newest.last, loggedIndex)
+      : null;
+  }
+
+  /** The index of this node's snapshot if that covers most of the entries in `(from, to]`, so that no new one is needed; else `to`. */
+  #ownIndexAfter(from: LogIndex, to: LogIndex): LogIndex {
+    const own = this.#context.files.snapshots.newest?.point.index ?? 0;
+    return own > (from + to) / 2 ? own : to;
+  }
+
+  *#merge(catalog: Catalog): Task<void> {
+    const { clock, config, logger, shard } = this.#context;
+    const nowMs = clock.wallMs();
+    const logs = catalog.logs.filter(({ first }) => first > this.#unreadableIndex);
+    const groups = mergeGroups(logs, nowMs, minuteMsOf(config));
+    for (const group of groups) {
+      try {
+        yield* merge(shard, group);
+      } catch (error) {
+        if (!(error instanceof ArchiveError)) throw error;
+        logger.warning(`Archive: cannot merge log objects: ${error.message}. Run vlot archive verify`);
+        this.#unreadableIndex = group.at(-1)?.last ?? 0;
+        this.needed.ring();
+      }
+    }
+    const hourStartMs = nowMs - (nowMs % this.#hourMs);
+    const unfinished = [groups[0]?.[0], catalog.logs.find(({ stampMs }) => stampMs >= hourStartMs)];
+    this.#mergedIndex = Math.min(catalog.lastIndex, ...unfinished.map((log) => log?.first ?? Infinity));
+  }
+
+  *#prune({ snapshots }: Catalog): Task<void> {
+    const { clock, config, progress, shard } = this.#context;
+    const retentionMs = 1000 * config.get("archive-retention");
+    const oldest = oldestNeeded(snapshots, clock.wallMs() - retentionMs);
+    if (retentionMs === 0 || oldest === undefined) return;
+    if (oldest.last === this.#prunedIndex && oldest.last === snapshots[0]?.last) return;
+    progress.oldestRestorableMs = oldest.stampMs;
+    yield* shard.remove(yield* namesBefore(shard, snapshots, oldest));
+    this.#prunedIndex = oldest.last;
+  }
+}
+
+/** The index after which the listed log has no hole up to `loggedIndex`. */
+function runStartOf({ logs }: Catalog, loggedIndex: LogIndex): LogIndex {
+  let start = loggedIndex;
+  for (const { first, last } of logs.toReversed()) if (last >= start) start = Math.min(start, first - 1);
+  return start;
+}

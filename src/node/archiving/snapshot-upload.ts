@@ -1,0 +1,68 @@
+// Uploads this node's snapshot in parts. The object under `snapshots/` comes last, so a snapshot that is listed is complete.
+
+import { partName, snapshotName, type SnapshotObject } from "../../archive/object-names.ts";
+import { objectBytesMax } from "../../archive/shard-archive.ts";
+import { callback, type Task } from "../../archive/task.ts";
+import { bytesOf } from "../../base/byte-strings.ts";
+import { randomHex } from "../../base/random.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import { DiskError } from "../../storage/disk/disk.ts";
+import {
+  type ArchivingContext,
+  retried,
+  snapshotCovering,
+  SnapshotUnavailable,
+} from "./archiving-context.ts";
+
+const uploadIdDigits = 12;
+
+/** Uploads a snapshot that covers the entry at `index`. Retries while the store fails. Throws SnapshotUnavailable. */
+export function* uploadSnapshot(context: ArchivingContext, index: LogIndex): Task<SnapshotObject> {
+  yield* snapshotCovering(context, index);
+  try {
+    return yield* uploadNewest(context);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (!error.leavesOpen) context.member.compactor.renew();
+    throw new SnapshotUnavailable(error.message);
+  }
+}
+
+function* uploadNewest(context: ArchivingContext): Task<SnapshotObject> {
+  const { archive, files, member, progress, random, shard } = context;
+  const { newest } = files.snapshots;
+  if (newest === null || newest.checksum === null)
+    throw new SnapshotUnavailable("the snapshot is still loading");
+  const { point, sizeBytes } = newest;
+  const snapshot: SnapshotObject = {
+    last: point.index,
+    stampMs: Math.ceil(point.stampMs),
+    crc: point.crc,
+    sizeBytes,
+    uploadId: randomHex(random, uploadIdDigits),
+    keyId: archive.keys[0].id,
+  };
+  function* store(name: string, contents: Uint8Array): Task<void> {
+    progress.uploaded(yield* retried(context, "upkeep", () => shard.write(name, contents)));
+  }
+  const buffer = new Uint8Array(Math.min(objectBytesMax, sizeBytes));
+  const file = files.snapshots.openNewest();
+  let checksum = 0;
+  try {
+    for (let offset = 0, number = 1; offset < sizeBytes; offset += buffer.length, number++) {
+      const part = buffer.subarray(0, sizeBytes - offset);
+      const count = yield* callback<number>((done) => file.readInBackground(part, offset, done));
+      if (count < part.length) file.read(part.subarray(count), offset + count);
+      checksum = Bun.hash.crc32(part, checksum);
+      yield* store(partName(snapshot, number), part);
+    }
+  } finally {
+    file.close();
+  }
+  if (checksum !== newest.checksum) {
+    member.compactor.renew();
+    throw new SnapshotUnavailable(`the snapshot ${newest.path} is corrupt, and is being replaced`);
+  }
+  yield* store(snapshotName(snapshot), bytesOf(String(checksum)));
+  return snapshot;
+}

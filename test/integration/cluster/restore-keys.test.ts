@@ -49,7 +49,7 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
   await writeSamples(node.port);
   await node.ask("MSET", "u:1", "old", "u:2", "old");
   await node.ask("SET", "u:ttl", "old", "PXAT", "4000000000000");
-  await node.ask("SETRANGE", "large", "3000000", "x");
+  await node.ask("SETRANGE", "large", "1100000", "x");
   const contents = await contentsOf(node.port);
   await node.ask("SET", "u:short", "v", "PX", "1000");
   await node.ask("HSETEX", "u:fields", "PX", "1000", "FIELDS", "1", "f", "v");
@@ -109,8 +109,8 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
 scenario("keys are restored into two shards while slots migrate and a leader dies", 90, async (place) => {
   const [big, small] = await Promise.all([Cluster.form(place, 3), Cluster.form(place, 1, { prefix: "b" })]);
   const [leader, follower, other] = [big.nodes[0]!, big.nodes[1]!, small.nodes[0]!];
-  const count = 6000;
-  const pairs = Array.from({ length: count }, (_, at) => [`k:${at}`, String(at).repeat(20)]);
+  const count = 1500;
+  const pairs = Array.from({ length: count }, (_, at) => [`k:${at}`, String(at).padEnd(400)]);
   await leader.ask("MSET", ...pairs.flat());
   const contents = await contentsOf(leader.port);
   await leader.ask("CLUSTER", "MEET", "127.0.0.1", String(other.port));

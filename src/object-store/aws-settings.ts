@@ -1,8 +1,8 @@
 // Credentials, region, endpoint and CA from the variables and files that the AWS CLI uses. Variables take precedence over the files.
 // There is no lookup of instance metadata, and no program is run for credentials.
 
-import { promises as fs } from "node:fs";
 import { messageOf } from "../base/message-of.ts";
+import { asyncFs } from "./async-fs.ts";
 import { StoreError } from "./object-store.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -106,7 +106,7 @@ async function readProfile(
 /** "" if reading fails with one of the `tolerated` codes. */
 async function readText(path: string, tolerated: readonly string[]): Promise<string> {
   try {
-    return await fs.readFile(path, "utf8");
+    return await asyncFs().readFile(path, "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && tolerated.includes(String(error.code))) return "";
     throw new StoreError(`cannot read ${path}: ${messageOf(error)}`);

@@ -4,13 +4,15 @@
 //
 // Directories are created with their first object and removed with their last. Several processes may use one store at once.
 
-import { type Dirent, promises as fs } from "node:fs";
+import type { Dirent } from "node:fs";
+import type { FileHandle } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { messageOf } from "../base/message-of.ts";
 import { randomHex } from "../base/random.ts";
 import { systemClock } from "../node/system-clock.ts";
 import { systemRandom } from "../node/system-random.ts";
 import { platform } from "../platform/platform.ts";
+import { asyncFs } from "./async-fs.ts";
 import { type BulkStore, byKey, checkFolder, checkKey, type TransferProgress } from "./bulk-store.ts";
 import { type StoredObject, StoreError } from "./object-store.ts";
 import { SerialQueue } from "./serial-queue.ts";
@@ -46,7 +48,7 @@ export class FileStore implements BulkStore {
 
   get(key: string): Promise<Uint8Array | null> {
     return this.#attempt("read", key, (path) =>
-      queue.run(() => unless(["ENOENT", "EISDIR"], fs.readFile(path))),
+      queue.run(() => unless(["ENOENT", "EISDIR"], asyncFs().readFile(path))),
     );
   }
 
@@ -64,9 +66,9 @@ export class FileStore implements BulkStore {
   remove(key: string): Promise<void> {
     return this.#attempt("delete", key, (path) =>
       queue.run(async () => {
-        await unless(["ENOENT"], fs.unlink(path));
+        await unless(["ENOENT"], asyncFs().unlink(path));
         for (let folder = dirname(path); folder !== this.#root; folder = dirname(folder))
-          if (!(await succeeds(["ENOENT", "ENOTEMPTY", "EEXIST", "EBUSY"], fs.rmdir(folder)))) break;
+          if (!(await succeeds(["ENOENT", "ENOTEMPTY", "EEXIST", "EBUSY"], asyncFs().rmdir(folder)))) break;
       }),
     );
   }
@@ -82,7 +84,7 @@ export class FileStore implements BulkStore {
   getFile(key: string, target: string, progress: TransferProgress): Promise<boolean> {
     return this.#attempt("read", key, async (path) => {
       if ((await fileSize(path)) === null) return false;
-      await using file = await fs.open(target, "w", 0o600);
+      await using file = await asyncFs().open(target, "w", 0o600);
       await copy(path, file, progress);
       return true;
     });
@@ -106,13 +108,13 @@ export class FileStore implements BulkStore {
     return new StoreError(`cannot ${verb} ${name}: ${messageOf(cause)}`, { cause });
   }
 
-  async #create(path: string, write: (file: fs.FileHandle) => Promise<void>): Promise<boolean> {
-    const firstCreated = await fs.mkdir(this.#root, { recursive: true, mode: 0o700 });
+  async #create(path: string, write: (file: FileHandle) => Promise<void>): Promise<boolean> {
+    const firstCreated = await asyncFs().mkdir(this.#root, { recursive: true, mode: 0o700 });
     await this.#removeLeftovers();
     const temporary = join(this.#root, temporaryPrefix + randomHex(systemRandom(), 16));
     try {
       {
-        await using file = await fs.open(temporary, "wx", 0o600);
+        await using file = await asyncFs().open(temporary, "wx", 0o600);
         await write(file);
         await sync(file);
       }
@@ -121,19 +123,19 @@ export class FileStore implements BulkStore {
       await syncDirectories(dirname(path), firstCreated === undefined ? this.#root : dirname(firstCreated));
       return isNew;
     } finally {
-      await unless(["ENOENT"], fs.unlink(temporary));
+      await unless(["ENOENT"], asyncFs().unlink(temporary));
     }
   }
 
   async #removeLeftovers(): Promise<void> {
     if (systemClock.monotonicMs() - this.#cleanedAtMs < leftoverAgeMs) return;
     this.#cleanedAtMs = systemClock.monotonicMs();
-    for (const name of await fs.readdir(this.#root)) {
+    for (const name of await asyncFs().readdir(this.#root)) {
       if (!name.startsWith(temporaryPrefix)) continue;
       const path = join(this.#root, name);
-      const facts = await unless(["ENOENT"], fs.lstat(path));
+      const facts = await unless(["ENOENT"], asyncFs().lstat(path));
       if (facts !== null && systemClock.wallMs() - facts.mtimeMs > leftoverAgeMs)
-        await unless(["ENOENT", "EPERM", "EACCES"], fs.unlink(path));
+        await unless(["ENOENT", "EPERM", "EACCES"], asyncFs().unlink(path));
     }
   }
 
@@ -144,7 +146,7 @@ export class FileStore implements BulkStore {
     found: StoredObject[],
   ): Promise<void> {
     const entries: readonly Dirent[] | null = await queue.run(() =>
-      unless(["ENOENT"], fs.readdir(join(this.#root, folder), { withFileTypes: true })),
+      unless(["ENOENT"], asyncFs().readdir(join(this.#root, folder), { withFileTypes: true })),
     );
     for (const entry of entries ?? []) {
       // NFS renames a deleted file that is still open to .nfs<hex>. Only root can read lost+found.
@@ -167,17 +169,17 @@ export class FileStore implements BulkStore {
 async function publish(temporary: string, path: string): Promise<boolean> {
   for (let attempt = 1; ; attempt++) {
     try {
-      if (attempt > 1) await fs.mkdir(dirname(path), { recursive: true, mode: 0o700 });
-      return await succeeds(["EEXIST"], fs.link(temporary, path));
+      if (attempt > 1) await asyncFs().mkdir(dirname(path), { recursive: true, mode: 0o700 });
+      return await succeeds(["EEXIST"], asyncFs().link(temporary, path));
     } catch (error) {
       if (hasCode(error, ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"])) break;
       if (!hasCode(error, ["ENOENT"]) || attempt === linkAttemptsMax) throw error;
     }
   }
   // The file system has no hard links, as with SMB or FAT. Of two simultaneous writers, the later one wins there.
-  if ((await unless(["ENOENT"], fs.lstat(path))) !== null) return false;
-  await fs.mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await fs.rename(temporary, path);
+  if ((await unless(["ENOENT"], asyncFs().lstat(path))) !== null) return false;
+  await asyncFs().mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await asyncFs().rename(temporary, path);
   return true;
 }
 
@@ -185,26 +187,26 @@ async function publish(temporary: string, path: string): Promise<boolean> {
 async function syncDirectories(from: string, top: string): Promise<void> {
   for (let path = from; ; path = dirname(path)) {
     // It is missing if another process has already removed the object.
-    await using directory = await unless(["ENOENT"], fs.open(path, "r"));
+    await using directory = await unless(["ENOENT"], asyncFs().open(path, "r"));
     // Some network file systems cannot sync a directory.
     if (directory !== null) await unless(["EINVAL", "ENOTSUP"], sync(directory));
     if (path === top || path === dirname(path)) return;
   }
 }
 
-function sync({ fd }: fs.FileHandle): Promise<void> {
+function sync({ fd }: FileHandle): Promise<void> {
   return new Promise((done, fail) =>
     platform.syncAllInBackground(fd, (error) => (error === null ? done() : fail(error))),
   );
 }
 
 async function fileSize(path: string): Promise<number | null> {
-  const facts = await queue.run(() => unless(["ENOENT"], fs.stat(path)));
+  const facts = await queue.run(() => unless(["ENOENT"], asyncFs().stat(path)));
   return facts?.isFile() === true ? facts.size : null;
 }
 
-async function copy(from: string, to: fs.FileHandle, progress: TransferProgress): Promise<void> {
-  await using source = await fs.open(from, "r");
+async function copy(from: string, to: FileHandle, progress: TransferProgress): Promise<void> {
+  await using source = await asyncFs().open(from, "r");
   const { size } = await source.stat();
   const buffer = Buffer.allocUnsafe(copyBytes);
   for (let offset = 0; offset < size;) {

@@ -4,9 +4,10 @@
 // before it is written; for one that refuses the CRC-32, Content-MD5 is sent. Each write also carries a random id as metadata: when a
 // retry finds that the object exists, the id tells whether an earlier attempt of the same write created it.
 
-import { promises as fs } from "node:fs";
+import type { FileHandle } from "node:fs/promises";
 import { randomHex } from "../base/random.ts";
 import { systemRandom } from "../node/system-random.ts";
+import { asyncFs } from "./async-fs.ts";
 import { type BulkStore, byKey, checkFolder, checkKey, type TransferProgress } from "./bulk-store.ts";
 import { type StoredObject, StoreError } from "./object-store.ts";
 import type { S3Client, S3Reply, S3Request } from "./s3-client.ts";
@@ -101,7 +102,7 @@ export class S3Store implements BulkStore {
   async putFile(key: string, path: string, progress: TransferProgress): Promise<boolean> {
     // This also protects the object in a store that ignores If-None-Match.
     if ((await this.sizeOf(key)) !== null) return false;
-    await using file = await fs.open(path, "r");
+    await using file = await asyncFs().open(path, "r");
     const { size } = await file.stat();
     if (size <= partBytes) return await this.put(key, await file.readFile());
     const subject = this.#subject("write", key);
@@ -132,7 +133,7 @@ export class S3Store implements BulkStore {
   async getFile(key: string, path: string, progress: TransferProgress): Promise<boolean> {
     const size = await this.sizeOf(key);
     if (size === null) return false;
-    await using file = await fs.open(path, "w", 0o600);
+    await using file = await asyncFs().open(path, "w", 0o600);
     let version: Fields = {};
     for (let offset = 0; offset < size; offset += partBytes) {
       const length = Math.min(partBytes, size - offset);
@@ -206,7 +207,7 @@ export class S3Store implements BulkStore {
   /** Returns the XML that lists the parts. They carry Content-MD5, which every store accepts; only subcommands upload files. */
   async #uploadParts(
     upload: Subject & { readonly query: Fields },
-    file: fs.FileHandle,
+    file: FileHandle,
     size: number,
     progress: TransferProgress,
   ): Promise<string> {

@@ -1,8 +1,9 @@
 // Makes a backup available as local files, wherever it is: on standard input, in an object store, or in a tar archive of shards.
 
-import { promises as fs, mkdirSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { asyncFs } from "../../object-store/async-fs.ts";
 import { StoreDeniedError } from "../../object-store/bulk-store.ts";
 import { isStoreUrl, openStore, type StoreOptions } from "../../object-store/open-store.ts";
 import type { Progress } from "../progress.ts";
@@ -51,7 +52,7 @@ async function readStandardInput(path: string, progress: Progress): Promise<void
       "standard input is a terminal: pipe a backup into this command",
       usageExitStatus,
     );
-  await using file = await fs.open(path, "w", 0o600);
+  await using file = await asyncFs().open(path, "w", 0o600);
   let sizeBytes = 0;
   for await (const piece of Bun.stdin.stream()) {
     await file.appendFile(piece);

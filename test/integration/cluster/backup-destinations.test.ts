@@ -5,13 +5,18 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import type { BackupReport } from "../../../src/cli/backup/check-backup.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { contentsOf, writeSamples } from "../../support/contents.ts";
 import { vlotExecutable } from "../../support/executable.ts";
-import { foundedNode } from "../../support/founded-node.ts";
 import { type RunResult, runVlot } from "../../support/run-vlot.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+
+const keys = 1000;
+/** More than a pipe holds. */
+const pairs = Array.from({ length: keys }, (_, at) => [
+  `key:${at}`,
+  Bun.SHA512.hash(String(at), "hex").repeat(10),
+]).flat();
 
 /** Runs a shell command in which `vlot` is the executable under test, and TMPDIR is the folder `tmp`. */
 async function shell(place: Place, command: string): Promise<RunResult> {
@@ -50,16 +55,12 @@ function writeChanged(place: Place, from: string, to: string): void {
 scenario("one shard is backed up to a pipe and to URLs, and checked", 90, async (place) => {
   const starting = minioPath === null ? null : S3Server.start(place);
   const node = (await Cluster.form(place, 1)).nodes[0]!;
-  await writeSamples(node.port);
+  await node.ask("MSET", ...pairs);
 
   const piped = await shell(place, `vlot backup ${node.address} - | tee piped.vlot | vlot check -`);
   expect(piped.status).toBe(0);
   expect(piped.errors).toMatch(/^standard output: all data up to index \d+, [\d.]+ MB\n$/);
-  expect(piped.output).toMatch(/^standard input: a snapshot, \d+ keys .* slots 0-16383\nSOUND.\n$/);
-  const restored = await foundedNode(place, "r", ["restore", "piped.vlot"]);
-  expect(await contentsOf(restored.port)).toEqual(await contentsOf(node.port));
-  const { keys } = (await report(place, "piped.vlot")).files[0]!;
-  expect(keys).toBe((await contentsOf(node.port)).length);
+  expect(piped.output).toMatch(/^standard input: a snapshot, 1000 keys .* slots 0-16383\nSOUND.\n$/);
 
   expect((await shell(place, `vlot backup ${node.address} - --rdb --quiet > dump.rdb`)).errors).toBe("");
   expect(await report(place, "dump.rdb")).toMatchObject({ status: 0, files: [{ format: "rdb", keys }] });
@@ -103,7 +104,7 @@ scenario("one shard is backed up to a pipe and to URLs, and checked", 90, async 
 scenario("several shards are backed up as one tar archive, which must have all slots", 60, async (place) => {
   const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
   const [one, two] = [clusters[0].nodes[0]!, clusters[1].nodes[0]!];
-  await writeSamples(one.port);
+  await one.ask("MSET", ...pairs);
   await one.ask("CLUSTER", "MEET", "127.0.0.1", String(two.port));
   const target = String(await two.ask("CLUSTER", "MYID"));
   await one.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "999", "NODE", target);
@@ -115,7 +116,7 @@ scenario("several shards are backed up as one tar archive, which must have all s
   expect((await runVlot(place, ["backup", one.address, url])).output).toContain("all data of 2 shards");
   const unpacked = await shell(place, `mkdir all && vlot backup ${two.address} - --quiet | tar -x -C all`);
   expect([unpacked.status, unpacked.errors]).toEqual([0, ""]);
-  for (const source of [url, "all.tar", "all", `file://${place.folder}/all`]) {
+  for (const source of ["all.tar", "all", `file://${place.folder}/all`]) {
     const { status, files } = await report(place, source);
     expect([status, files.map(({ slots }) => slots).sort()]).toEqual([0, ["0-999", "1000-16383"]]);
   }

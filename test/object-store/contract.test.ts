@@ -7,6 +7,7 @@ import type { BulkStore } from "../../src/object-store/bulk-store.ts";
 import { StoreError } from "../../src/object-store/object-store.ts";
 import { openStore } from "../../src/object-store/open-store.ts";
 import { partBytes } from "../../src/object-store/s3-store.ts";
+import { long } from "../support/long-tests.ts";
 import { minioPath, S3Server } from "../support/s3-server.ts";
 import { Place } from "../support/scenario.ts";
 
@@ -141,8 +142,9 @@ if (minioPath !== null)
     });
 
     // Writing 1,005 objects takes several seconds.
-    if (process.env["S3_LONG"] === "1")
-      test("a listing has more than one page, and objects survive a restart", async () => {
+    long(test)(
+      "a listing has more than one page, and objects survive a restart",
+      async () => {
         const store = openS3(server.url("pages + é"));
         const keys = Array.from({ length: 1005 }, (_, at) => `log/${String(at).padStart(4, "0")}`);
         for (const key of keys) await store.put(key, bytes(""));
@@ -150,5 +152,7 @@ if (minioPath !== null)
         await server.start();
         expect(await keysOf(store, "log/")).toEqual(keys);
         expect(await keysOf(store, "log/", keys[1])).toEqual(keys.slice(2));
-      }, 120_000);
+      },
+      120_000,
+    );
   });

@@ -5,6 +5,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
@@ -62,7 +63,7 @@ scenario("a node that is added and never comes holds nobody up", 40, async (plac
   expect(await cluster.settled()).toBe(leader);
 });
 
-scenario("a cluster shrinks to one node and grows again", 40, async (place) => {
+long(scenario)("a cluster shrinks to one node and grows again", 40, async (place) => {
   const cluster = await Cluster.form(place, 3);
   const [n1, n2, n3] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
   expect(await n1.ask("SET", "k", "v")).toBe("OK");

@@ -2,6 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCli } from "../../support/redis-cli.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -110,7 +111,7 @@ scenario(
   },
 );
 
-scenario("a node that leaves its cluster keeps nothing of the data in memory", 60, async (place) => {
+long(scenario)("a node that leaves its cluster keeps nothing of the data in memory", 60, async (place) => {
   const { nodes } = await Cluster.form(place, 2);
   const [first, second] = nodes as [VlotProcess, VlotProcess];
   const usedBytes = async (): Promise<number> => {

@@ -9,6 +9,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { leaderAmong } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -94,7 +95,7 @@ describe("the same line on every node", () => {
     });
   }
 
-  scenario(
+  long(scenario)(
     `never makes two clusters, however nodes come and go meanwhile (SEED=${seed})`,
     60,
     async (place) => {

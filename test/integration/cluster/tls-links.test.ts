@@ -5,6 +5,7 @@ import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { freePortRow, freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -70,7 +71,7 @@ scenario("a certificate for another host makes no link", 30, async (place) => {
   expect(second?.log).toContain("the remote certificate is not for 127.0.0.1, but for DNS:elsewhere.example");
 });
 
-scenario(
+long(scenario)(
   "a running cluster goes over to encrypted links and back, and is served throughout",
   60,
   async (place) => {

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCli, redisCliPath } from "../../support/redis-cli.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -78,7 +79,7 @@ describe.each(["linux", "portable"])("the tour on the platform %s", (platform) =
   });
 });
 
-scenario(
+long(scenario)(
   "a fourth node joins and the third is removed while writes go on, and none is lost",
   40,
   async (place) => {

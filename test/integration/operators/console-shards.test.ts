@@ -3,13 +3,14 @@
 import { expect } from "bun:test";
 import { chromiumPath, openPage } from "../../support/browser.ts";
 import { freePortRow } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
 if (chromiumPath !== null)
-  scenario("a shard's row opens that shard, and its backup says what it holds", 60, async (place) => {
+  long(scenario)("a shard's row opens that shard, and its backup says what it holds", 60, async (place) => {
     const port = freePortRow(4);
     const flags = ["--processes", "2", "--init", "--metrics-port", String(port + 2)];
     new VlotProcess(place, { name: "machine", port, flags }).launch();

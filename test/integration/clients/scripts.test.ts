@@ -50,8 +50,8 @@ scenario("a script that does not end is stopped by all nodes at the same place",
 });
 
 const jobs = 30_000;
-/** Without the optimizing compiler, which the gate turns off, the script can outlast the wait for a leader on a busy machine. */
-const envOf = (): Record<string, string> => ({ BUN_JSC_useDFGJIT: "1" });
+/** The drain takes seconds of CPU time, in which a node answers nothing: many times as long on a busy machine. */
+const drainMsMax = 60_000;
 
 /** What BullMQ does when it drains a queue. */
 const drain = `
@@ -72,7 +72,7 @@ long(scenario)(
   "a script that goes on making calls runs to its end, also when its leader dies",
   120,
   async (place) => {
-    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"], envOf });
+    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"] });
     const leader = await cluster.leader();
     const client = await leader.connect(60_000);
     await client.ask("RPUSH", "{q}", ...Array.from({ length: jobs }, (_, at) => String(at + 1)));
@@ -83,10 +83,14 @@ long(scenario)(
     await Bun.sleep(300);
     await leader.kill();
     await answer;
-    const next = await until("another leader that serves", async () => {
-      const found = await leaderAmong(cluster.others(leader));
-      return typeof (await found.ask("DBSIZE")) === "number" ? found : null;
-    });
+    const next = await until(
+      "another leader that serves",
+      async () => {
+        const found = await leaderAmong(cluster.others(leader));
+        return typeof (await found.ask("DBSIZE")) === "number" ? found : null;
+      },
+      drainMsMax,
+    );
     // Each of the two once: nobody took the place of one that was busy with the script.
     const elections = cluster.nodes.flatMap(({ log }) => log.match(/Raft: leader in term/g) ?? []);
     expect(elections).toHaveLength(2);
@@ -95,9 +99,13 @@ long(scenario)(
     expect([1, jobs + 1]).toContain(left);
     if (left > 1) expect(await (await next.connect(60_000)).ask("EVAL", drain, "1", "{q}")).toBe(jobs);
     const survivors = cluster.others(leader);
-    await until("equal replicas", async () => {
-      const states = await Promise.all(survivors.map((node) => node.ask("RAFT.DEBUG", "DIGEST")));
-      return new Set(states.map(String)).size === 1;
-    });
+    await until(
+      "equal replicas",
+      async () => {
+        const states = await Promise.all(survivors.map((node) => node.ask("RAFT.DEBUG", "DIGEST")));
+        return new Set(states.map(String)).size === 1;
+      },
+      drainMsMax,
+    );
   },
 );

@@ -19,7 +19,7 @@ redis.register_function('add', function(keys, args) return redis.call('RPUSH', k
   expect(await first.ask("FUNCTION", "LOAD", code)).toBe("lib");
   await first.ask("EVAL", "return 'by EVAL'", "0");
 
-  const client = await first.connect();
+  const client = await first.connect(60_000);
   const counts = Array.from({ length: count }, () => client.call("EVALSHA", sha, "1", "n", "1000"));
   expect(new Set(await Promise.all(counts)).size).toBe(count);
   client.close();

@@ -45,8 +45,10 @@ class TakeoverHistory {
   readonly #counts: Record<string, number> = {};
   #live: VirtualWorld[] = [];
   #worldCount = 0;
+  readonly #seed: number;
 
   constructor(seed: number) {
+    this.#seed = seed;
     this.#random = new SeededRandom(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0 });
   }
@@ -58,7 +60,7 @@ class TakeoverHistory {
     const mover = new MoveMaker([...this.#live], new SeededRandom(random.uint32()), slots);
     mover.unite();
     this.#migrate(mover, "1");
-    const backup = this.#live.map(saved);
+    let backup = this.#live.map(saved);
     this.#migrate(mover, "2");
     const first = random.below(3);
     const lost = this.#live.filter(
@@ -69,6 +71,8 @@ class TakeoverHistory {
         ({ stage, target }) =>
           stage === "fenced" && [shardOf(world).id, target].includes(shardOf(lost[0]).id),
       );
+    if (this.#seed % 3 === 0 && this.#acceptUnheard(mover, lost[0]) && random.below(2) === 0)
+      backup = this.#live.map(saved);
     for (let step = 0; step < 2000 && !this.#live.some(isFenced); step++) {
       if (step % 20 === 0) mover.act();
       this.#whole.run(0.5);
@@ -112,6 +116,24 @@ class TakeoverHistory {
     }
     this.#whole.runUntil("the migrations have ended", () => mover.isIdle);
     for (const key of keys) assert(ask(this.#ownerOf(keySlot(key)), "SET", key, value) === "OK", "a write");
+  }
+
+  /** `target` accepts two slots of which their source never hears, and passes one on to the third shard. False if no source has two. */
+  #acceptUnheard(mover: MoveMaker, target: VirtualWorld): boolean {
+    const ownedBy = (world: VirtualWorld): number[] => slots.filter((slot) => mover.ownerOf(slot) === world);
+    const [source, third] = this.#live
+      .filter((world) => world !== target)
+      .sort((a, b) => ownedBy(b).length - ownedBy(a).length);
+    const moved = ownedBy(source).slice(0, 2);
+    if (moved.length < 2) return false;
+    mover.move(source, target, moved);
+    while (mover.ownerOf(moved[0]) !== target) this.#whole.run(0.05);
+    for (const from of target.machines)
+      for (const to of source.machines) this.#whole.network.cut(from.name, to.name);
+    mover.move(target, third, [moved[0]]);
+    this.#whole.runUntil("the slot has been passed on", () => mover.ownerOf(moved[0]) === third);
+    if (shardOf(source).standingOf(moved[0]) === "fenced") this.#counts["passed on"] = 1;
+    return true;
   }
 
   #cutOff(name: string, lost: readonly VirtualWorld[]): void {
@@ -255,7 +277,10 @@ function ask(world: VirtualWorld, ...args: string[]): string {
 function saved(world: VirtualWorld): Saved {
   const shard = shardIn(keyspaceChunks(keyspaceOf(world)));
   assert(shard !== null, "one of several shards");
-  return { shard, values: new Map(keys.map((key) => [key, ask(world, "GET", key)])) };
+  return {
+    shard,
+    values: new Map(keys.map((key) => [key, String(keyspaceOf(world).db(0).peek(key, true)?.value)])),
+  };
 }
 
 /** Whether the shard has the key, and is not about to free it because one of the `lost` shards has accepted its slot. */

@@ -22,7 +22,14 @@ test(
       for (const name of Object.keys(counts)) seen.add(name);
     }
     if (only === undefined)
-      expect([...seen].sort()).toEqual(["cut off", "fence lifted", "interrupted", "killed", "two lost"]);
+      expect([...seen].sort()).toEqual([
+        "cut off",
+        "fence lifted",
+        "interrupted",
+        "killed",
+        "passed on",
+        "two lost",
+      ]);
   },
   30_000 + 2000 * seeds.length,
 );

@@ -226,9 +226,10 @@ export class Server implements ServerPort, ClientHost {
 
   info(sections: readonly string[], link?: ClientLink): string {
     const { statistics } = this;
-    const { cluster, status } = this.#options;
+    const { cluster, config, status } = this.#options;
     return infoText(
       {
+        config,
         statistics,
         status,
         history: this.#history.fields,

@@ -41,6 +41,7 @@ describe("INFO", () => {
     expect(titlesOf(await info("raft"))).toEqual(raft);
     expect(titlesOf(await info("raft_log"))).toEqual(["raft_log"]);
     expect(titlesOf(await info("keyspace", "SERVER"))).toEqual(["Server", "Keyspace"]);
+    expect(await info("archive")).toBe("# Archive\r\narchive_enabled:0\r\n");
     expect(await info("nope")).toBe("");
   });
 

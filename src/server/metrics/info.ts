@@ -6,11 +6,13 @@ import { arch, release, totalmem, type as systemName } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
 import type { ClusterNodeView } from "../../commands/context.ts";
 import type { Address } from "../../config/option.ts";
+import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
 import type { KeyspaceStatus, PeerStatus, RaftStatus, StatusSource } from "../../node/status.ts";
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { platform } from "../../platform/platform.ts";
+import { archiveSection } from "./info-archive.ts";
 import { raftSections } from "./info-raft.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
 import type { MachineFigures } from "./machine.ts";
@@ -71,6 +73,7 @@ export interface ServerFigures {
 }
 
 export interface InfoSources {
+  readonly config: Config;
   readonly statistics: Statistics;
   readonly status: StatusSource;
   readonly figures: () => ServerFigures;
@@ -117,6 +120,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
       ["cluster_enabled", Number(figures().isClusterEnabled)],
       ...oneShardCalls(statistics),
     ]),
+    archiveSection(sources.config, () => raft().archive),
     section("Keyspace", "default", () => (raft().loading === null ? keyspace(keys()) : null)),
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),

@@ -112,6 +112,31 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write a snapshot, so its log cannot be compacted."
 
+      - alert: VlotArchiveBehind
+        # A working archive is up to two intervals behind.
+        expr: vlot_archive_lag_seconds > 2 * vlot_archive_interval_seconds + 60
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The archive of the shard that {{ $labels.instance }} leads is {{ $value | humanizeDuration }} behind."
+          description: Newer writes cannot be restored. Check the store and the network to it.
+
+      - alert: VlotArchiveFailing
+        # Followers count too: archiving would fail after a failover.
+        expr: vlot_archive_failing == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read or write the archive."
+          description: "`vlot doctor` shows the error. Writes are not affected."
+
+      - alert: VlotArchiveGap
+        expr: increase(vlot_archive_gaps_total[1h]) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has recorded a gap in the archive: times within it cannot be restored."
+          description: "`vlot archive list` shows the gap. To survive a longer outage of the store, raise archive-backlog-size."
+
       - alert: VlotCertificateExpires
         expr: vlot_certificate_expires_in_seconds < 14 * 86400
         labels: { severity: ticket }

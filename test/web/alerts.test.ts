@@ -33,6 +33,10 @@ function metricsOf(instance) {
     redis_memory_used_bytes: 10,
     redis_memory_max_bytes: 100,
     redis_rdb_last_bgsave_status: 1,
+    vlot_archive_interval_seconds: 1,
+    vlot_archive_lag_seconds: Number(leads),
+    vlot_archive_failing: 0,
+    vlot_archive_gaps_total: 1,
     vlot_certificate_expires_in_seconds: 60 * 86_400,
   };
 }
@@ -104,6 +108,26 @@ const cases = [
     "snapshots fail",
     { a1: { redis_rdb_last_bgsave_status: 0 } },
     [["VlotSnapshotFails", { instance: "a1" }]],
+  ],
+  [
+    "the archive is behind",
+    { a1: { vlot_archive_lag_seconds: 90 } },
+    [["VlotArchiveBehind", { instance: "a1" }]],
+  ],
+  [
+    "the archive has a long interval",
+    { a1: { vlot_archive_lag_seconds: 900, vlot_archive_interval_seconds: 600 } },
+    [],
+  ],
+  [
+    "a follower cannot reach the store",
+    { b2: { vlot_archive_failing: 1 } },
+    [["VlotArchiveFailing", { instance: "b2" }]],
+  ],
+  [
+    "the archive has a new gap",
+    { b1: { vlot_archive_gaps_total: 2 } },
+    [["VlotArchiveGap", { instance: "b1" }]],
   ],
   [
     "a certificate expires",

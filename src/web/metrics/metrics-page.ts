@@ -5,6 +5,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { ClusterPort, ServerPort } from "../../commands/context.ts";
 import type { StatusSource } from "../../node/status.ts";
 import { InfoSections } from "../../health/info-fields.ts";
+import { addArchiveMetrics } from "./archive-metrics.ts";
 import { addClusterMetrics } from "./cluster-metrics.ts";
 import { MetricText } from "./metric-text.ts";
 import { addCertificateMetrics, addRaftMetrics } from "./raft-metrics.ts";
@@ -44,10 +45,12 @@ export class MetricsPage {
 
 function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSources): string {
   const text = new MetricText();
-  addRedisMetrics(text, new InfoSections(server.info(["everything"])));
+  const info = new InfoSections(server.info(["everything", "archive"]));
+  addRedisMetrics(text, info);
   addSlowCommands(text, server.slowLog);
   addRaftMetrics(text, status.raftStatus(), Math.floor(clock.wallMs() / 1000));
   addClusterMetrics(text, status);
+  addArchiveMetrics(text, info.section("Archive"));
   addCertificateMetrics(text, { expiresInSeconds: certificateExpiresInSeconds() });
   return text.text;
 }

@@ -47,13 +47,13 @@ export interface NodeReport {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-/** Asks a node for INFO raft. */
+/** Asks a node for INFO raft and INFO archive. */
 export async function reportOf(
   address: Address,
   login: Credentials | null,
   network = commandNetwork,
 ): Promise<NodeReport> {
-  const reply = await askNode(address, login, ["INFO", "raft"], network);
+  const reply = await askNode(address, login, ["INFO", "raft", "archive"], network);
   const fields = new Map<string, string>();
   if (reply.kind === "unreachable") return { address, problem: reply.reason, fields };
   if (reply.kind === "error") return { address, problem: reply.text, fields };

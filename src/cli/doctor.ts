@@ -1,5 +1,6 @@
 // `vlot doctor`: what is wrong with a running cluster and its machines, the worst first, each with what to do.
 
+import { archiveLines, archiveSummary } from "../health/archive-view.ts";
 import type { Finding, Severity } from "../health/finding.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { isEncrypting } from "./encryption.ts";
@@ -28,7 +29,11 @@ export async function doctor(
   const view = await watch.look();
   const { cluster, shards, moves } = view;
   const told = shards.length === 1 ? cluster : { ...cluster, shards, moves };
-  console.log(flags.has("json") ? JSON.stringify(told, null, 2) : reportOf(view));
+  console.log(
+    flags.has("json")
+      ? JSON.stringify({ ...told, archive: archiveSummary(shards) }, null, 2)
+      : reportOf(view),
+  );
   return cluster.findings.every(({ severity }) => severity === "hint") ? 0 : 1;
 }
 
@@ -40,12 +45,13 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
       ? `${leaders.length} of ${shards.length} shards have a leader`
       : `${leaders[0]?.address ?? "no node"} is the leader`;
   const head = `${answering.length} of ${nodes.length} nodes answer, ${leads}.`;
-  if (findings.length === 0) return `${head} No problems found.`;
+  const archive = archiveLines(archiveSummary(shards));
+  if (findings.length === 0) return [`${head} No problems found.`, ...archive].join("\n");
   const needsFlags = isEncrypting() && findings.some(({ command }) => /^(redis-cli|vlot) /.test(command));
   const reminder = needsFlags
     ? ["Add your TLS flags and login to the redis-cli and vlot commands above."]
     : [];
-  return [head, ...findings.map(paragraphOf), ...reminder].join("\n\n");
+  return [[head, ...archive].join("\n"), ...findings.map(paragraphOf), ...reminder].join("\n\n");
 }
 
 function paragraphOf({ severity, text, advice, command }: Finding): string {

@@ -8,6 +8,7 @@ import { polledCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
+import { archiveIn, archiveLines, archiveSummary, type ArchiveView } from "../health/archive-view.ts";
 import { shardSummaries } from "../health/shard-summary.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 
@@ -29,6 +30,8 @@ export interface NodeStatus {
   readonly clusterLevel: number | null;
   /** Its `max-feature-level` keeps the cluster below what its build can do. */
   readonly holdsLevel: boolean;
+  /** Null without `archive-url`. */
+  readonly archive: ArchiveView | null;
   readonly problem: string | null;
 }
 
@@ -50,8 +53,10 @@ export async function status(
   const isAnswering = (nodes[0]?.id ?? null) !== null || nodes[0]?.problem === null;
   const whole = isAnswering ? await watch.lookIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
-  if (flags.has("json")) console.log(JSON.stringify({ nodes }, null, 2));
-  else console.log([table(nodes), ...mixedNote(nodes), ...heldNote(nodes)].join("\n"));
+  const archive = archiveSummary([{ nodes }]);
+  if (flags.has("json")) console.log(JSON.stringify({ nodes, archive }, null, 2));
+  else
+    console.log([table(nodes), ...mixedNote(nodes), ...heldNote(nodes), ...archiveLines(archive)].join("\n"));
   return isHealthy(nodes) ? 0 : 1;
 }
 
@@ -68,18 +73,24 @@ async function statusOfShards(
   );
   const statuses = reports.map(nodeStatuses);
   const nodes = statuses.flat();
+  const archive = archiveSummary(shards);
   if (isJson) {
     const shown = shardSummaries(shards).map(({ slots, leader, keys, memoryBytes }, at) => ({
       id: shards[at]?.id,
       ...{ slots, leader, keys, memoryBytes },
       nodes: shards[at]?.nodes.map(({ address }) => address),
     }));
-    console.log(JSON.stringify({ nodes, shards: shown, moves }, null, 2));
+    console.log(JSON.stringify({ nodes, shards: shown, moves, archive }, null, 2));
   } else
     console.log(
-      [...shardLines({ shards, moves }), "", table(nodes), ...mixedNote(nodes), ...heldNote(nodes)].join(
-        "\n",
-      ),
+      [
+        ...shardLines({ shards, moves }),
+        "",
+        table(nodes),
+        ...mixedNote(nodes),
+        ...heldNote(nodes),
+        ...archiveLines(archive),
+      ].join("\n"),
     );
   const isServed = cluster.findings.every(({ severity }) => severity !== "down");
   return isServed && statuses.every(isHealthy) ? 0 : 1;
@@ -123,6 +134,7 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     featureLevel: levelIn("raft_feature_level"),
     clusterLevel: levelIn("raft_cluster_feature_level"),
     holdsLevel: fields.get("raft_feature_level_held") === "yes",
+    archive: archiveIn((field) => fields.get(field) ?? ""),
     problem: fields.get("raft_halted") === "yes" ? "halted at a command: see vlot doctor" : problem,
   };
 }

@@ -4,6 +4,7 @@
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { accessProblem } from "./access-problems.ts";
+import { archiveProblems } from "./archive-rules.ts";
 import { evenVoters, levelHeld, nodesAway, selfRedirects } from "./membership-rules.ts";
 import type { Finding, Severity } from "./finding.ts";
 import { haltedNodes } from "./halted-nodes.ts";
@@ -41,6 +42,7 @@ const clusterRules: readonly ClusterRule[] = [
   writesWaiting,
   majorityFull,
   evenVoters,
+  archiveProblems,
 ];
 
 /** Without a leader nothing is written, and nothing read. */

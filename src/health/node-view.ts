@@ -1,7 +1,9 @@
 // One node as it is at a moment, from its INFO; and what it did since the moment before.
 
+import { bytesOf } from "../base/byte-strings.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { archiveIn, type ArchiveView } from "./archive-view.ts";
 import { haltIn, type HaltView } from "./halted-nodes.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
 import { workloadIn } from "./workload.ts";
@@ -84,6 +86,10 @@ export interface NodeView {
   readonly uptimeSeconds: number | null;
   /** Where operators can look at it; null without such a port, or when its options are not known. */
   readonly consolePort: number | null;
+  /** Null without `archive-url`. */
+  readonly archive: ArchiveView | null;
+  /** Null without one, or when its options are not known. */
+  readonly archiveUrl: string | null;
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -126,6 +132,8 @@ export function nodeView(
     clockOffMs: clockOffMs(answer),
     uptimeSeconds: number("uptime_in_seconds"),
     consolePort: numberOf(answer.settings?.get("metrics-port") ?? "") || null,
+    archive: archiveIn((field) => info.get(field)),
+    archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };
 }
 

@@ -11,6 +11,7 @@ import {
   slotCount,
   type SlotRange,
 } from "../shard-state/slots.ts";
+import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
@@ -66,7 +67,8 @@ export class ShardsPoller {
     const several = await this.lookIfSeveral();
     if (several !== null) return several;
     const seen = await this.#alone.look();
-    const view = { ...seen, findings: worstFirst([...seen.findings, ...missingShards(seen.nodes, 1)]) };
+    const findings = [...seen.findings, ...missingShards(seen.nodes, 1), ...differentArchives(seen.nodes)];
+    const view = { ...seen, findings: worstFirst(findings) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
   }
 
@@ -84,6 +86,7 @@ export class ShardsPoller {
       ...vacantSlots(ordered),
       ...(await this.#contested(ordered, moves.flat())),
       ...missingShards(nodes, shards.length),
+      ...differentArchives(nodes),
       ...idle.flatMap((shard) => shard.nodes.slice(0, 1).map(shardWithoutSlots)),
       ...shards.flatMap(findingsOf),
     ]);

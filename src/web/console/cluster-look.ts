@@ -5,6 +5,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { archiveLines, archiveSummary } from "../../health/archive-view.ts";
 import { question } from "../../health/cluster-poller.ts";
 import { headlineOf } from "../../health/headline.ts";
 import { type Moment, momentsIn } from "../../health/history.ts";
@@ -48,6 +49,7 @@ const nothingSeen = {
     text: "This user may not view the cluster's status",
     detail: "The user needs permission to run INFO. Grant it with ACL SETUSER and +info.",
   },
+  archive: "",
   shardNumber: 0,
   ownShardNumber: 0,
   nodes: [],
@@ -97,6 +99,7 @@ export class ClusterLook {
       atMs,
       here,
       headline: headlineOf(cluster.nodes, findings, shards.length),
+      archive: archiveLines(archiveSummary(shards))[0] ?? "",
       shardNumber,
       ownShardNumber,
       nodes,

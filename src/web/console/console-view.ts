@@ -15,6 +15,8 @@ export interface ConsoleView {
   /** Nobody has to log in, so there is nothing to log out of. */
   readonly isOpenToAll: boolean;
   readonly headline: Headline;
+  /** One line about the archive of all shards; "" without an archive. */
+  readonly archive: string;
   /** The number of the shard that is shown, and of the one that this node belongs to; 0 where there is one alone. */
   readonly shardNumber: number;
   readonly ownShardNumber: number;

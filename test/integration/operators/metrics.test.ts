@@ -15,7 +15,7 @@ scenario("metrics and health say who leads, before and after the leader is kille
   const ports = new Map<string, number>();
   const envOf = (name: string): Record<string, string> => {
     if (!ports.has(name)) ports.set(name, freePorts(1)[0]!);
-    return { VLOT_METRICS_PORT: String(ports.get(name)) };
+    return { VLOT_METRICS_PORT: String(ports.get(name)), VLOT_ARCHIVE_URL: `file://${place.folder}/archive` };
   };
   const cluster = await Cluster.form(place, 3, { envOf });
   const page = (node: VlotProcess, path: string): Promise<Response> =>
@@ -42,9 +42,14 @@ scenario("metrics and health say who leads, before and after the leader is kille
   for (const name of asked) expect(text + theirs).toContain(`\n${name}`);
 
   const doctor = (at: VlotProcess): Promise<RunResult> => runVlot(place, ["doctor", at.address]);
-  expect((await doctor(follower)).output).toStartWith(
-    `3 of 3 nodes answer, ${leader.address} is the leader.`,
+  const archiveLine = /^Archive: up to date; oldest restorable time 20[\d-]+T[\d:]+Z\.$/m;
+  await until("the write is archived", async () =>
+    /archive_state:archiving.*archive_lag_entries:0/s.test(String(await leader.ask("INFO"))),
   );
+  const [healthy, status] = await Promise.all([doctor(follower), runVlot(place, ["status", other.address])]);
+  expect(healthy.output).toStartWith(`3 of 3 nodes answer, ${leader.address} is the leader.`);
+  expect(healthy.output).toMatch(archiveLine);
+  expect(status.output).toMatch(archiveLine);
   const top = await runVlot(place, ["top", follower.address, "--count", "1"]);
   expect(top.output).toMatch(new RegExp(`\n${leader.address}\\s+leader`));
 

@@ -10,7 +10,7 @@ import { type MadeUpNode, nowMs, seen, well } from "../../health/made-up-cluster
 async function read(...nodes: readonly MadeUpNode[]): Promise<string> {
   const { nodes: found, findings } = await seen(nodes);
   const headline = headlineOf(found, findings);
-  return [headlineView({ headline }), ...findingsView(findings)].map(textOf).join(" ");
+  return [headlineView({ archive: "", headline }), ...findingsView(findings)].map(textOf).join(" ");
 }
 
 /** That it says these, in this order. */

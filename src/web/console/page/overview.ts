@@ -6,14 +6,16 @@ import { type Child, h, type Piece } from "./dom.ts";
 
 const labels = { down: "Down", risk: "Risk", hint: "Hint" } as const;
 
-/** One sentence in large letters, and who leads. */
-export function headlineView({ headline }: Pick<ConsoleView, "headline">): Piece {
+/** One sentence in large letters, who leads, and the state of the archive. */
+export function headlineView({ headline, archive }: Pick<ConsoleView, "headline" | "archive">): Piece {
   const { state, text, detail } = headline;
   return h(
     "header",
     { class: `headline ${state}`, role: "status" },
     h("h1", null, text),
     h("p", null, detail),
+    // The lag changes with every update, which a screen reader should not announce.
+    archive !== "" && h("p", { "aria-live": "off" }, archive),
   );
 }
 

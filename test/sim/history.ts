@@ -8,6 +8,7 @@ import { messageOf } from "../../src/base/message-of.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
 import { age, boundaryOf, crossings } from "./aged-cluster.ts";
+import { ArchiveTrial } from "./archive/archive-trial.ts";
 import { FaultBudget } from "./faults/fault-budget.ts";
 import { FaultContext } from "./faults/fault-context.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
@@ -71,6 +72,7 @@ class History {
   readonly #supervisor: Supervisor;
   readonly #context: FaultContext;
   readonly #injector: FaultInjector;
+  readonly #archive: ArchiveTrial | null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
 
@@ -81,6 +83,7 @@ class History {
     this.#swarm = swarm;
     const world = this.#makeWorld();
     this.#world = world;
+    this.#archive = ArchiveTrial.of(seed, world);
     this.#random = new SeededRandom(world.random.uint32());
     const operator = new Operator(world);
     const budget = new FaultBudget(world, operator);
@@ -132,6 +135,7 @@ class History {
     // Who has just given up has yet to be missed.
     world.run(200);
     workload.check();
+    this.#archive?.check(null, Object.fromEntries(this.#injector.counts));
   }
 
   #letFaultsStrike(): void {
@@ -140,6 +144,7 @@ class History {
     let nextMs = world.time.nowMs;
     while (world.time.nowMs < untilMs) {
       this.#supervisor.look();
+      this.#archive?.strike();
       if (world.time.nowMs >= nextMs) {
         this.#injector.strike();
         nextMs = world.time.nowMs + 1 + this.#random.below(this.#swarm.faultPauseMsMax);
@@ -176,6 +181,7 @@ class History {
       workload: this.#workloadCounts(),
       faults: {
         ...Object.fromEntries(this.#injector.counts),
+        ...this.#archive?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),
       },

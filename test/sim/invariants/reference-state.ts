@@ -115,6 +115,16 @@ export class ReferenceState {
     this.compare(machine, where);
   }
 
+  /** Applies the committed log once more, up to `toIndex`, and calls `visit` after each entry. */
+  replay(visit: (machine: StateMachine) => void, toIndex: LogIndex = this.machine.appliedIndex): void {
+    const machine = new StateMachine(this.#commands);
+    if (this.#loadFirst !== null) machine.restore(this.#loadFirst());
+    while (machine.appliedIndex < toIndex) {
+      this.#applyNext(machine);
+      visit(machine);
+    }
+  }
+
   /** A client is told that the command `args` was executed: by this cluster, or by one of `others`, which are shards beside it. */
   claim(args: readonly string[], where: string, others: readonly ReferenceState[]): void {
     const text = textOf(args);

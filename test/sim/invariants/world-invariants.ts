@@ -270,6 +270,11 @@ export class WorldInvariants implements StepObserver {
     return cluster;
   }
 
+  /** The committed log of a cluster. */
+  referenceOf(clusterId: string): ReferenceState | undefined {
+    return this.#clusters.get(clusterId)?.reference;
+  }
+
   #referencesBeside(own: ClusterRecord): readonly ReferenceState[] {
     const unionOf = ({ reference }: ClusterRecord): string =>
       reference.machine.keyspace.shard?.shardedClusterId ?? "";

@@ -1,6 +1,7 @@
 // Bugs that the simulator has to find: the protections of Raft, of the disk and of the clients, taken out one at a time.
 // `bun run sim -- --mutants` plants each and says by which seed it was found; mutants.test.ts keeps the edits fitting.
 
+import { archive } from "./archive.ts";
 import { counters } from "./counters.ts";
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -575,4 +576,5 @@ export const mutants: readonly Mutant[] = [
   ...moves,
   ...shardedClusters,
   ...takeovers,
+  ...archive,
 ];

@@ -16,6 +16,7 @@ import { transactions } from "../../workload/families/transactions.ts";
 import { volatileKeys } from "../../workload/families/volatile-keys.ts";
 import type { WallTimes } from "../../workload/wall-times.ts";
 import { age, boundaryOf, crossings } from "../aged-cluster.ts";
+import { ArchiveTrial } from "../archive/archive-trial.ts";
 import { FaultBudget } from "../faults/fault-budget.ts";
 import { FaultContext } from "../faults/fault-context.ts";
 import { FaultInjector } from "../faults/fault-injector.ts";
@@ -74,12 +75,14 @@ class ShardedHistory {
   readonly #mover: MoveMaker;
   readonly #definer: DefinitionMaker;
   readonly #watch: OwnershipWatch;
+  readonly #archive: ArchiveTrial | null;
   #load: CheckedLoad | null = null;
 
   constructor(seed: number, traceLinesMax: number) {
     this.#seed = seed;
     this.#random = new SeededRandom(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
+    this.#archive = ArchiveTrial.of(seed, this.#whole);
     this.#watch = new OwnershipWatch(this.#whole.invariants, slots);
     this.#whole.observers.push(this.#watch, new DefinitionWatch(this.#whole.invariants));
     this.#swarm = drawSwarm(seed);
@@ -103,6 +106,7 @@ class ShardedHistory {
     const { time, trace, invariants, machines } = this.#whole;
     const faults: Record<string, number> = {
       handover: this.#watch.handovers,
+      ...this.#archive?.counts,
       ...crossings(invariants.committedStates.values(), boundaryOf(this.#seed)),
     };
     for (const { injector } of this.#parts)
@@ -178,6 +182,11 @@ class ShardedHistory {
     // A node that has joined meanwhile has an old state at first.
     this.#until(() => whole.isAtRest);
     load.check();
+    const fullDisks = this.#parts.reduce(
+      (sum, { injector }) => sum + (injector.counts.get("disk-full") ?? 0),
+      0,
+    );
+    this.#archive?.check(slots, { "disk-full": fullDisks });
   }
 
   #letFaultsStrike(): void {
@@ -197,6 +206,7 @@ class ShardedHistory {
         moveMs = whole.time.nowMs + 10 + this.#random.below(200);
       }
       this.#mover.interfere();
+      this.#archive?.strike();
       whole.run(lookMs);
     }
   }

@@ -7,6 +7,7 @@
 // has opened another connection and gone on. To see more of that than chance would bring, a frame between peers may also
 // be handed over twice, as if its first copy had come by an older connection.
 
+import type { VirtualStore } from "../archive/virtual-store.ts";
 import type { Random } from "../../../src/base/random.ts";
 import type { Connection, Dial, DialHandlers, Network } from "../../../src/peer/connection.ts";
 import { frameType } from "../../../src/peer/frame.ts";
@@ -98,6 +99,8 @@ const raftFrames: readonly number[] = [
 ];
 
 export class VirtualNetwork {
+  /** Where all nodes archive; null for nowhere. */
+  objectStore: VirtualStore | null = null;
   readonly time: VirtualTime;
   readonly trace: Trace;
   character = usualNetwork;

@@ -118,7 +118,9 @@ export class VirtualProcess implements Station {
     this.snapshotWorker = new StepwiseWorker({ clock: workerClock, disk, commands, stepMs });
     // Both ways of making a snapshot, whatever the data are.
     this.snapshotWorker.isPreferred = options.seed % 2 === 0;
-    for (const [option, text] of Object.entries(options.settings)) load(this.config, option, text);
+    const store = options.isForPeersOnly ? null : network.objectStore;
+    for (const [option, text] of Object.entries({ ...store?.settings, ...options.settings }))
+      load(this.config, option, text);
     this.#serving = new ServingNode({
       config: this.config,
       configFile: null,
@@ -132,6 +134,7 @@ export class VirtualProcess implements Station {
       commands,
       featureLevel: options.featureLevel,
       siblings: options.siblings && siblingsAt(options.siblings),
+      archive: store?.archiveFor(this),
       snapshotWorker: this.snapshotWorker,
       clientsPossible: Number.POSITIVE_INFINITY,
       memory: virtualMemory,

@@ -1,0 +1,177 @@
+// The continuous archive as a part of a history: every third seed archives, to a store that is slow or down at times. In the end the archive
+// must catch up and pass verification, and restores to random times must give the states that the committed logs had then.
+
+import { ArchiveError } from "../../../src/archive/archive-error.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { snapshotLevel } from "../../../src/base/version.ts";
+import { newestState } from "../../../src/cli/archive/restore-plan.ts";
+import { clustersOf, keysInSlot, restoredSlots, restoredState, verifyAll } from "./restores.ts";
+import { VirtualStore } from "./virtual-store.ts";
+
+const archiveEvery = 3;
+/** Draws of their own, behind all seeds. */
+const archiveDraws = 2 ** 41;
+const restoreCount = 5;
+const catchUpMsMax = 30_000;
+
+export class ArchiveTrial {
+  counts = {};
+  #world;
+  #random;
+  #store;
+
+  /** Null for a seed without an archive. To be called before any machine of `world` starts. */
+  static of(seed, world) {
+    return seed % archiveEvery === 1 ? new ArchiveTrial(new SeededRandom(seed + archiveDraws), world) : null;
+  }
+
+  constructor(random, world) {
+    const oneOf = (items) => items[random.below(items.length)];
+    this.#world = world;
+    this.#random = random;
+    this.#store = new VirtualStore(world.time, new SeededRandom(random.uint32()), {
+      "archive-interval": oneOf(["10", "10", "30", "200"]),
+      "archive-retention": oneOf(["1", "604800", "604800"]),
+      "archive-backlog-size": oneOf(["0", "8kb", "1gb", "1gb"]),
+    });
+    world.network.objectStore = this.#store;
+  }
+
+  /** To be called every 10 ms while faults strike. */
+  strike() {
+    const store = this.#store;
+    if (this.#random.below(40) !== 0) return;
+    store.isDown = this.#random.below(3) === 0;
+    store.delayMsMax = [1, 5, 5, 150][this.#random.below(4)];
+  }
+
+  /** The world must be at rest. `slots` are those that have keys, in a world of several shards; else null. */
+  check(slots, faults) {
+    // A member with an old build keeps the cluster from making snapshots.
+    if (this.#world.leader.process.node.raftStatus().clusterLevel < snapshotLevel) return;
+    this.#catchUp();
+    this.#count("archive-digest", verifyAll(this.#store));
+    this.#count("archive-removal", this.#store.removedCount);
+    const [cluster, other] = clustersOf(this.#store, newestState);
+    if (other !== undefined) throw new Error("archive: the newest state could be that of two clusters");
+    if (cluster === undefined) return;
+    this.#checkGaps(cluster, faults);
+    const logs = new Map(cluster.shards.map(({ shardId }) => [shardId, this.#committedLog(shardId, slots)]));
+    const pick = (entries, count) =>
+      Array.from({ length: Math.min(count, entries.length) }, () => Math.ceil(entries[this.#random.below(entries.length)].stampMs));
+    const handovers = [...logs.values()].flatMap((log) =>
+      log.filter(({ owned }, at) => at > 0 && owned?.some((own, slot) => (own === null) !== (log[at - 1].owned[slot] === null))),
+    );
+    const times = [...pick([...logs.values()].flat(), restoreCount), ...pick(handovers, restoreCount)];
+    for (const atMs of [Infinity, ...times]) {
+      const target = { ...newestState, atMs };
+      try {
+        if (slots === null) this.#checkState(cluster.shards[0], target, logs);
+        else this.#checkSlots(cluster.shards, target, logs, slots);
+        this.#count("archive-restore");
+      } catch (error) {
+        const isExcused =
+          error instanceof ArchiveError && error.code === "NOT_ARCHIVED" && !isArchived(cluster, atMs);
+        if (!isExcused) throw error;
+      }
+    }
+  }
+
+  #catchUp() {
+    const world = this.#world;
+    this.#store.isDown = false;
+    this.#store.delayMsMax = 1;
+    const statuses = () => world.running.flatMap(({ process }) => process.node.raftStatus().archive ?? []);
+    const isCurrent = () =>
+      world.isAtRest && statuses().every(({ state, lagEntries }) => state !== "failing" && lagEntries === 0);
+    // Requests of processes that have died are still on their way, and the leader removes what they leave behind.
+    world.run(300 + 120 * Math.min(10, Number(this.#store.settings["archive-interval"])));
+    world.runUntil("the archive has caught up", isCurrent, catchUpMsMax);
+  }
+
+  /** A gap needs a reason: a small backlog, a full disk, or a node whose log was replaced by a snapshot. */
+  #checkGaps({ shards }, faults) {
+    const gaps = shards.flatMap(({ catalog }) => catalog.gaps);
+    this.#count("archive-gap", gaps.length);
+    const hasReason =
+      this.#store.settings["archive-backlog-size"] !== "1gb" ||
+      this.#world.invariants.snapshots.installed > 0 ||
+      faults["disk-full"] > 0;
+    if (gaps.length > 0 && !hasReason)
+      throw new Error(`archive: entries ${gaps[0].first} to ${gaps[0].last} are lost without a reason`);
+  }
+
+  /** For each committed entry: its time, and the epoch and the keys of each of `slots` that the shard owns after it. */
+  #committedLog(shardId, slots) {
+    const log = [];
+    this.#world.invariants.referenceOf(shardId).replay(({ appliedIndex: index, stampMs, keyspace }) => {
+      const table = keyspace.shard?.table;
+      const owned = slots?.map((slot) =>
+        table === undefined || table.isOwn(slot)
+          ? {
+              epoch: table?.epochOf(slot) ?? 1,
+              keys: keysInSlot(keyspace, slot),
+              isAlone: table === undefined,
+            }
+          : null,
+      );
+      log.push({ index, stampMs, owned });
+    });
+    return log;
+  }
+
+  #checkState(history, target, logs) {
+    const { keyspace, point } = restoredState(history, target);
+    const { index } = logs.get(history.shardId).findLast(({ stampMs }) => stampMs <= target.atMs);
+    if (point.index !== index)
+      throw new Error(`archive: a restore to ${target.atMs} ends at entry ${point.index}, not ${index}`);
+    let digest = "";
+    this.#world.invariants.referenceOf(history.shardId).replay((machine) => {
+      if (machine.appliedIndex === index) digest = machine.keyspace.digest();
+    }, index);
+    if (keyspace.digest() !== digest)
+      throw new Error(`archive: the restored state at entry ${index} differs from the log's`);
+  }
+
+  /** Each slot must have the keys of the last state, up to that time, in which it had an owner. */
+  #checkSlots(histories, target, logs, slots) {
+    const { contents, points, earlierStates } = restoredSlots(histories, target, slots);
+    this.#count("archive-released-slot", earlierStates);
+    // A release in a gap or in pruned objects cannot be found.
+    const isWhole =
+      histories.every(({ catalog }) => catalog.gaps.length === 0) &&
+      this.#store.settings["archive-retention"] !== "1";
+    for (const [at, slot] of slots.entries()) {
+      const states = [...points.keys()].flatMap(({ shardId, catalog }) =>
+        logs
+          .get(shardId)
+          .filter(
+            ({ index, stampMs, owned }) =>
+              stampMs <= target.atMs &&
+              owned[at] !== null &&
+              (index >= catalog.snapshots[0].last || !owned[at].isAlone),
+          )
+          .map(({ owned }) => owned[at]),
+      );
+      const epoch = Math.max(...states.map((state) => state.epoch));
+      const expected = states.findLast((state) => state.epoch === epoch)?.keys ?? "";
+      if (contents[at] === expected || (!isWhole && states.some(({ keys }) => keys === contents[at])))
+        continue;
+      throw new Error(
+        `archive: after a restore to ${target.atMs}, slot ${slot} has\n${contents[at]}\ninstead of\n${expected}`,
+      );
+    }
+  }
+
+  #count(name, times = 1) {
+    this.counts[name] = (this.counts[name] ?? 0) + times;
+  }
+}
+
+/** Whether every shard has one unbroken chain from its first snapshot on, and `atMs` is within it. */
+function isArchived({ shards }, atMs) {
+  return (
+    atMs === Infinity ||
+    shards.every(({ catalog }) => catalog.chains.length === 1 && catalog.snapshots[0].stampMs <= atMs)
+  );
+}

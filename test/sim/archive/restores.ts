@@ -1,0 +1,82 @@
+// Restores from a simulated archive, and what they must give according to the committed logs.
+
+import { keySlot } from "../../../src/base/key-slot.ts";
+import { archivedClusters } from "../../../src/cli/archive/archived-history.ts";
+import { cutOf, stateAt } from "../../../src/cli/archive/cut.ts";
+import { clustersAt } from "../../../src/cli/archive/history-source.ts";
+import { verify } from "../../../src/cli/archive/verify.ts";
+import { slotSources } from "../../../src/cli/backup/slot-sources.ts";
+import { allCommands } from "../../../src/commands/all-commands.ts";
+import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
+import { CommandTable } from "../../../src/commands/table.ts";
+import { StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
+import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
+import { MemoryDisk } from "../../storage/memory-disk.ts";
+import { resultOf } from "./virtual-store.ts";
+
+const commands = new CommandTable(allCommands);
+
+const ignore = () => undefined;
+
+function newContext() {
+  const disk = new MemoryDisk();
+  disk.makeDirectory("/scratch");
+  return {
+    disk,
+    readOnlyDisk: disk,
+    scratch: "/scratch",
+    commands,
+    passed: ignore,
+    discarded: ignore,
+    warn: ignore,
+  };
+}
+
+/** The clusters in the store that a restore to `target` could mean. */
+export function clustersOf(store, target) {
+  return clustersAt(resultOf(archivedClusters(store.archive)), target);
+}
+
+/** Throws the first problem that `vlot archive verify --deep` would report. Returns how many snapshots it has compared. */
+export function verifyAll(store) {
+  let count = 0;
+  for (const history of resultOf(archivedClusters(store.archive)).flatMap(({ shards }) => shards)) {
+    // A shard may join another cluster before its first snapshot is complete.
+    if (history.catalog.snapshots.length === 0) continue;
+    const { problems, comparedCount } = resultOf(verify(newContext(), history, true));
+    if (problems.length > 0) throw problems[0];
+    count += comparedCount;
+  }
+  return count;
+}
+
+/** The state of one shard. */
+export function restoredState(history, target) {
+  return resultOf(stateAt(newContext(), history, target));
+}
+
+/** For each of `slots`, its keys after a restore of all shards; and how many states that took beyond one per shard. */
+export function restoredSlots(histories, target, slots) {
+  const context = newContext();
+  const { files, points } = resultOf(cutOf(context, histories, target));
+  const keyspaces = files.map((path) => {
+    const loader = new StateLoader(new SnapshotReader(context.disk, path));
+    while (loader.step());
+    return loader.result.keyspace;
+  });
+  const sources = slotSources(keyspaces.map(({ shard }) => shard ?? Shard.first("alone")));
+  if (typeof sources === "string") throw new Error(`archive: slots ${sources} are in no file of the cut`);
+  const contents = slots.map((slot) => (sources[slot] < 0 ? "" : keysInSlot(keyspaces[sources[slot]], slot)));
+  return { contents, points, earlierStates: files.length - points.size };
+}
+
+/** Names, values and expiry times, as text. */
+export function keysInSlot(keyspace, slot) {
+  const lines = keyspace.databases.flatMap((database) =>
+    [...database.storedEntries()]
+      .filter(({ key }) => keySlot(key) === slot)
+      .map((entry) => `${database.index} ${entry.key} ${entry.expireAtMs} ${digestOfValue(entry)}`),
+  );
+  return lines.toSorted().join("\n");
+}

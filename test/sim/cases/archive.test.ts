@@ -1,0 +1,91 @@
+// How far the archive is behind: while the store works, while it is down, and when the backlog runs out.
+
+import { expect, test } from "bun:test";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { newestState } from "../../../src/cli/archive/restore-plan.ts";
+import { clustersOf, restoredState, verifyAll } from "../archive/restores.ts";
+import { VirtualStore } from "../archive/virtual-store.ts";
+import { VirtualWorld } from "../world/virtual-world.ts";
+
+const intervalMs = 200;
+
+function archivingWorld(settings = {}) {
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "log-segment-size": "4kb", "log-max-file-size": "4kb" } });
+  const store = new VirtualStore(world.time, new SeededRandom(1), { "archive-interval": String(intervalMs), ...settings });
+  world.network.objectStore = store;
+  world.formCluster();
+  const acknowledgedMs = [];
+  const write = (count) => {
+    for (let left = count; left > 0; left--) {
+      world.expectCall(world.leader.name, ["SET", `k${acknowledgedMs.length}`, "v".repeat(200)], /^OK$/);
+      acknowledgedMs.push(world.time.nowMs);
+    }
+  };
+  const status = (machine = world.leader) => machine.process.node.raftStatus().archive;
+  const catchUp = () => world.runUntil("the archive", () => status().state === "archiving" && status().lagEntries === 0);
+  const history = () => clustersOf(store, newestState)[0].shards[0];
+  const restoredCount = () => restoredState(history(), newestState).keyspace.db(0).size;
+  write(1);
+  catchUp();
+  return { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount };
+}
+
+test("the archive lacks at most the last two intervals, and costs one upload per interval", () => {
+  const { world, store, acknowledgedMs, write, restoredCount, history } = archivingWorld();
+  const startedMs = world.time.nowMs;
+  for (let round = 0; round < 12; round++) {
+    write(17);
+    expect(restoredCount()).toBeGreaterThanOrEqual(acknowledgedMs.filter((atMs) => atMs <= world.time.nowMs - 2 * intervalMs).length);
+  }
+  expect(history().catalog.logs.length).toBeLessThanOrEqual(3 + (world.time.nowMs - startedMs) / intervalMs);
+  world.run(3 * 60 * intervalMs);
+  const { size } = store.objects;
+  expect(history().catalog.logs.length).toBeLessThanOrEqual(2);
+  world.run(60 * intervalMs);
+  expect([store.objects.size, restoredCount()]).toEqual([size, acknowledgedMs.length]);
+});
+
+test("a new leader uploads what was written while the store was down, and the nodes then free the backlog", () => {
+  const { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount } = archivingWorld();
+  store.isDown = true;
+  write(150);
+  expect(status()).toMatchObject({ state: "failing", lastError: "the store is down" });
+  expect(status().lagMs).toBeGreaterThan(500);
+  const logBytes = () => world.leader.process.node.raftStatus().log.fileBytes;
+  expect(logBytes()).toBeGreaterThan(40_000);
+  world.leader.kill();
+  world.runUntil("another leader", () => world.leader !== undefined);
+  write(10);
+  store.isDown = false;
+  catchUp();
+  world.run(6000);
+  expect([history().catalog.chains.length, restoredCount(), status().lagMs]).toEqual([1, acknowledgedMs.length, 0]);
+  expect(logBytes()).toBeLessThan(20_000);
+});
+
+test("beyond archive-backlog-size the gap is recorded, and a new snapshot follows", () => {
+  const { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount } = archivingWorld({ "archive-backlog-size": "8kb" });
+  store.isDown = true;
+  write(75);
+  const inGapMs = world.leader.process.clock.wallMs();
+  write(75);
+  expect(world.leader.process.node.raftStatus().log.fileBytes).toBeLessThan(30_000);
+  store.isDown = false;
+  catchUp();
+  expect([status().gaps, history().catalog.chains.length, restoredCount()]).toEqual([1, 2, acknowledgedMs.length]);
+  expect(() => restoredState(history(), { ...newestState, atMs: inGapMs })).toThrow("does not have the state at");
+  verifyAll(store);
+});
+
+test("the leader repairs an archive that was emptied, or has lost a log object", () => {
+  const { world, store, acknowledgedMs, write, catchUp, restoredCount } = archivingWorld();
+  const harms = [() => store.objects.clear(), () => store.objects.delete([...store.objects.keys()].findLast((key) => key.includes("/log/")))];
+  for (const harm of harms) {
+    write(3);
+    catchUp();
+    harm();
+    write(3);
+    world.run(61 * intervalMs);
+    expect(restoredCount()).toBe(acknowledgedMs.length);
+  }
+});

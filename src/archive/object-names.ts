@@ -6,7 +6,8 @@
 //   <cluster>/<shard>/parts/<last>-<upload>/<number>                   a snapshot file, in parts
 //   <cluster>/<shard>/snapshots/<last>-<upload>-<time>-<crc>-<bytes>-<key>   its checksum; stored after all its parts
 //
-// <time> and <crc> are those of the last entry, and <bytes> is the size before compression. The last index comes first, so that
+// <time> and <crc> are those of the last entry (a shard's first snapshot has the time at which archiving began), and
+// <bytes> is the size before compression. The last index comes first, so that
 // a listing from an index on has every object with later entries. A log object's name follows from its entries alone: two
 // leaders that archive the same range store the same object.
 

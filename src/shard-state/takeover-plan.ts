@@ -109,11 +109,11 @@ export function slotsPlannedFor(fates: readonly SlotFate[], id: ShardId): Runs {
   return runs;
 }
 
-/** The place of the newest source that owns the slot, and its epoch there. Of two equal ones the later counts. */
+/** The place of the newest source that owns the slot, and its epoch there. Of two equal ones the first counts. */
 function sourceOf(sources: readonly Shard[], slot: number): readonly [number, number] {
   let found: readonly [number, number] = [-1, 0];
   for (const [at, { table }] of sources.entries())
-    if (table.isOwn(slot) && table.epochOf(slot) >= found[1]) found = [at, table.epochOf(slot)];
+    if (table.isOwn(slot) && table.epochOf(slot) > found[1]) found = [at, table.epochOf(slot)];
   return found;
 }
 

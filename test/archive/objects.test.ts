@@ -11,7 +11,8 @@ import { fillRandom } from "../../src/node/system-random.ts";
 
 const contents = Buffer.from("the contents of an object");
 const keys = parseKeyRing(`# a comment\n${"ab".repeat(32)}\r\n${"CD".repeat(32)}\n`, "keys");
-const sealed = (key) => seal("a/b", { bytes: Bun.zstdCompressSync(contents), sizeBytes: contents.length }, key, fillRandom);
+const sealed = (key) =>
+  seal("a/b", { bytes: Bun.zstdCompressSync(contents), sizeBytes: contents.length }, key, fillRandom);
 
 function codeOf(action) {
   try {
@@ -23,20 +24,24 @@ function codeOf(action) {
   }
 }
 
-test.each([noKey, ...keys])("unseal() finds every changed byte, truncation and rename, with key $id", (key) => {
-  const object = sealed(key);
-  const ring = [...keys, noKey];
-  expect(Buffer.from(unseal("a/b", object, ring, "x"))).toEqual(contents);
-  expect(codeOf(() => unseal("a/c", object, ring, "x"))).toBe("CORRUPT");
-  for (let at = 0; at < object.length; at++) {
-    expect(codeOf(() => unseal("a/b", object.with(at, object[at] ^ 4), ring, "x"))).toBe("CORRUPT");
-    expect(codeOf(() => unseal("a/b", object.subarray(0, at), ring, "x"))).toBe("CORRUPT");
-  }
-});
+test.each([noKey, ...keys])(
+  "unseal() finds every changed byte, truncation and rename, with key $id",
+  (key) => {
+    const object = sealed(key);
+    const ring = [...keys, noKey];
+    expect(Buffer.from(unseal("a/b", object, ring, "x"))).toEqual(contents);
+    expect(codeOf(() => unseal("a/c", object, ring, "x"))).toBe("CORRUPT");
+    for (let at = 0; at < object.length; at++) {
+      expect(codeOf(() => unseal("a/b", object.with(at, object[at] ^ 4), ring, "x"))).toBe("CORRUPT");
+      expect(codeOf(() => unseal("a/b", object.subarray(0, at), ring, "x"))).toBe("CORRUPT");
+    }
+  },
+);
 
 test("unseal() refuses a forged object whose checksum is right", () => {
   const object = Buffer.from(sealed(keys[0]));
-  const checksum = (name) => Bun.hash.crc32(Buffer.concat([Buffer.from(name), object.subarray(0, 36), object.subarray(40)]));
+  const checksum = (name) =>
+    Bun.hash.crc32(Buffer.concat([Buffer.from(name), object.subarray(0, 36), object.subarray(40)]));
   object.writeUInt32LE(checksum("a/c"), 36);
   expect(() => unseal("a/c", object, keys, "x")).toThrow("fails authentication");
   expect(codeOf(() => unseal("a/b", sealed(noKey), keys, "x"))).toBe("WRONG_KEY");
@@ -48,7 +53,9 @@ test("seal() never repeats a nonce", () => {
 });
 
 test("parseKeyRing() names a bad line without quoting it", () => {
-  expect(() => parseKeyRing("none\nsecret\n", "keys")).toThrow(/^line 2 of keys is not a key\. A key is 64 hex digits/);
+  expect(() => parseKeyRing("none\nsecret\n", "keys")).toThrow(
+    /^line 2 of keys is not a key\. A key is 64 hex digits/,
+  );
   expect(() => parseKeyRing("\n", "keys")).toThrow("contains no key");
 });
 
@@ -56,16 +63,35 @@ test("folderName() keeps any id within its folder", () => {
   expect(folderName("../a b!")).toBe("!2e!2e!2fa!20b!21");
 });
 
-const log = (first, last, stampMs = last, sizeBytes = 100) => ({ first, last, stampMs, crc: 7, sizeBytes, hasSkip: false });
+const log = (first, last, stampMs = last, sizeBytes = 100) => ({
+  first,
+  last,
+  stampMs,
+  crc: 7,
+  sizeBytes,
+  hasSkip: false,
+});
 const snapshot = (last) => ({ last, stampMs: last, crc: 7, sizeBytes: 1, uploadId: "ab", keyId: noKey.id });
 
 test("Catalog finds chains through overlapping objects, and the holes between them", () => {
   const logs = [log(6, 9), log(8, 12), log(10, 11), log(13, 20), log(31, 40), log(46, 50)];
-  const names = [...logs.map(logName), gapName({ first: 21, last: 30 }), ...[5, 15, 33].map((last) => snapshotName(snapshot(last)))];
+  const names = [
+    ...logs.map(logName),
+    gapName({ first: 21, last: 30 }),
+    ...[5, 15, 33].map((last) => snapshotName(snapshot(last))),
+  ];
   const catalog = Catalog.of([...names, "log/README"]);
   expect(catalog.redundant).toEqual([log(10, 11)]);
-  expect(catalog.chains.map(({ start, end }) => [start.last, end.last])).toEqual([[5, 20], [33, 40]]);
-  expect([19, 20, 40, 50].map((index) => catalog.holeAfter(index))).toEqual([null, { first: 21, last: 30 }, { first: 41, last: 45 }, null]);
+  expect(catalog.chains.map(({ start, end }) => [start.last, end.last])).toEqual([
+    [5, 20],
+    [33, 40],
+  ]);
+  expect([19, 20, 40, 50].map((index) => catalog.holeAfter(index))).toEqual([
+    null,
+    { first: 21, last: 30 },
+    { first: 41, last: 45 },
+    null,
+  ]);
   expect([21, 41].map((index) => catalog.isRecordedGap(index))).toEqual([true, false]);
   expect(catalog.lastIndex).toBe(50);
 });
@@ -78,9 +104,14 @@ test("mergeGroups() leaves a day of writes in fewer than 150 objects", () => {
     if (second % 60 !== 0) continue;
     mostCount = Math.max(mostCount, logs.length);
     const merged = mergeGroups(logs, 1000 * second, 60_000).map((group) =>
-      log(group[0].first, group.at(-1).last, group.at(-1).stampMs, group.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)),
+      log(
+        group[0].first,
+        group.at(-1).last,
+        group.at(-1).stampMs,
+        group.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      ),
     );
-    logs = [...new Catalog([], [...logs, ...merged], []).logs];
+    logs = new Catalog([], logs.concat(merged), []).logs;
   }
   expect(mostCount).toBeLessThan(150);
   expect(new Catalog([snapshot(0)], logs, []).chains[0].end.last).toBe(86_400);

@@ -2,6 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
+import { archiving, restoring } from "./parts/archive.ts";
 import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
 import { millions } from "./parts/millions.ts";
@@ -24,6 +25,8 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   nodes,
   failover,
   restart,
+  archiving,
+  restoring,
 };
 
 process.exit(await run());

@@ -27,9 +27,17 @@ test("parseMoment() says which zone it has assumed", () => {
   expect(echo).toContain(`assuming ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`);
 });
 
-test.each(["", "14:03", "yesterday", "2026-02-30T00:00Z", "2026-03-01T25:00Z", "2026-03-01T10:00+25", "5 ms ago", "999999 weeks ago"])(
-  "parseMoment() refuses '%s'",
-  (text) => expect(() => parseMoment("at", text, nowMs)).toThrow("--at takes a time"),
+test.each([
+  "",
+  "14:03",
+  "yesterday",
+  "2026-02-30T00:00Z",
+  "2026-03-01T25:00Z",
+  "2026-03-01T10:00+25",
+  "5 ms ago",
+  "999999 weeks ago",
+])("parseMoment() refuses '%s'", (text) =>
+  expect(() => parseMoment("at", text, nowMs)).toThrow("--at takes a time"),
 );
 
 test("escapedBytes() keeps printable UTF-8 and escapes everything else", () => {
@@ -51,11 +59,27 @@ test("commandsIn() shows no password, wherever the log has one", () => {
     ["RAFT.DEFINE", "user", "ann", "#secret"],
   );
   expect(JSON.stringify(commands)).not.toContain("secret");
-  expect(commands.map(({ position, dbIndex }) => [position, dbIndex])).toEqual([[1, 0], [2, 3], [2, 3], [3, 0], [4, 0]]);
+  expect(commands.map(({ position, dbIndex }) => [position, dbIndex])).toEqual([
+    [1, 0],
+    [2, 3],
+    [2, 3],
+    [3, 0],
+    [4, 0],
+  ]);
 });
 
 test("isMatch() finds a key in any position, and commands that empty a database", () => {
-  const commands = listed(["MSET", "a", "k", "k", "1"], ["SET", "a", "k"], ["FLUSHDB"], ["EVAL", "return 1", "1", "k"]);
+  const commands = listed(
+    ["MSET", "a", "k", "k", "1"],
+    ["SET", "a", "k"],
+    ["FLUSHDB"],
+    ["EVAL", "return 1", "1", "k"],
+  );
   expect(commands.map((command) => isMatch(command, "k", null))).toEqual([true, false, true, true]);
-  expect(commands.map((command) => isMatch(command, null, ["set", "eval"]))).toEqual([false, true, false, true]);
+  expect(commands.map((command) => isMatch(command, null, ["set", "eval"]))).toEqual([
+    false,
+    true,
+    false,
+    true,
+  ]);
 });

@@ -68,7 +68,9 @@ withRedis(
       for (const [fullName, command] of commands) {
         const history = theirs.get(fullName);
         if (history === undefined) {
-          expect([fullName, command.group, command.since]).toEqual([fullName, "raft", "0.1.0"]);
+          // Since 0.10.0, the second number of a version is its feature level.
+          const since = (command.level ?? 0) > 10 ? `0.${command.level}.0` : "0.1.0";
+          expect([fullName, command.group, command.since]).toEqual([fullName, "raft", since]);
           continue;
         }
         expect([fullName, ownHistory(command)]).toEqual([fullName, history]);

@@ -23,6 +23,7 @@ export class ArchiveUpkeep {
   /** Rung when a snapshot may be needed. */
   readonly needed: Alarm;
   readonly #context: ArchivingContext;
+  readonly #startedMs: number;
   /** Log objects before this index are merged as far as they will be; null before the first pass. */
   #mergedIndex: LogIndex | null = null;
   /** Log objects up to this index may be unreadable: they are not merged, and a later snapshot is needed. */
@@ -32,6 +33,7 @@ export class ArchiveUpkeep {
 
   constructor(context: ArchivingContext) {
     this.#context = context;
+    this.#startedMs = context.clock.wallMs();
     this.needed = new Alarm(context.clock);
   }
 
@@ -57,7 +59,12 @@ export class ArchiveUpkeep {
     uploader.extendChain();
     const index = isBroken ? uploader.runStart : this.#dueIndex(catalog, loggedIndex);
     if (index !== null) {
-      const snapshot = yield* uploadSnapshot(this.#context, index);
+      // A restored cluster's log has the time of its data until the first write. Its history must not seem to begin then.
+      const snapshot = yield* uploadSnapshot(
+        this.#context,
+        index,
+        newest === undefined ? this.#startedMs : 0,
+      );
       logger.notice(`Archive: uploaded the snapshot at index ${snapshot.last} to ${shard.urlOf("")}`);
       progress.oldestRestorableMs ??= snapshot.stampMs;
       if (snapshot.last > (progress.restorable?.last ?? 0)) progress.restorable = snapshot;

@@ -16,11 +16,15 @@ import {
 
 const uploadIdDigits = 12;
 
-/** Uploads a snapshot that covers the entry at `index`. Retries while the store fails. Throws SnapshotUnavailable. */
-export function* uploadSnapshot(context: ArchivingContext, index: LogIndex): Task<SnapshotObject> {
+/** Uploads a snapshot that covers the entry at `index`. Retries while the store fails. Its name has no time before `earliestMs`. Throws SnapshotUnavailable. */
+export function* uploadSnapshot(
+  context: ArchivingContext,
+  index: LogIndex,
+  earliestMs: number,
+): Task<SnapshotObject> {
   yield* snapshotCovering(context, index);
   try {
-    return yield* uploadNewest(context);
+    return yield* uploadNewest(context, earliestMs);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     if (!error.leavesOpen) context.member.compactor.renew();
@@ -28,7 +32,7 @@ export function* uploadSnapshot(context: ArchivingContext, index: LogIndex): Tas
   }
 }
 
-function* uploadNewest(context: ArchivingContext): Task<SnapshotObject> {
+function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<SnapshotObject> {
   const { archive, files, member, progress, random, shard } = context;
   const { newest } = files.snapshots;
   if (newest === null || newest.checksum === null)
@@ -36,7 +40,7 @@ function* uploadNewest(context: ArchivingContext): Task<SnapshotObject> {
   const { point, sizeBytes } = newest;
   const snapshot: SnapshotObject = {
     last: point.index,
-    stampMs: Math.ceil(point.stampMs),
+    stampMs: Math.ceil(Math.max(point.stampMs, earliestMs)),
     crc: point.crc,
     sizeBytes,
     uploadId: randomHex(random, uploadIdDigits),

@@ -23,6 +23,9 @@ export const sections = {
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",
+  archiving: "CPU time of the leader with and without an archive; status 1 when it is 5 % more",
+  restoring:
+    "a restore of ten million keys from an archive beside loading their snapshot; status 1 when a limit is missed",
 } as const;
 
 const usualSections: readonly Section[] = ["promised", "grid", "commands"];
@@ -72,7 +75,7 @@ ${Object.entries(sections)
   --svg FILE          draws throughput against latency there, from the section grid
   --redis PATH        the redis-server or valkey-server of the section replicated.
                       ${howToGetRedis}
-  --keys N            the most keys of the sections millions and moves; 20000000
+  --keys N            the most keys of the sections millions, moves and restoring; 20000000
   --lock FILE         measures only while it has this lock (flock), for a machine on which others measure too
   --help
 

@@ -108,9 +108,15 @@ export function answering(port: number): Promise<true> {
 }
 
 /** A cluster of `count` nodes with the options as they come. */
-export async function startVlot(name: string, build: Build, count: number): Promise<Server> {
+export async function startVlot(
+  name: string,
+  build: Build,
+  count: number,
+  env: Readonly<Record<string, string>> = {},
+): Promise<Server> {
   const place = newPlace();
   const cluster = await Cluster.form(place, count, {
+    envOf: () => env,
     executable: build.path,
     // Tests have smaller ones.
     flags: ["--log-segment-size", "64mb"],

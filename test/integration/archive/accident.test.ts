@@ -11,10 +11,20 @@ import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { keysIn } from "./sequence-writers.ts";
 
+function flip(path) {
+  writeFileSync(
+    path,
+    readFileSync(path).map((byte, at) => (at === 45 ? byte ^ 1 : byte)),
+  );
+}
+
 async function archivingNode(place, ...flags) {
   const url = `file://${place.folder}/archive`;
   const [node] = (await Cluster.form(place, 1, { flags: ["--archive-url", url, ...flags] })).nodes;
-  const archived = () => until("the archive", async () => /archive_state:archiving\r[^]*archive_lag_entries:0\r/.test(await node.ask("INFO", "archive")));
+  const archived = () =>
+    until("the archive", async () =>
+      /archive_state:archiving\r[^]*archive_lag_entries:0\r/.test(await node.ask("INFO", "archive")),
+    );
   return { node, url, archived };
 }
 
@@ -31,10 +41,15 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   await archived();
 
   const listed = await vlot("log", url, "--key", "user:*", "--since", "5 minutes ago", "--json");
-  const [set, flush] = listed.output.trim().split("\n").map((line) => JSON.parse(line));
+  const [set, flush] = listed.output
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
   expect([set.args, flush.args]).toEqual([["SET", "user:\\x1b[2J\\xff", "kept"], ["FLUSHALL"]]);
   const text = (await vlot("log", url, "--command", "acl,flushall")).output;
-  expect(text).toMatch(/^\d+ \S+Z db0 default ACL SETUSER( \(redacted\)){3}\n\d+ \S+Z db0 default FLUSHALL\n$/i);
+  expect(text).toMatch(
+    /^\d+ \S+Z db0 default ACL SETUSER( \(redacted\)){3}\n\d+ \S+Z db0 default FLUSHALL\n$/i,
+  );
 
   const before = ["--to-index", String(flush.index - 1)];
   expect((await vlot("restore", url, ...before, "--keys", "user:*", "--into", node.address)).status).toBe(0);
@@ -47,8 +62,14 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   // The restored cluster archives beside the old one.
   await restored.stop();
   await restored.start(["--archive-url", url]);
-  await until("a second cluster", () => readdirSync(join(place.folder, "archive")).filter((name) => name[0] !== ".").length === 2);
-  await until("its snapshot", async () => !(await restored.ask("INFO", "archive")).includes("archive_restorable_index:0"));
+  await until(
+    "a second cluster",
+    () => readdirSync(join(place.folder, "archive")).filter((name) => name[0] !== ".").length === 2,
+  );
+  await until(
+    "its snapshot",
+    async () => !(await restored.ask("INFO", "archive")).includes("archive_restorable_index:0"),
+  );
   const ambiguous = await vlot("restore", url, "--dry-run");
   expect([ambiguous.status, ambiguous.errors.match(/--cluster [0-9a-f]{32}/g).length]).toEqual([2, 2]);
   expect((await vlot("restore", url, "--dry-run", "--at", flush.time)).status).toBe(0);
@@ -60,66 +81,84 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   expect(keysIn(join(place.folder, "from-node")).filter((key) => key !== "later")).toEqual([]);
 });
 
-scenario("a changed byte, a missing object and a wrong key are named, and nothing is restored", 60, async (place) => {
-  const keyFile = (name, digits) => {
-    writeFileSync(join(place.folder, name), `${digits.repeat(32)}\n`);
-    return ["--archive-key-file", join(place.folder, name)];
-  };
-  const key = keyFile("key", "01");
-  const { node, archived } = await archivingNode(place, ...key);
-  await node.ask("CONFIG", "SET", "archive-interval", "100");
-  for (const name of ["a", "b", "c", "d"]) {
-    await node.ask("SET", name, "plain text");
+scenario(
+  "a changed byte, a missing object and a wrong key are named, and nothing is restored",
+  60,
+  async (place) => {
+    const keyFile = (name, digits) => {
+      writeFileSync(join(place.folder, name), `${digits.repeat(32)}\n`);
+      return ["--archive-key-file", join(place.folder, name)];
+    };
+    const key = keyFile("key", "01");
+    const { node, archived } = await archivingNode(place, ...key);
+    await node.ask("CONFIG", "SET", "archive-interval", "100");
+    for (const name of ["a", "b", "c", "d"]) {
+      await node.ask("SET", name, "plain text");
+      await archived();
+    }
+    await node.stop();
+    const sound = join(place.folder, "archive");
+    const objects = readdirSync(sound, { recursive: true })
+      .filter((name) => /\/\d{16}-[^/]*-|\/\d{6}$/.test(name))
+      .toSorted();
+    for (const name of objects) expect(readFileSync(join(sound, name), "latin1")).not.toContain("plain text");
+    expect((await runVlot(place, ["archive", "verify", sound, "--deep", ...key])).status).toBe(0);
+
+    const log = objects.filter((name) => name.includes("/log/")).at(-2);
+    const part = objects.find((name) => name.includes("/parts/"));
+    const [last, first] = /(\d{16})-(\d+)-/.exec(log).slice(1).map(Number);
+    const cases = [
+      { object: log, harm: flip, status: 4, text: `${log} is corrupt` },
+      { object: log, harm: rmSync, status: 4, text: `entries ${first} to ${last} is missing` },
+      { object: part, harm: flip, status: 4, text: `${part} is corrupt` },
+      { object: part, harm: rmSync, status: 4, text: `${part} is missing` },
+      { keys: keyFile("other", "02"), status: 3, text: "but the key file has only" },
+      { keys: [], status: 3, text: "give the key with --archive-key-file" },
+    ];
+    for (const [at, { object, harm, keys = key, status, text }] of cases.entries()) {
+      const copy = join(place.folder, `copy-${at}`);
+      cpSync(sound, copy, { recursive: true });
+      harm?.(join(copy, object));
+      const runs = await Promise.all([
+        runVlot(place, ["archive", "verify", `file://${copy}`, ...keys]),
+        runVlot(place, ["restore", `file://${copy}`, "--dir", `r${at}`, ...keys]),
+      ]);
+      for (const run of runs)
+        expect([run.status, run.errors]).toEqual([status, expect.stringContaining(text)]);
+      expect(readdirSync(join(place.folder, `r${at}`))).toEqual(["LOCK"]);
+    }
+  },
+);
+
+scenario(
+  "prune deletes what is older than the retention period, and keeps the newest chain",
+  60,
+  async (place) => {
+    const { node, url, archived } = await archivingNode(
+      place,
+      "--archive-interval",
+      "10",
+      "--log-max-file-size",
+      "1kb",
+    );
+    const snapshots = async () =>
+      JSON.parse((await runVlot(place, ["archive", "list", url, "--json"])).output).clusters[0].shards[0]
+        .snapshots;
+    await node.ask("SET", "first", "1");
     await archived();
-  }
-  await node.stop();
-  const sound = join(place.folder, "archive");
-  const objects = readdirSync(sound, { recursive: true }).filter((name) => /\/\d{16}-[^/]*-|\/\d{6}$/.test(name)).toSorted();
-  for (const name of objects) expect(readFileSync(join(sound, name), "latin1")).not.toContain("plain text");
-  expect((await runVlot(place, ["archive", "verify", sound, "--deep", ...key])).status).toBe(0);
-
-  const log = objects.filter((name) => name.includes("/log/")).at(-2);
-  const part = objects.find((name) => name.includes("/parts/"));
-  const [last, first] = /(\d{16})-(\d+)-/.exec(log).slice(1).map(Number);
-  const flip = (path) => writeFileSync(path, readFileSync(path).map((byte, at) => (at === 45 ? byte ^ 1 : byte)));
-  const cases = [
-    { object: log, harm: flip, status: 4, text: `${log} is corrupt` },
-    { object: log, harm: rmSync, status: 4, text: `entries ${first} to ${last} is missing` },
-    { object: part, harm: flip, status: 4, text: `${part} is corrupt` },
-    { object: part, harm: rmSync, status: 4, text: `${part} is missing` },
-    { keys: keyFile("other", "02"), status: 3, text: "but the key file has only" },
-    { keys: [], status: 3, text: "give the key with --archive-key-file" },
-  ];
-  for (const [at, { object, harm, keys = key, status, text }] of cases.entries()) {
-    const copy = join(place.folder, `copy-${at}`);
-    cpSync(sound, copy, { recursive: true });
-    harm?.(join(copy, object));
-    const runs = await Promise.all([
-      runVlot(place, ["archive", "verify", `file://${copy}`, ...keys]),
-      runVlot(place, ["restore", `file://${copy}`, "--dir", `r${at}`, ...keys]),
-    ]);
-    for (const run of runs) expect([run.status, run.errors]).toEqual([status, expect.stringContaining(text)]);
-    expect(readdirSync(join(place.folder, `r${at}`))).toEqual(["LOCK"]);
-  }
-});
-
-scenario("prune deletes what is older than the retention period, and keeps the newest chain", 60, async (place) => {
-  const { node, url, archived } = await archivingNode(place, "--archive-interval", "10", "--log-max-file-size", "1kb");
-  const snapshots = async () => JSON.parse((await runVlot(place, ["archive", "list", url, "--json"])).output).clusters[0].shards[0].snapshots;
-  await node.ask("SET", "first", "1");
-  await archived();
-  await node.ask("SET", "large", "x".repeat(10_000));
-  await until("a second snapshot", async () => (await snapshots()).length === 2);
-  await node.ask("SET", "last", "1");
-  await archived();
-  await node.stop();
-  const [, newest] = await snapshots();
-  const prune = (...flags) => runVlot(place, ["archive", "prune", url, ...flags]);
-  expect((await prune("--yes")).output).toBe("Nothing has expired.\n");
-  await until("a second to pass", () => Date.now() > Date.parse(newest.time) + 1000);
-  expect((await prune("--archive-retention", "1")).errors).toContain("use --yes");
-  expect((await prune("--archive-retention", "1", "--yes")).output).toEndWith("Deleted.\n");
-  expect(await snapshots()).toEqual([newest]);
-  expect((await runVlot(place, ["restore", url, "--dir", "r"])).status).toBe(0);
-  expect(keysIn(join(place.folder, "r"))).toEqual(["first", "large", "last"]);
-});
+    await node.ask("SET", "large", "x".repeat(10_000));
+    await until("a second snapshot", async () => (await snapshots()).length === 2);
+    await node.ask("SET", "last", "1");
+    await archived();
+    await node.stop();
+    const [, newest] = await snapshots();
+    const prune = (...flags) => runVlot(place, ["archive", "prune", url, ...flags]);
+    expect((await prune("--yes")).output).toBe("Nothing has expired.\n");
+    await until("a second to pass", () => Date.now() > Date.parse(newest.time) + 1000);
+    expect((await prune("--archive-retention", "1")).errors).toContain("use --yes");
+    expect((await prune("--archive-retention", "1", "--yes")).output).toEndWith("Deleted.\n");
+    expect(await snapshots()).toEqual([newest]);
+    expect((await runVlot(place, ["restore", url, "--dir", "r"])).status).toBe(0);
+    expect(keysIn(join(place.folder, "r"))).toEqual(["first", "large", "last"]);
+  },
+);

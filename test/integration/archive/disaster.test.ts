@@ -23,7 +23,12 @@ const seed = Number(process.env["SEED"] ?? 1);
 async function startStore(place) {
   if (minioPath !== null) {
     const server = await S3Server.start(place);
-    return { url: server.url("backups/vlot"), env: server.env, stop: () => server.stop(), start: () => server.start() };
+    return {
+      url: server.url("backups/vlot"),
+      env: server.env,
+      stop: () => server.stop(),
+      start: () => server.start(),
+    };
   }
   const path = join(place.folder, "store");
   const stop = () => {
@@ -46,7 +51,8 @@ function archived(clusters) {
   return Promise.all(
     clusters.map(async (cluster) => {
       const index = Number(await (await cluster.leader()).field("commit_index"));
-      const hasIndex = async () => Number(await archiveField(await cluster.leader(), "restorable_index")) >= index;
+      const hasIndex = async () =>
+        Number(await archiveField(await cluster.leader(), "restorable_index")) >= index;
       await until("the archive to catch up", hasIndex, 40_000);
     }),
   );
@@ -57,7 +63,8 @@ async function migrate(clusters, tag, random) {
   const target = clusters[random.below(clusters.length)];
   const id = await (await target.leader()).ask("CLUSTER", "MYID");
   // Only the owner agrees, and only if it is not the target.
-  for (const cluster of clusters) await (await cluster.leader()).ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", id);
+  for (const cluster of clusters)
+    await (await cluster.leader()).ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", id);
 }
 
 async function disaster(place, sizes) {
@@ -65,12 +72,29 @@ async function disaster(place, sizes) {
   const store = await startStore(place);
   writeFileSync(join(place.folder, "key"), `${"5a".repeat(32)}\n`);
   const env = { ...store.env, VLOT_ARCHIVE_KEY_FILE: join(place.folder, "key") };
-  const flags = ["--archive-url", store.url, "--follower-mode", "proxy", "--log-max-file-size", "32kb", "--log-segment-size", "64kb"];
-  const clusters = await Promise.all(sizes.map((size, at) => Cluster.form(place, size, { prefix: "abc"[at], flags, envOf: () => env })));
+  const flags = [
+    "--archive-url",
+    store.url,
+    "--follower-mode",
+    "proxy",
+    "--log-max-file-size",
+    "32kb",
+    "--log-segment-size",
+    "64kb",
+  ];
+  const clusters = await Promise.all(
+    sizes.map((size, at) => Cluster.form(place, size, { prefix: "abc"[at], flags, envOf: () => env })),
+  );
   const nodes = clusters.flatMap((cluster) => cluster.nodes);
   for (const cluster of clusters.slice(1))
-    expect(await (await clusters[0].leader()).ask("CLUSTER", "MEET", "127.0.0.1", String(cluster.ports[0]))).toBe("OK");
-  const writers = new SequenceWriters(tags, nodes.map(({ port }) => port), 10);
+    expect(
+      await (await clusters[0].leader()).ask("CLUSTER", "MEET", "127.0.0.1", String(cluster.ports[0])),
+    ).toBe("OK");
+  const writers = new SequenceWriters(
+    tags,
+    nodes.map(({ port }) => port),
+    10,
+  );
   place.atEnd(() => writers.stop());
   const written = (more) => {
     const count = writers.count + more;
@@ -102,7 +126,10 @@ async function disaster(place, sizes) {
 
   const restore = async (name, ...more) => {
     const run = await runVlot(place, ["restore", store.url, "--dir", name, ...more], env);
-    expect([run.status, run.errors.replaceAll(/^warning: slots \S+ were moving .*\n/gm, "")]).toEqual([0, ""]);
+    expect([run.status, run.errors.replaceAll(/^warning: slots \S+ were moving .*\n/gm, "")]).toEqual([
+      0,
+      "",
+    ]);
     return join(place.folder, name);
   };
   writers.expectRestored(await restore("newest"), lostMs - 2 * intervalMs, Infinity);
@@ -112,12 +139,18 @@ async function disaster(place, sizes) {
   }
   const verified = await runVlot(place, ["archive", "verify", store.url, "--deep"], env);
   expect([verified.status, verified.errors]).toEqual([0, ""]);
-  for (const secret of [store.env.AWS_SECRET_ACCESS_KEY, store.env.AWS_ACCESS_KEY_ID, "5a5a5a5a"].filter(Boolean))
+  for (const secret of [store.env.AWS_SECRET_ACCESS_KEY, store.env.AWS_ACCESS_KEY_ID, "5a5a5a5a"].filter(
+    Boolean,
+  ))
     expect(nodes.map(({ log }) => log).join("")).not.toContain(secret);
 }
 
-long(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, 400, (place) => disaster(place, [3]));
+long(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, 400, (place) =>
+  disaster(place, [3]),
+);
 
-scenario(`three shards are restored to any time from their archive (SEED=${seed})`, sized({ quick: 120, long: 400 }), (place) =>
-  disaster(place, sized({ quick: [3, 1, 1], long: [3, 3, 3] })),
+scenario(
+  `three shards are restored to any time from their archive (SEED=${seed})`,
+  sized({ quick: 120, long: 400 }),
+  (place) => disaster(place, sized({ quick: [3, 1, 1], long: [3, 3, 3] })),
 );

@@ -36,7 +36,9 @@ export class SequenceWriters {
   expectRestored(directory, fromMs, toMs = fromMs) {
     const keys = keysIn(directory);
     for (const { tag, sentMs, acknowledgedMs } of this.#writers) {
-      const numbers = keys.flatMap((key) => (key.startsWith(`{${tag}}`) ? [Number(key.slice(tag.length + 2))] : []));
+      const numbers = keys.flatMap((key) =>
+        key.startsWith(`{${tag}}`) ? [Number(key.slice(tag.length + 2))] : [],
+      );
       expect(numbers.toSorted((one, other) => one - other)).toEqual(numbers.map((_, at) => at + 1));
       expect(numbers.length).toBeGreaterThanOrEqual(acknowledgedMs.filter((atMs) => atMs <= fromMs).length);
       expect(numbers.length).toBeLessThanOrEqual(sentMs.filter((atMs) => atMs <= toMs).length);
@@ -45,10 +47,15 @@ export class SequenceWriters {
 
   async #write({ tag, sentMs, acknowledgedMs }, ports, first, pauseMs) {
     for (let attempt = first; !this.#isStopped; attempt++) {
-      const client = await RespClient.connect(ports[attempt % ports.length], { timeoutMs: 3000 }).catch(() => null);
+      const client = await RespClient.connect(ports[attempt % ports.length], { timeoutMs: 3000 }).catch(
+        () => null,
+      );
       while (client !== null && !this.#isStopped) {
         sentMs[acknowledgedMs.length] ??= Date.now();
-        if ((await client.ask("SET", `{${tag}}${acknowledgedMs.length + 1}`, value).catch(() => null)) !== "OK") break;
+        if (
+          (await client.ask("SET", `{${tag}}${acknowledgedMs.length + 1}`, value).catch(() => null)) !== "OK"
+        )
+          break;
         acknowledgedMs.push(Date.now());
         await Bun.sleep(pauseMs);
       }
@@ -61,7 +68,9 @@ export class SequenceWriters {
 /** The keys of database 0 in a directory that was restored and never started. */
 export function keysIn(directory) {
   const folder = join(directory, "node/snapshots");
-  const loader = new StateLoader(new SnapshotReader(new ReadOnlyDisk(), join(folder, readdirSync(folder)[0])));
+  const loader = new StateLoader(
+    new SnapshotReader(new ReadOnlyDisk(), join(folder, readdirSync(folder)[0])),
+  );
   while (loader.step());
   return [...loader.result.keyspace.db(0).storedEntries()].map(({ key }) => key);
 }

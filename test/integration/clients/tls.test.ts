@@ -1,6 +1,8 @@
 // Clients whose connections are encrypted, on the built executable, and those that must not come in.
 
 import { expect } from "bun:test";
+import { once } from "node:events";
+import { createConnection } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { type CertificatePaths, TestAuthority } from "../../support/certificates.ts";
@@ -225,3 +227,24 @@ if (Bun.which("openssl") !== null) {
     expect(await whoIs("-sess_in", session)).toBe("New default");
   });
 }
+
+scenario(
+  "connections that are reset right after the handshake, as by a health check, do no harm",
+  30,
+  async (place) => {
+    const { node, tlsPort, authority } = await serve(place, "--tls-auth-clients", "no");
+    for (let round = 0; round < 20; round++) {
+      const sockets = Array.from({ length: 5 }, () => createConnection(tlsPort, "127.0.0.1"));
+      const options = { rejectUnauthorized: false, minVersion: "TLSv1.3" } as const;
+      const clients = sockets.map((socket) => connect({ socket, ...options }));
+      for (const each of [...sockets, ...clients]) each.on("error", () => undefined);
+      // The node must find the end of the handshake and the reset waiting together.
+      await Promise.race(clients.map((client) => once(client, "secureConnect").catch(() => undefined)));
+      node.pause();
+      await Bun.sleep(2);
+      for (const socket of sockets) socket.resetAndDestroy();
+      node.resume();
+    }
+    expect(await isServed(tlsPort, authority.client(null))).toBe(true);
+  },
+);

@@ -58,9 +58,14 @@ export class ArchiveTrial {
     this.#checkGaps(cluster, faults);
     const logs = new Map(cluster.shards.map(({ shardId }) => [shardId, this.#committedLog(shardId, slots)]));
     const pick = (entries, count) =>
-      Array.from({ length: Math.min(count, entries.length) }, () => Math.ceil(entries[this.#random.below(entries.length)].stampMs));
+      Array.from({ length: Math.min(count, entries.length) }, () =>
+        Math.ceil(entries[this.#random.below(entries.length)].stampMs),
+      );
     const handovers = [...logs.values()].flatMap((log) =>
-      log.filter(({ owned }, at) => at > 0 && owned?.some((own, slot) => (own === null) !== (log[at - 1].owned[slot] === null))),
+      log.filter(
+        ({ owned }, at) =>
+          at > 0 && owned?.some((own, slot) => (own === null) !== (log[at - 1].owned[slot] === null)),
+      ),
     );
     const times = [...pick([...logs.values()].flat(), restoreCount), ...pick(handovers, restoreCount)];
     for (const atMs of [Infinity, ...times]) {

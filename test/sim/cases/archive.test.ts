@@ -10,8 +10,15 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 const intervalMs = 200;
 
 function archivingWorld(settings = {}) {
-  const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "log-segment-size": "4kb", "log-max-file-size": "4kb" } });
-  const store = new VirtualStore(world.time, new SeededRandom(1), { "archive-interval": String(intervalMs), ...settings });
+  const world = new VirtualWorld({
+    seed: 1,
+    machines: 3,
+    settings: { "log-segment-size": "4kb", "log-max-file-size": "4kb" },
+  });
+  const store = new VirtualStore(world.time, new SeededRandom(1), {
+    "archive-interval": String(intervalMs),
+    ...settings,
+  });
   world.network.objectStore = store;
   world.formCluster();
   const acknowledgedMs = [];
@@ -22,7 +29,8 @@ function archivingWorld(settings = {}) {
     }
   };
   const status = (machine = world.leader) => machine.process.node.raftStatus().archive;
-  const catchUp = () => world.runUntil("the archive", () => status().state === "archiving" && status().lagEntries === 0);
+  const catchUp = () =>
+    world.runUntil("the archive", () => status().state === "archiving" && status().lagEntries === 0);
   const history = () => clustersOf(store, newestState)[0].shards[0];
   const restoredCount = () => restoredState(history(), newestState).keyspace.db(0).size;
   write(1);
@@ -35,7 +43,9 @@ test("the archive lacks at most the last two intervals, and costs one upload per
   const startedMs = world.time.nowMs;
   for (let round = 0; round < 12; round++) {
     write(17);
-    expect(restoredCount()).toBeGreaterThanOrEqual(acknowledgedMs.filter((atMs) => atMs <= world.time.nowMs - 2 * intervalMs).length);
+    expect(restoredCount()).toBeGreaterThanOrEqual(
+      acknowledgedMs.filter((atMs) => atMs <= world.time.nowMs - 2 * intervalMs).length,
+    );
   }
   expect(history().catalog.logs.length).toBeLessThanOrEqual(3 + (world.time.nowMs - startedMs) / intervalMs);
   world.run(3 * 60 * intervalMs);
@@ -51,20 +61,26 @@ test("a new leader uploads what was written while the store was down, and the no
   write(150);
   expect(status()).toMatchObject({ state: "failing", lastError: "the store is down" });
   expect(status().lagMs).toBeGreaterThan(500);
-  const logBytes = () => world.leader.process.node.raftStatus().log.fileBytes;
-  expect(logBytes()).toBeGreaterThan(40_000);
+  const keptEntries = () => world.leader.process.node.raftStatus().log.entryCount;
+  expect(keptEntries()).toBeGreaterThanOrEqual(150);
   world.leader.kill();
   world.runUntil("another leader", () => world.leader !== undefined);
   write(10);
   store.isDown = false;
   catchUp();
   world.run(6000);
-  expect([history().catalog.chains.length, restoredCount(), status().lagMs]).toEqual([1, acknowledgedMs.length, 0]);
-  expect(logBytes()).toBeLessThan(20_000);
+  expect([history().catalog.chains.length, restoredCount(), status().lagMs]).toEqual([
+    1,
+    acknowledgedMs.length,
+    0,
+  ]);
+  expect(keptEntries()).toBeLessThan(100);
 });
 
 test("beyond archive-backlog-size the gap is recorded, and a new snapshot follows", () => {
-  const { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount } = archivingWorld({ "archive-backlog-size": "8kb" });
+  const { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount } = archivingWorld({
+    "archive-backlog-size": "8kb",
+  });
   store.isDown = true;
   write(75);
   const inGapMs = world.leader.process.clock.wallMs();
@@ -72,14 +88,23 @@ test("beyond archive-backlog-size the gap is recorded, and a new snapshot follow
   expect(world.leader.process.node.raftStatus().log.fileBytes).toBeLessThan(30_000);
   store.isDown = false;
   catchUp();
-  expect([status().gaps, history().catalog.chains.length, restoredCount()]).toEqual([1, 2, acknowledgedMs.length]);
-  expect(() => restoredState(history(), { ...newestState, atMs: inGapMs })).toThrow("does not have the state at");
+  expect([status().gaps, history().catalog.chains.length, restoredCount()]).toEqual([
+    1,
+    2,
+    acknowledgedMs.length,
+  ]);
+  expect(() => restoredState(history(), { ...newestState, atMs: inGapMs })).toThrow(
+    "does not have the state at",
+  );
   verifyAll(store);
 });
 
 test("the leader repairs an archive that was emptied, or has lost a log object", () => {
   const { world, store, acknowledgedMs, write, catchUp, restoredCount } = archivingWorld();
-  const harms = [() => store.objects.clear(), () => store.objects.delete([...store.objects.keys()].findLast((key) => key.includes("/log/")))];
+  const harms = [
+    () => store.objects.clear(),
+    () => store.objects.delete([...store.objects.keys()].findLast((key) => key.includes("/log/"))),
+  ];
   for (const harm of harms) {
     write(3);
     catchUp();

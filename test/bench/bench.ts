@@ -2,6 +2,8 @@
 
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
+import { applications } from "./parts/applications.ts";
+import { largeValues } from "./parts/large-values.ts";
 import { archiving, restoring } from "./parts/archive.ts";
 import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
@@ -13,6 +15,8 @@ import { replicated } from "./parts/replicated.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
 
 const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>> = {
+  applications,
+  values: largeValues,
   promised,
   grid,
   commands,

@@ -34,6 +34,10 @@ export class LogUploader {
     const context = this.#context;
     const { clock, config, member, progress } = context;
     const pause = new Alarm(clock);
+    // Until the store answers, the lag counts from what this node saw there as a follower.
+    const { log } = member.replica;
+    const next = Math.max(log.firstIndex, progress.loggedIndex + 1);
+    if (next <= log.lastIndex) progress.behindSinceMs = log.entry(next).stampMs;
     yield* retried(context, "log", () => this.#resume());
     for (;;) {
       while (member.replica.stateMachine.appliedIndex <= progress.loggedIndex)

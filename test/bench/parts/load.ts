@@ -14,6 +14,8 @@ export interface Load {
   readonly isRouted?: boolean;
   /** The keys of SET and GET share it, and so a slot. */
   readonly tag?: string;
+  /** Sent in the place of the command of `test`. */
+  readonly command?: readonly string[];
 }
 
 export interface LoadReport {
@@ -34,8 +36,8 @@ export async function runLoad(port: number, load: Load, requests: number): Promi
   const numbers = { p: port, c: clients, P: pipeline, d: valueBytes, r: keys, n: requests };
   const flags = Object.entries(numbers).flatMap(([flag, value]) => [`-${flag}`, String(value)]);
   const place = isRouted ? ["--cluster"] : ["--dbnum", String(db)];
-  const command = tag === undefined ? [] : commandOn(`{${tag}}:__rand_int__`, load);
-  const tests = tag === undefined ? ["-t", test] : [];
+  const command = tag === undefined ? (load.command ?? []) : commandOn(`{${tag}}:__rand_int__`, load);
+  const tests = command.length === 0 ? ["-t", test] : [];
   const child = Bun.spawn(["redis-benchmark", ...tests, ...place, ...flags, ...command], {
     stdin: "ignore",
     stdout: "pipe",

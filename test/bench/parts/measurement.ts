@@ -60,6 +60,7 @@ export async function measure(server: Server, load: Load, requests: number): Pro
     // Asked anew each time: another node may lead by now.
     const processes = await server.processes();
     const pids = processes.map(({ pid }) => pid);
+    await server.client.prepare?.(processes[0]?.port ?? 0, load, whole);
     const cpuBefore = pids.map(cpuUsOf);
     const writtenBefore = diskBytesWritten();
     try {

@@ -6,8 +6,11 @@ import { vlotExecutable } from "../../support/executable.ts";
 import { MachineLock } from "./lock.ts";
 import type { Build } from "./servers.ts";
 
-/** What can be measured by itself. Without `--only` it is the first three, which take about ten minutes. */
+/** What can be measured by itself. Without `--only` it is `usualSections`, which take about ten minutes. */
 export const sections = {
+  applications:
+    "scripts, large values, BullMQ and more beside Redis 8.8 and Valkey 9.1; status 1 when a limit is missed",
+  values: "peak memory while large values are overwritten or evicted; status 1 when a limit is missed",
   promised: "what must hold of three nodes beside redis-server; status 1 when a limit is missed",
   grid: "SET and GET with 1, 50, 200 clients and pipelines of 1, 16, 64 requests",
   commands: "INCR, LPUSH, ZADD, HSET, reads and writes mixed, values of 4 and 64 kB",
@@ -28,7 +31,7 @@ export const sections = {
     "a restore of ten million keys from an archive beside loading their snapshot; status 1 when a limit is missed",
 } as const;
 
-const usualSections: readonly Section[] = ["promised", "grid", "commands"];
+const usualSections: readonly Section[] = ["applications", "values"];
 
 export type Section = keyof typeof sections;
 
@@ -64,15 +67,15 @@ export const howToGetRedis =
 
 export const help = `bun run bench [flags]: vlot beside redis-server on this machine, in one run
 
-  --only SECTIONS     some of these, separated by commas; the first three without it:
+  --only SECTIONS     some of these, separated by commas; applications and values without it:
 ${Object.entries(sections)
-  .map(([name, text]) => `                        ${name.padEnd(12)}${text}`)
+  .map(([name, text]) => `                        ${name.padEnd(14)}${text}`)
   .join("\n")}
   --vlot NAME=PATH    another executable than that of these sources; several are compared side by side
   --rounds N          how often each server is measured under each load; 3
-  --seconds N         how long one measurement lasts, about; 1, but 0.6 without --only, so that all takes ten minutes
+  --seconds N         how long one measurement lasts, about; 1
   --json FILE         writes all figures there
-  --svg FILE          draws throughput against latency there, from the section grid
+  --svg FILE          draws the result of the section applications, or else grid, there
   --redis PATH        the redis-server or valkey-server of the section replicated.
                       ${howToGetRedis}
   --keys N            the most keys of the sections millions, moves and restoring; 20000000
@@ -108,7 +111,7 @@ export function optionsFrom(args: readonly string[]): Options | "help" {
     sections: chosen,
     builds: buildsIn(values.vlot ?? []),
     rounds: positive("rounds", values.rounds),
-    seconds: positive("seconds", values.seconds ?? (values.only === undefined ? "0.6" : "1")),
+    seconds: positive("seconds", values.seconds ?? "1"),
     jsonPath: values.json ?? null,
     svgPath: values.svg ?? null,
     redisPath: redisIn(values.redis),

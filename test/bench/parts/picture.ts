@@ -48,6 +48,8 @@ const dark = {
   series: ["#58a6ff", "#f0883e", "#7d8590"],
 };
 
+export const styleSheet = `<style>${styleOf(light)}@media (prefers-color-scheme:dark){${styleOf(dark)}}</style>`;
+
 /** The SVG. */
 export function picture(title: string, panels: readonly Panel[]): string {
   const points = panels.flatMap(({ series }) => series.flatMap((each) => each.points));
@@ -70,7 +72,7 @@ export function picture(title: string, panels: readonly Panel[]): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img">`,
     `<title>${escaped(title)}</title>`,
-    `<style>${styleOf(light)}@media (prefers-color-scheme:dark){${styleOf(dark)}}</style>`,
+    styleSheet,
     `<rect class="back" width="${width}" height="${height}" rx="6"/>`,
     `<text class="title" x="20" y="28">${escaped(title)}</text>`,
     legend(names),
@@ -171,6 +173,6 @@ function rounded(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
-function escaped(text: string): string {
+export function escaped(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 }

@@ -7,6 +7,7 @@ import { freePorts } from "../../support/free-ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { Place } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+import { addJobs, fillQueue, processJobs, runTransactions } from "./client-loads.ts";
 import { etcdClient, startEtcdNodes } from "./etcd.ts";
 import { type Contents, fill } from "./fill.ts";
 import { type Load, type LoadReport, runLoad } from "./load.ts";
@@ -22,6 +23,8 @@ export interface ServerClient {
   /** Writes each key once. */
   fill(port: number, contents: Contents): Promise<void>;
   canRun(load: Load): boolean;
+  /** What has to be done before `run`, and is not measured. */
+  prepare?(port: number, load: Load, requests: number): Promise<void>;
   /** Puts `requests` on the server. Throws `LoadFailed` when it should be tried again. */
   run(port: number, load: Load, requests: number): Promise<LoadReport>;
 }
@@ -47,7 +50,15 @@ export interface Build {
 const redisClient: ServerClient = {
   fill,
   canRun: () => true,
+  prepare: async (port, load, requests) => {
+    if (!load.test.startsWith("bullmq")) return;
+    await flush(port, load.db ?? 0);
+    if (load.test === "bullmq-process") await fillQueue(port, load, requests);
+  },
   run: async (port, load, requests) => {
+    if (load.test === "multi") return runTransactions(port, load, requests);
+    if (load.test === "bullmq-add") return addJobs(port, load, requests);
+    if (load.test === "bullmq-process") return processJobs(port, load, requests);
     if (load.test === "mixed") return runMixedLoad(port, load, requests);
     // The one list of that test would grow from run to run.
     if (load.test === "lpush") await ask(port, "DEL", "mylist");
@@ -62,11 +73,15 @@ process.on("exit", () => {
 });
 
 /** redis-server that syncs before it answers, or that writes nothing by itself. */
-export async function startRedis(name: string, persistence: "always" | "none"): Promise<Server> {
+export async function startRedis(
+  name: string,
+  persistence: "always" | "none",
+  executable = "redis-server",
+): Promise<Server> {
   const place = newPlace();
   const [port = 0] = freePorts(1);
   const launch = (): Bun.Subprocess =>
-    launchRedis(place, { port, folder: place.folder, isDurable: persistence === "always" });
+    launchRedis(place, { executable, port, folder: place.folder, isDurable: persistence === "always" });
   let child = launch();
   await answering(port);
   return {
@@ -116,10 +131,16 @@ export async function startVlot(
 ): Promise<Server> {
   const place = newPlace();
   const cluster = await Cluster.form(place, count, {
-    envOf: () => env,
+    // Each node has its own loopback address, as on its own machine.
+    envOf: (node) => ({ ...env, VLOT_CLUSTER_ANNOUNCE_IP: hostOf(Number(node.slice(1))) }),
     executable: build.path,
     // Tests have smaller ones.
-    flags: ["--log-segment-size", "64mb"],
+    flags: [
+      "--log-segment-size",
+      "64mb",
+      "--bind",
+      ...Array.from({ length: count }, (_, at) => hostOf(at + 1)),
+    ],
   });
   return {
     name,
@@ -134,6 +155,16 @@ export async function startVlot(
     },
     stop: () => remove(place),
   };
+}
+
+function hostOf(number: number): string {
+  return `127.0.0.${number}`;
+}
+
+async function flush(port: number, db: number): Promise<void> {
+  const client = await RespClient.connect(port);
+  await client.pipeline([["SELECT", String(db)], ["FLUSHDB"]]);
+  client.close();
 }
 
 /** Three nodes of etcd; null, with a word of why, when they do not start: it is measured in passing. */

@@ -66,6 +66,7 @@ test("a new leader uploads what was written while the store was down, and the no
   world.leader.kill();
   world.runUntil("another leader", () => world.leader !== undefined);
   write(10);
+  expect(status().lagMs).toBeGreaterThanOrEqual(world.time.nowMs - acknowledgedMs[2]);
   store.isDown = false;
   catchUp();
   world.run(6000);

@@ -5,12 +5,19 @@
 // keys are then taken from the source's last state before the release. The slot was fenced by then, so those are the keys that the target gets.
 
 import type { Task } from "../../archive/task.ts";
+import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { type ReplayedState, writeState } from "../../node/snapshots/snapshot-maker.ts";
-import type { ChainPoint } from "../../storage/log/record.ts";
+import { emptyMembership } from "../../raft/types.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import type { SlotRange } from "../../shard-state/slots.ts";
+import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import type { History } from "./history.ts";
 import { Replay, type ReplayContext } from "./replay.ts";
 import { newestState, notArchived, planOf, type Target } from "./restore-plan.ts";
 import { type Part, SlotClaims } from "./slot-claims.ts";
+
+/** For the scratch files, which belong to no node. */
+const placeholderId = "0".repeat(32);
 
 export interface Cut {
   /** In `context.scratch`. Of two that have a slot at the same epoch, the first counts. */
@@ -48,7 +55,15 @@ export function* cutOf(context: ReplayContext, histories: readonly History[], ta
     );
     context.discarded();
   }
+  const untaken = claims.untaken(parts);
+  if (untaken.length > 0) files.push(writeFile(context, emptyState(untaken), files.length));
   return { files, points: new Map(parts.map(({ history, point }) => [history, point])) };
+}
+
+function emptyState(slots: readonly SlotRange[]): ReplayedState {
+  const keyspace = new Keyspace(databaseCount);
+  keyspace.shard = Shard.founder(placeholderId, slots);
+  return { keyspace, point: chainStart, membership: { index: 0, membership: emptyMembership } };
 }
 
 /** The state of one shard. Throws as `Replay`. */
@@ -79,7 +94,7 @@ function* searchEarlier(context: ReplayContext, claims: SlotClaims, parts: reado
 /** Writes a state as a file of the scratch folder, which has `count` of them so far, and returns its path. */
 export function writeFile({ disk, scratch }: ReplayContext, state: ReplayedState, count: number): string {
   const path = `${scratch}/${count + 1}.vlot`;
-  const steps = writeState(disk, { path, owner: { clusterId: "0".repeat(32), nodeId: 1 } }, state);
+  const steps = writeState(disk, { path, owner: { clusterId: placeholderId, nodeId: 1 } }, state);
   while (steps.next().done !== true);
   return path;
 }

@@ -6,7 +6,7 @@ import type { Task } from "../../archive/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Departure } from "../../shard-state/move.ts";
 import { Shard } from "../../shard-state/shard.ts";
-import { formatSlots, rangesOf, slotCount, slotsOf } from "../../shard-state/slots.ts";
+import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import type { History } from "./history.ts";
 import type { Replay } from "./replay.ts";
@@ -91,13 +91,27 @@ export class SlotClaims {
     return [...distinct.values()].toSorted((one, other) => other.index - one.index);
   }
 
+  /** Slots that have been granted to their first owner, one of `parts`, which has not taken them yet. They have no keys. */
+  untaken(parts: readonly Part[]): readonly SlotRange[] {
+    const ids = new Set(parts.map(({ history }) => history.shardId));
+    return rangesOf(
+      (slot) =>
+        this.#claims[slot] === undefined &&
+        this.#knownEpochs[slot] === 1 &&
+        ids.has(this.#knownOwners[slot]!),
+    );
+  }
+
   /** Warnings about slots that are taken from a former owner. Throws ArchiveError if a shard that the cut needs has no history at that time. */
   check(histories: readonly History[], parts: readonly Part[], target: Target): readonly string[] {
     const atMs = Math.min(target.atMs, Math.max(...parts.map(({ point }) => point.stampMs)));
     const owners = this.#knownOwners;
     const sourceOf = (slot: number): string | undefined => this.#claims[slot]?.part.history.shardId;
+    const untaken = new Set(slotsOf(this.untaken(parts)));
     const groups = Map.groupBy(
-      owners.keys().filter((slot) => owners[slot] !== "" && owners[slot] !== sourceOf(slot)),
+      owners
+        .keys()
+        .filter((slot) => owners[slot] !== "" && owners[slot] !== sourceOf(slot) && !untaken.has(slot)),
       (slot) => `${owners[slot]} ${sourceOf(slot)} ${this.#claims[slot]?.release?.index}`,
     );
     return [...groups.values()].map((group) => {

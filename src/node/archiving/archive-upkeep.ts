@@ -30,6 +30,8 @@ export class ArchiveUpkeep {
   #unreadableIndex: LogIndex = 0;
   /** The snapshot before which everything has been removed. */
   #prunedIndex: LogIndex = 0;
+  /** Uncompressed bytes of log uploaded since the last pass began. */
+  #loggedBytes = 0;
 
   constructor(context: ArchivingContext) {
     this.#context = context;
@@ -46,7 +48,18 @@ export class ArchiveUpkeep {
     }
   }
 
+  /** A log object has been uploaded. Under heavy load this starts passes early, so that a snapshot that is due does not wait a minute. */
+  logged(sizeBytes: number): void {
+    this.#loggedBytes += sizeBytes;
+    if (this.#loggedBytes >= this.#logSizeBytes) this.needed.ring();
+  }
+
+  get #logSizeBytes(): number {
+    return this.#context.config.get("log-max-file-size") || logSizeWithoutCompaction;
+  }
+
   *#pass(uploader: LogUploader): Task<void> {
+    this.#loggedBytes = 0;
     const { logger, progress, shard } = this.#context;
     const { loggedIndex } = progress;
     const catalog = yield* shard.catalog((snapshots) => this.#listedFrom(snapshots));
@@ -103,7 +116,7 @@ export class ArchiveUpkeep {
     );
     if (clock.wallMs() - newest.stampMs >= periodMs) return this.#ownIndexAfter(newest.last, loggedIndex);
     const logBytes = after.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    const leastBytes = logSizesPerSnapshot * (config.get("log-max-file-size") || logSizeWithoutCompaction);
+    const leastBytes = logSizesPerSnapshot * this.#logSizeBytes;
     return logBytes >= Math.max(leastBytes, newest.sizeBytes)
       ? this.#ownIndexAfter(newest.last, loggedIndex)
       : null;

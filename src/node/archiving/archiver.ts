@@ -125,7 +125,11 @@ export class Archiver {
       return;
     }
     const upkeep = new ArchiveUpkeep(context);
-    this.#uploader = new LogUploader(context, () => upkeep.needed.ring());
+    this.#uploader = new LogUploader(
+      context,
+      () => upkeep.needed.ring(),
+      (sizeBytes) => upkeep.logged(sizeBytes),
+    );
     this.#tasks = [upkeep.run(this.#uploader), this.#uploader.run()].map((task) =>
       startTask(this.#readingLog(task)),
     );

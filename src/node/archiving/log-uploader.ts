@@ -21,9 +21,11 @@ export class LogUploader {
   newest: LogObject | null = null;
   readonly #context: ArchivingContext;
   readonly #runStarted: () => void;
+  readonly #logged: (sizeBytes: number) => void;
 
-  /** `runStarted` is called when the archive may need a snapshot from which the run can be restored. */
-  constructor(context: ArchivingContext, runStarted: () => void) {
+  /** `runStarted` is called when the archive may need a snapshot from which the run can be restored; `logged` after each log object. */
+  constructor(context: ArchivingContext, runStarted: () => void, logged: (sizeBytes: number) => void) {
+    this.#logged = logged;
     this.#context = context;
     this.#runStarted = runStarted;
     this.entries = new Alarm(context.clock);
@@ -89,6 +91,7 @@ export class LogUploader {
     progress.loggedIndex = last;
     this.newest = packed.log;
     this.extendChain();
+    this.#logged(packed.log.sizeBytes);
   }
 
   /** If the newest chain reaches this leader's run, it extends to the end of the run. */

@@ -9,6 +9,8 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 
 const intervalMs = 200;
 
+const bytesOf = (objects) => objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+
 function archivingWorld(settings = {}) {
   const world = new VirtualWorld({
     seed: 1,
@@ -53,6 +55,18 @@ test("the archive lacks at most the last two intervals, and costs one upload per
   expect(history().catalog.logs.length).toBeLessThanOrEqual(2);
   world.run(60 * intervalMs);
   expect([store.objects.size, restoredCount()]).toEqual([size, acknowledgedMs.length]);
+});
+
+test("under load, snapshots follow the size of the log, and are together no larger than the log", () => {
+  const { world, write, catchUp, history } = archivingWorld();
+  const startedMs = world.time.nowMs;
+  write(200);
+  catchUp();
+  // No pass has been due by time.
+  expect(world.time.nowMs - startedMs).toBeLessThan(50 * intervalMs);
+  const { snapshots, logs } = history().catalog;
+  expect(snapshots.length).toBeGreaterThanOrEqual(3);
+  expect(bytesOf(snapshots.slice(0, -1))).toBeLessThanOrEqual(bytesOf(logs));
 });
 
 test("a new leader uploads what was written while the store was down, and the nodes then free the backlog", () => {

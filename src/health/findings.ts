@@ -45,6 +45,9 @@ const clusterRules: readonly ClusterRule[] = [
   archiveProblems,
 ];
 
+/** For a cluster of one shard. `vlot recover` would separate a shard from the others. */
+export const recoverAdvice = "If their disks are gone for good, see vlot recover --help.";
+
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
@@ -55,7 +58,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
         severity: "down",
         text: "This node belongs to no cluster yet.",
         advice:
-          "If it was started with --join, its log says which nodes it is waiting for, and why. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
+          "If it was started with --join, its log says which nodes it is waiting for, and why. If it belonged to a shard that has lost its data, do not bootstrap it: use vlot restore with --rejoin. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
         command: `redis-cli ${nodes[0] === undefined ? "" : cliAddress(nodes[0])} RAFT.CLUSTER INIT`,
       },
     ];
@@ -66,7 +69,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     {
       severity: "down",
       text: `There is no majority: ${members.length - away.length} of ${members.length} nodes answer, and ${majority} are needed. Reads and writes fail.`,
-      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. If their disks are gone for good, see vlot recover --help.${busyNote(away)}`,
+      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyNote(away)}`,
       command: "systemctl start vlot",
     },
   ];

@@ -15,6 +15,7 @@ import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
+import { withRejoinAdvice } from "./lost-shard-advice.ts";
 import {
   contestedSlots,
   missingShards,
@@ -88,7 +89,7 @@ export class ShardsPoller {
       ...missingShards(nodes, shards.length),
       ...differentArchives(nodes),
       ...idle.flatMap((shard) => shard.nodes.slice(0, 1).map(shardWithoutSlots)),
-      ...shards.flatMap(findingsOf),
+      ...shards.flatMap((shard) => findingsOf(shard, withRejoinAdvice(shard.findings, shard.nodes, nodes))),
     ]);
     const cluster = {
       nodes,
@@ -181,7 +182,7 @@ function moveView(
 }
 
 /** A finding says which shard it is about if it names no node, or if the shard is down. */
-function findingsOf({ findings, nodes, slots }: ShardView): readonly Finding[] {
+function findingsOf({ nodes, slots }: ShardView, findings: readonly Finding[]): readonly Finding[] {
   const place = slots === "" ? "A shard without slots" : `Slots ${slots}`;
   return findings.map((finding) =>
     finding.severity !== "down" && nodes.some(({ address }) => finding.text.includes(address))

@@ -121,6 +121,8 @@ test("a shard without a majority is told from the others, and so are slots that 
     "down: No shard owns the slots 8001: commands with their keys fail.",
     "down: Slots 8002-16383: There is no majority: 1 of 3 nodes answer, and 2 are needed. Reads and writes fail.",
   ]);
+  expect(view.cluster.findings[1]?.advice).toEndWith("--rejoin 10.0.0.1:1");
+  expect(view.cluster.findings[1]?.advice).not.toContain("vlot recover");
 });
 
 test("the console has a row for each shard, and says that others can be written to", async () => {

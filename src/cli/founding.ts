@@ -138,15 +138,25 @@ export function found(
   console.log(
     `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,
   );
-  const ports = `--port ${config.get("port")}${config.get("tls-port") === 0 ? "" : ` --tls-port ${config.get("tls-port")}`}`;
   console.log(
-    `Start it, with your usual addresses, passwords and certificates: vlot --dir ${directory.path} ${ports}`,
+    `Start it, with your usual addresses, passwords and certificates: vlot --dir ${directory.path} ${addressFlags(config)}`,
   );
   console.log("Join other nodes to it with empty directories.");
   if (slots !== null)
     console.log(
       `It owns the slots ${formatSlots(slots)}, with ${counted(sizeOf(keyspace), "key", "keys")}. Use CLUSTER MEET to connect it to the other shards.`,
     );
+}
+
+/** The flags with which the node listens where it is announced. Without `port`, that is the port of `addr`. */
+function addressFlags(config: Config): string {
+  const [addr, tlsPort] = [config.get("addr"), config.get("tls-port")];
+  const isPortOfAddr = addr !== null && addr.port !== tlsPort && config.origin("port").kind === "default";
+  return [
+    `--port ${isPortOfAddr ? addr.port : config.get("port")}`,
+    ...(tlsPort === 0 ? [] : [`--tls-port ${tlsPort}`]),
+    ...(addr === null ? [] : [`--addr ${formatAddress(addr)}`]),
+  ].join(" ");
 }
 
 /** The slots of `--shard 2/3`, the second of three that share them evenly; null without it. Throws ConfigError. */

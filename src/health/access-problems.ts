@@ -16,17 +16,8 @@ export function accessProblem(nodes: readonly NodeView[]): Finding | null {
       "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default. The user needs INFO, CONFIG GET and CLUSTER.",
     );
   if (first === undefined || !first.isAway) return null;
-  const problem = first.problem ?? "";
-  if (problem.startsWith("no TLS"))
-    return unknown(
-      first,
-      "Check that this is the node's TLS port, that --cacert is the CA that signed its certificate, and that the certificate is valid for this host.",
-    );
-  if (/connection closed|ECONNRESET|Protocol error/i.test(problem))
-    return unknown(
-      first,
-      "The node accepts connections and then closes them. If it expects TLS, add --tls with --cacert, and --cert and --key for a client certificate.",
-    );
+  const advice = tlsAdvice(first.problem ?? "");
+  if (advice !== null) return unknown(first, advice);
   if (nodes.length > 1) return null;
   return {
     ...unknown(
@@ -35,6 +26,15 @@ export function accessProblem(nodes: readonly NodeView[]): Finding | null {
     ),
     severity: "down",
   };
+}
+
+/** What to do if the reason why a node gave no answer points to TLS; otherwise null. */
+export function tlsAdvice(problem: string): string | null {
+  if (problem.startsWith("no TLS"))
+    return "Check that this is the node's TLS port, that --cacert is the CA that signed its certificate, and that the certificate is valid for this host.";
+  if (/connection closed|ECONNRESET|Protocol error/i.test(problem))
+    return "The node accepts connections and then closes them. If it expects TLS, add --tls with --cacert, and --cert and --key for a client certificate.";
+  return null;
 }
 
 function unknown({ address, problem }: NodeView, advice: string): Finding {

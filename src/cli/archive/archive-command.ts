@@ -172,9 +172,7 @@ function verifyAll(
         for (const note of result.notes) say(`Note: ${note}.`);
         complain(result.problems);
         owners = result.slotOwners;
-        const deep = flags.has("deep")
-          ? `; replayed, and the digests agree at ${counted(result.comparedCount, "snapshot", "snapshots")}`
-          : "";
+        const deep = flags.has("deep") ? `. ${comparisonText(result.comparedCount, snapshots.length)}` : "";
         const objects = counted(history.objects.length, "object", "objects");
         if (result.problems.length === 0)
           say(`Cluster ${id}, shard ${history.shardId}: ${objects} verified${deep}.`);
@@ -183,6 +181,14 @@ function verifyAll(
     }
     return Math.max(0, ...all.map(({ code }) => archiveExitStatuses[code]));
   });
+}
+
+/** A snapshot can be compared only with the log replayed from an earlier one, so the first of each chain is only loaded. */
+function comparisonText(comparedCount: number, snapshotCount: number): string {
+  const replayed = "The snapshots load and the log replays";
+  if (comparedCount === 0)
+    return `${replayed}. No digests were compared: that needs two snapshots with the log between them`;
+  return `${replayed}. Replaying gives the same digest as ${comparedCount} of ${snapshotCount} snapshots; the first after the start or a gap cannot be compared`;
 }
 
 function newestMsOf({ catalog }: ArchivedHistory): number {

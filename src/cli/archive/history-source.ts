@@ -36,15 +36,20 @@ export function settingsOf(source: string, flags: Flags, env: ArchiveSettings["e
   };
 }
 
-/** The clusters in the archive at `settings.url`, a URL or a path, narrowed by `selectionFlags`; at least one. Throws ArchiveError or StoreError. */
+/** The clusters in the archive at `settings.url`, a URL or a path, narrowed by `selectionFlags`; at least one. `sought` is for the message if there is none. Throws ArchiveError or StoreError. */
 export async function clustersIn(
   settings: ArchiveSettings,
   flags: Flags,
+  sought = "archive",
 ): Promise<readonly ArchivedCluster[]> {
   const url = isStoreUrl(settings.url) ? settings.url : Bun.pathToFileURL(resolve(settings.url)).href;
   const archive = openArchive({ ...settings, url }, fillRandom);
   const all = await promiseOf(archivedClusters(archive));
-  if (all.length === 0) throw new ArchiveError("NOT_ARCHIVED", `there is no archive at ${archive.store.url}`);
+  if (all.length === 0)
+    throw new ArchiveError(
+      "NOT_ARCHIVED",
+      `there is no ${sought} at ${archive.store.url.replace(/\/$/, "")}`,
+    );
   const clusters = chosen("cluster", flags, all, ({ id }) => id);
   const shards = chosen(
     "from-shard",
@@ -62,6 +67,7 @@ export async function historiesIn(
   settings: ArchiveSettings,
   flags: Flags,
   target: Target,
+  sought = "archive",
 ): Promise<readonly History[]> {
   const path = resolve(settings.url);
   const isDirectory =
@@ -74,7 +80,7 @@ export async function historiesIn(
       nodes.map((node) => new DirectoryHistory(node)),
       ({ shardId }) => shardId,
     );
-  const clusters = await clustersIn(settings, flags);
+  const clusters = await clustersIn(settings, flags, sought);
   const candidates = clustersAt(clusters, target);
   const [first, second] = candidates.length > 0 ? candidates : clusters;
   if (first !== undefined && second === undefined) return first.shards;

@@ -57,6 +57,10 @@ export async function log(
     );
   const commands = new CommandTable(allCommands);
   const period = { sinceMs: timeFlag("since", flags) ?? 0, untilMs: timeFlag("until", flags) ?? Infinity };
+  if (flags.has("since") && period.sinceMs > period.untilMs) {
+    const text = `--since ${timeText(period.sinceMs)} is later than --until ${timeText(period.untilMs)}`;
+    throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+  }
   const keyPattern = flags.has("key") ? Buffer.from(flags.get("key") ?? "").toString("latin1") : null;
   const names = commandNames(flags.get("command"), commands);
   return withFailuresTold("log", async () => {

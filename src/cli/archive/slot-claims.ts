@@ -38,13 +38,17 @@ export class SlotClaims {
   readonly #claims: (Claim | undefined)[] = Array.from({ length: slotCount });
   readonly #knownEpochs = new Float64Array(slotCount);
   readonly #knownOwners: string[] = Array.from({ length: slotCount }, () => "");
+  /** The shards that have replaced a lost one. */
+  readonly #successors = new Set<string>();
 
   /** Advances `replay`, which is at its snapshot, to the cut. */
   *advanceToCut(history: History, replay: Replay, target: Target): Task<Part> {
     const part: Part = { history, point: chainStart, searchedIndex: 0, foreignEpochs: new Float64Array(0) };
     yield* this.search(part, replay, target);
     const { keyspace, point } = replay.state;
-    const { table } = keyspace.shard ?? Shard.first(history.shardId);
+    const { lost, table } = keyspace.shard ?? Shard.first(history.shardId);
+    for (const { successor } of lost.values())
+      if (successor !== "") this.#successors.add(folderName(successor));
     part.point = point;
     for (let slot = 0; slot < slotCount; slot++) {
       const epoch = table.epochOf(slot);
@@ -118,11 +122,15 @@ export class SlotClaims {
       const members = new Set(group);
       const names = formatSlots(rangesOf((slot) => members.has(slot)));
       const claim = this.#claims[group[0]!];
-      const owner = owners[group[0]!];
+      const owner = owners[group[0]!]!;
       const isInCut = parts.some(({ history }) => history.shardId === owner);
       const asOfMs = claim?.release?.stampMs ?? claim?.part.point.stampMs ?? 0;
+      const cause =
+        this.#successors.has(owner) && !isInCut
+          ? `belong to shard ${owner}, which has replaced a lost shard and is not archived yet at that time`
+          : `were moving to shard ${owner}`;
       if (claim !== undefined && (isInCut || atMs - asOfMs <= firstSnapshotMsMax))
-        return `slots ${names} were moving to shard ${owner}; their keys are those of shard ${claim.part.history.shardId} at ${timeText(asOfMs)}`;
+        return `slots ${names} ${cause}; their keys are those of shard ${claim.part.history.shardId} at ${timeText(asOfMs)}`;
       const history = histories.find(({ shardId }) => shardId === owner);
       const reason =
         history === undefined || isInCut

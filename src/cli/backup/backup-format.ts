@@ -2,8 +2,8 @@
 
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 
-/** `tar` is the backup of several shards as one file; see shard-bundle.ts. */
-export type BackupFormat = "snapshot" | "rdb" | "tar";
+/** `tar` is the backup of several shards as one file; see shard-bundle.ts. `gzip` is recognized, but not read. */
+export type BackupFormat = "snapshot" | "rdb" | "tar" | "gzip";
 
 /** Null for any other file. Throws DiskError. */
 export function backupFormatOf(path: string): BackupFormat | null {
@@ -17,5 +17,11 @@ export function backupFormatOf(path: string): BackupFormat | null {
   const text = start.toString("latin1");
   if (text.startsWith("vlotsnap")) return "snapshot";
   if (/^(REDIS|VALKEY)/.test(text)) return "rdb";
+  if (text.startsWith("\x1f\x8b")) return "gzip";
   return text.startsWith("ustar", 257) ? "tar" : null;
+}
+
+/** The message for a file that `backupFormatOf` calls `gzip`. */
+export function gzipText(name: string): string {
+  return `${name} is compressed with gzip: unpack it first, for example with gunzip`;
 }

@@ -13,7 +13,7 @@ import { isDamage, StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { sizeOf } from "../founding.ts";
 import { importFile } from "../import/file-import.ts";
-import { backupFormatOf } from "./backup-format.ts";
+import { backupFormatOf, gzipText } from "./backup-format.ts";
 import { fetchBackup, type FetchOptions } from "./fetch-backup.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
 import { shardFiles } from "./shard-backups.ts";
@@ -142,6 +142,7 @@ class BackupCheck {
     const name = this.#name;
     const format = backupFormatOf(path);
     if (format === "snapshot") return this.#loadSnapshot(path, name);
+    if (format === "gzip") return this.#add("unchecked", gzipText(name));
     if (format !== "rdb")
       return this.#add(
         "unchecked",

@@ -1,6 +1,7 @@
 // What `vlot restore` reads: a backup, wherever it is, or a point in the history of an archive or of a stopped node.
 
 import { statSync } from "node:fs";
+import { ArchiveError } from "../../archive/archive-error.ts";
 import type { ArchiveSettings } from "../../archive/open-archive.ts";
 import { leaveOthers } from "../../commands/shard-entries/shard-entries.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
@@ -13,8 +14,9 @@ import { PointInTime, targetFlags } from "../archive/point-in-time.ts";
 import type { Target } from "../archive/restore-plan.ts";
 import type { FoundingData } from "../founding.ts";
 import { importFile } from "../import/file-import.ts";
+import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
-import { backupFormatOf } from "./backup-format.ts";
+import { type BackupFormat, backupFormatOf, gzipText } from "./backup-format.ts";
 import { fetchBackup } from "./fetch-backup.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { unitedData } from "./united-data.ts";
@@ -46,7 +48,7 @@ export async function openSource(options: SourceOptions): Promise<RestoreSource>
   const isDirectory = path !== null && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const shards = isDirectory && nodeDirectoriesIn(path).length === 0 ? shardFiles(path) : [];
   if (path === null || (isDirectory && shards.length === 0)) return historySource(options);
-  const isRdb = !isDirectory && backupFormatOf(path) === "rdb";
+  const isRdb = !isDirectory && readableFormatOf(path, settings.url) === "rdb";
   const misplaced = [...targetFlags, ...selectionFlags].find((flag) => flags.has(flag));
   if (misplaced !== undefined) {
     const text = `--${misplaced} needs an archive or the directory of a stopped node; ${settings.url} is a backup of one moment`;
@@ -61,9 +63,18 @@ export async function openSource(options: SourceOptions): Promise<RestoreSource>
   };
 }
 
+/** Throws ArchiveError for a file that is no backup. `source` is the file as the user named it. */
+function readableFormatOf(path: string, source: string): BackupFormat {
+  const format = backupFormatOf(path);
+  if (format !== null && format !== "gzip") return format;
+  const name = source === "-" ? "standard input" : printable(source);
+  const unknown = `${name} is not a backup: it does not begin like a snapshot, an RDB file or a tar archive`;
+  throw new ArchiveError("CORRUPT", format === null ? unknown : gzipText(name));
+}
+
 async function historySource(options: SourceOptions): Promise<RestoreSource> {
   const { settings, flags, target, progress } = options;
-  const histories = await historiesIn(settings, flags, target);
+  const histories = await historiesIn(settings, flags, target, "backup or archive");
   const isOneShard =
     flags.has("from-shard") || (histories.length === 1 && histories[0] instanceof DirectoryHistory);
   const restore = new PointInTime({ ...options, histories, isOneShard });

@@ -12,7 +12,7 @@ import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfSh
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
-import { restoreKeys } from "./restore-keys.ts";
+import { isReachable, restoreKeys } from "./restore-keys.ts";
 import { openSource, type RestoreSource } from "./restore-source.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
 
@@ -78,6 +78,7 @@ export async function restore(
       dryRun,
       progress,
     };
+    if (!(await isReachable(wanted.target))) return startExitStatus;
     return withFailuresTold("restore", () =>
       withScratchFolder(async (scratch) =>
         restoreKeys({ ...wanted, files: await (await open(scratch)).files() }),

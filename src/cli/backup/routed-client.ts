@@ -5,6 +5,7 @@
 import { keySlot } from "../../base/key-slot.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { tlsAdvice } from "../../health/access-problems.ts";
 import { redirectionOf } from "../../node/membership/join.ts";
 import { systemClock } from "../../node/system-clock.ts";
 import type { Credentials } from "../../peer/hello.ts";
@@ -65,8 +66,11 @@ export class RoutedClient {
       report.fields.get("raft_state") === "uninitialized" ? "the node belongs to no cluster" : report.problem;
     if (problem === null || problem.startsWith("NOPERM"))
       return new RoutedClient([address, ...otherAddresses(report)], login);
-    const advice = problem.startsWith("NOAUTH") ? " Give --password, or VLOT_REQUIREPASS." : "";
-    throw new ClusterError(`${formatAddress(address)}: ${problem}${advice}`);
+    const advice = /^(NOAUTH|WRONGPASS)/.test(problem)
+      ? "Give --password (or VLOT_REQUIREPASS), and --user for a user other than default."
+      : tlsAdvice(problem);
+    const text = advice === null ? problem : `${problem.replace(/\.$/, "")}. ${advice}`;
+    throw new ClusterError(`${formatAddress(address)}: ${text}`);
   }
 
   /** The value of a numeric option of the first node; null if the user may not read it. */

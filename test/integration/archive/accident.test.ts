@@ -77,7 +77,10 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   expect((await vlot("log", node.directory)).status).toBe(3);
   await node.stop();
   expect((await vlot("log", node.directory, "--command", "acl,flushall")).output).toBe(text);
-  expect((await vlot("restore", node.directory, "--at", flush.time, "--dir", "from-node")).status).toBe(0);
+  const fromNode = ["--at", flush.time, "--dir", "from-node", "--addr", "127.0.0.1:7005"];
+  expect((await vlot("restore", node.directory, ...fromNode)).output).toContain(
+    "from-node --port 7005 --addr 127.0.0.1:7005\n",
+  );
   expect(keysIn(join(place.folder, "from-node")).filter((key) => key !== "later")).toEqual([]);
 });
 
@@ -102,7 +105,10 @@ scenario(
       .filter((name) => /\/\d{16}-[^/]*-|\/\d{6}$/.test(name))
       .toSorted();
     for (const name of objects) expect(readFileSync(join(sound, name), "latin1")).not.toContain("plain text");
-    expect((await runVlot(place, ["archive", "verify", sound, "--deep", ...key])).status).toBe(0);
+    expect(await runVlot(place, ["archive", "verify", sound, "--deep", ...key])).toMatchObject({
+      status: 0,
+      output: expect.stringContaining("No digests were compared"),
+    });
 
     const log = objects.filter((name) => name.includes("/log/")).at(-2);
     const part = objects.find((name) => name.includes("/parts/"));
@@ -152,6 +158,9 @@ scenario(
     await archived();
     await node.stop();
     const [, newest] = await snapshots();
+    expect((await runVlot(place, ["archive", "verify", url, "--deep"])).output).toContain(
+      "the same digest as 1 of 2 snapshots",
+    );
     const prune = (...flags) => runVlot(place, ["archive", "prune", url, ...flags]);
     expect((await prune("--yes")).output).toBe("Nothing has expired.\n");
     await until("a second to pass", () => Date.now() > Date.parse(newest.time) + 1000);
@@ -162,3 +171,24 @@ scenario(
     expect(keysIn(join(place.folder, "r"))).toEqual(["first", "large", "last"]);
   },
 );
+
+scenario("a wrong source, period or target is refused before anything is read", 30, async (place) => {
+  writeFileSync(join(place.folder, "b.gz"), Bun.gzipSync("vlotsnap"));
+  writeFileSync(join(place.folder, "notes"), "some text");
+  const missing = `file://${place.folder}/missing.vlot`;
+  // It closes connections as a TLS port does with a plain client.
+  using closing = Bun.listen({
+    hostname: "127.0.0.1",
+    port: 0,
+    socket: { data: (socket) => void socket.end() },
+  });
+  const cases = [
+    [["restore", "b.gz", "--dry-run"], 4, "b.gz is compressed with gzip: unpack it first"],
+    [["restore", "notes", "--dry-run"], 4, "notes is not a backup"],
+    [["restore", missing, "--dry-run"], 1, `there is no backup or archive at ${missing}\n`],
+    [["restore", missing, "--keys", "*", "--into", `127.0.0.1:${closing.port}`], 1, "add --tls"],
+    [["log", missing, "--since", "1 hour ago", "--until", "2 hours ago"], 2, "is later than --until"],
+  ];
+  for (const [args, status, text] of cases)
+    expect(await runVlot(place, args)).toMatchObject({ status, errors: expect.stringContaining(text) });
+});

@@ -72,7 +72,9 @@ if (redisCliPath !== null)
 
 scenario("under processes, an emptied folder does not become a new shard", 60, async (place) => {
   const port = freePortRow(2);
-  const host = new VlotProcess(place, { name: "m1", port, flags: ["--init"] });
+  const url = `file://${place.folder}/archive`;
+  const archiving = ["--archive-url", url, "--archive-interval", "50"];
+  const host = new VlotProcess(place, { name: "m1", port, flags: ["--init", ...archiving] });
   const askSecond = async (...args: string[]): Promise<unknown> => {
     const client = await RespClient.connect(port + 1);
     return client
@@ -83,6 +85,9 @@ scenario("under processes, an emptied folder does not become a new shard", 60, a
   await host.start(["--processes", "2"]);
   await until("the second shard", async () => (await askSecond("SET", "a", "saved")) === "OK");
   await until("the mark", () => existsSync(join(place.folder, "m1/shard-2.member")));
+  await until("the archive", async () =>
+    /archive_state:archiving\r[^]*archive_lag_entries:0\r/.test(String(await askSecond("INFO", "archive"))),
+  );
   await until("a backup", async () => (await runVlot(place, ["backup", host.address, "whole"])).status === 0);
   await host.stop();
   renameSync(join(place.folder, "m1/shard-2"), join(place.folder, "gone"));
@@ -91,12 +96,21 @@ scenario("under processes, an emptied folder does not become a new shard", 60, a
     String(await askSecond("INFO", "raft")).includes("raft_state:uninitialized"),
   );
   expect(host.log).toContain("shard-2 has lost its data");
+  const { output } = await runVlot(place, ["doctor", host.address]);
+  expect(output).toContain(`vlot restore SOURCE --dir DIRECTORY --rejoin ${host.address}`);
+  expect(output).not.toContain("INIT");
 
   const flags = ["--port", String(port + 1), "--rejoin", host.address, "--yes"];
   expect(await runVlot(place, ["restore", "whole", "--dir", "restored", ...flags])).toMatchObject({
     status: 0,
     errors: "",
   });
+  await until("the takeover to be archived", async () =>
+    String(await host.ask("INFO", "archive")).includes("archive_lag_entries:0"),
+  );
+  expect((await runVlot(place, ["restore", url, "--dry-run"])).errors).toMatch(
+    /^warning: slots 8192-16383 belong to shard \w+, which has replaced a lost shard/,
+  );
   await host.stop();
   renameSync(join(place.folder, "m1/shard-2"), join(place.folder, "empty"));
   renameSync(join(place.folder, "restored"), join(place.folder, "m1/shard-2"));

@@ -88,7 +88,7 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
   });
   expect(await restore(files, node, as("wrong"))).toMatchObject({
     status: 1,
-    errors: expect.stringContaining("WRONGPASS"),
+    errors: expect.stringMatching(/WRONGPASS.*Give --password/),
   });
 
   await node.ask("CONFIG", "SET", "proto-max-bulk-len", "1mb", "maxmemory", "1");

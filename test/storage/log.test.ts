@@ -474,6 +474,20 @@ describe("prepareAhead()", () => {
     expect(log.prepareError).toBeNull();
   });
 
+  test("takes the space in one step for large records", () => {
+    const disk = new MemoryDisk();
+    const log = newLog(disk, { segmentSizeBytes: 12 * 1024 * 1024 });
+    log.append([commandEntry(1, 1, "x".repeat(7_000_000))]);
+    log.sync();
+    expect(log.prepareAhead()).toBe(true);
+    disk.completeSyncs();
+    expect(log.prepareAhead()).toBe(false);
+    disk.freeBytes = 0;
+    log.append([commandEntry(2, 1, "y".repeat(7_000_000))]);
+    log.sync();
+    expect(log.durableIndex).toBe(2);
+  });
+
   test("whose sync fails poisons the log", () => {
     const disk = new MemoryDisk();
     const log = newLog(disk);

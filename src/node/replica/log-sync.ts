@@ -2,6 +2,7 @@
 // (group commit). A leader syncs in the background. So does a follower, which applies the entries before meanwhile: 12 % more SETs a
 // second with 50 clients, 10 to 30 % with a pipeline of 16. But a small entry it syncs on the loop, for that is sooner done (0.18 ms
 // against 0.22 ms through the thread pool, 10 % more SETs a second with one client).
+// So does the only member of a cluster on a fast disk: it has nothing to send meanwhile, and saves the system calls of two thread switches.
 // Nobody syncs on the loop while the disk is slow: the node has to answer heartbeats meanwhile.
 
 import type { Clock } from "../../base/clock.ts";
@@ -41,6 +42,9 @@ const unsyncedBytesMax = 8 * 1024 * 1024;
 const slowBytesPerMs = 50_000;
 /** More than this a follower puts on disk in the background too. */
 const syncedAtOnceBytesMax = 4096;
+/** The only member of a cluster syncs up to this much on the loop, if its last sync took less than this long: reads wait meanwhile. */
+const syncedAloneBytesMax = 256 * 1024;
+const fastDiskMs = 1;
 
 /** The syncs of one replica's log; see the file's header. */
 export class LogSync {
@@ -127,7 +131,10 @@ export class LogSync {
   #isSyncedAtOnce(sizeBytes: number): boolean {
     const { log, raft } = this.#options;
     if (log.isNaming || this.isSlow) return false;
-    return raft.role !== "leader" && sizeBytes <= syncedAtOnceBytesMax;
+    if (raft.role !== "leader") return sizeBytes <= syncedAtOnceBytesMax;
+    return (
+      raft.membership.members.length === 1 && this.#lastMs < fastDiskMs && sizeBytes <= syncedAloneBytesMax
+    );
   }
 
   /** Syncs on the loop, and tells the core until it has nothing left to store. */

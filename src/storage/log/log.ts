@@ -315,11 +315,12 @@ export class Log implements LogView {
    */
   prepareAhead(): boolean {
     if (this.#closed || this.#failure !== null) return false;
-    if (this.#row.active.roomBytes * 2 > this.#row.active.sizeBytes) return false;
+    const { active } = this.#row;
+    if (active.roomBytes * 2 > active.sizeBytes) return false;
     if (this.isNaming) return true;
     try {
       this.#prepareError = null;
-      return this.#spare.prepare(this.#sizeOfNext(0));
+      return this.#spare.prepare(this.#sizeOfNext(0), active.meanRecordBytes);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       if (error.isShortage) this.#prepareError = error;

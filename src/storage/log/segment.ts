@@ -172,6 +172,11 @@ export class Segment {
     return this.#count === 0;
   }
 
+  /** 0 without records. */
+  get meanRecordBytes(): number {
+    return (this.endOffset - segmentHeaderBytes) / Math.max(1, this.#count);
+  }
+
   /** Bytes free for records. */
   get roomBytes(): number {
     return this.sizeBytes - this.endOffset;

@@ -12,6 +12,11 @@ export const spareName: string = "spare";
 const sliceBytes = 1024 * 1024;
 /** Zeros that may be written at once, which with their sync takes about 50 ms. */
 const writtenAtOnceMax = 8 * 1024 * 1024;
+/**
+ * For records of this size the space is only allocated. Zeros save each later sync about 0.15 ms, and take 0.1 ms for a record of 128 kB
+ * and 0.8 ms for one of 640 kB.
+ */
+const largeRecordBytes = 256 * 1024;
 
 /** The file of a spare. */
 export class SpareFile {
@@ -68,12 +73,16 @@ export class SpareSegment {
     this.#failed = failed;
   }
 
-  /** Does one slice of the work for a spare of `sizeBytes`; true while some is left. Throws DiskError (`ENOSPC`). */
-  prepare(sizeBytes: number): boolean {
+  /**
+   * Does one slice of the work for a spare of `sizeBytes`, for records of about `recordBytes`; true while some is left. Throws DiskError
+   * (`ENOSPC`).
+   */
+  prepare(sizeBytes: number, recordBytes = 0): boolean {
     if (this.#spare?.isSyncing === true) return true;
     if (this.#filledBytes >= sizeBytes) return false;
     const from = this.#filledBytes;
-    const spare = this.#fill(Math.min(from + sliceBytes, sizeBytes));
+    const isAllocated = recordBytes >= largeRecordBytes && sizeBytes - from > writtenAtOnceMax;
+    const spare = this.#fill(isAllocated ? sizeBytes : Math.min(from + sliceBytes, sizeBytes));
     spare.syncInBackground((error) => {
       if (error !== null) this.#failed(error);
       // It may have been taken, and hold records.

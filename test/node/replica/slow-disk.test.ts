@@ -121,9 +121,35 @@ test("a write that the disk takes its time for is waited for, however soon other
   expect(answers).toEqual(["OK", "OK", "OK", "OK"]);
 });
 
-test("a node waits for no sync on its loop while segments fill, snapshots replace them and it falls idle", () => {
+function setSyncMs(machine, ms) {
+  machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: ms, backgroundMsMax: ms * 1.1, loopMsMax: ms * 1.1 };
+}
+
+test("the only member syncs on its loop for as long as that takes less than a millisecond", () => {
+  const world = new VirtualWorld({ seed: 7, machines: 1 });
+  world.formCluster();
+  const machine = world.machine("n1");
+  const takeTime = machine.disk.watch;
+  let count = 0;
+  machine.disk.watch = (operation, ...rest) => {
+    if (operation === "sync") count++;
+    takeTime(operation, ...rest);
+  };
+  const syncsOnLoop = (syncMs) => {
+    setSyncMs(machine, syncMs);
+    count = 0;
+    for (let at = 0; at < 10; at++) writeMs(world);
+    return count;
+  };
+  expect(syncsOnLoop(0.2)).toBeGreaterThanOrEqual(9);
+  expect(syncsOnLoop(3)).toBe(1);
+  expect(syncsOnLoop(0.2)).toBe(9);
+});
+
+test("a node with 2 ms syncs waits for none on its loop while segments fill, snapshots replace them and it falls idle", () => {
   const settings = { "log-segment-size": "4kb", "log-max-file-size": "16kb" };
   const world = new VirtualWorld({ seed: 7, machines: 1, settings });
+  setSyncMs(world.machine("n1"), 2);
   world.formCluster();
   // The first one makes their directory.
   world.expectCall("n1", ["RAFT.DEBUG", "COMPACT"], /^OK$/);

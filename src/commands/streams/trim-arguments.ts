@@ -81,13 +81,12 @@ export function readTrimOptions(
   let at = 2;
   for (; at < args.length; at++) {
     const word = args[at]!;
+    if (command === "xadd" && word === "*") break;
     const hasMore = at + 1 < args.length;
     const option = word.toLowerCase();
-    if (command === "xadd" && word === "*") {
-      break;
-    } else if ((option === "maxlen" || option === "minid") && hasMore) {
+    if ((option === "maxlen" || option === "minid") && hasMore) {
       if (strategy !== null) return errors.trimTwice;
-      const read = readStrategy(args, at);
+      const read = readStrategy(args, at, option);
       if (typeof read === "string") return read;
       strategy = read;
       at = read.end - 1;
@@ -120,12 +119,12 @@ export function readTrimOptions(
   return typeof trim === "string" ? trim : { trim, createsKey, id, idempotency, end: at + 1 };
 }
 
-function readStrategy(args: readonly string[], from: number): Strategy | string {
+function readStrategy(args: readonly string[], from: number, kind: "maxlen" | "minid"): Strategy | string {
   const operator = from + 2 < args.length ? args[from + 1] : undefined;
   const at = operator === "~" || operator === "=" ? from + 2 : from + 1;
   const isApproximate = operator === "~";
   const text = args[at]!;
-  if (args[from]!.toLowerCase() === "minid") {
+  if (kind === "minid") {
     const id = parseId(text);
     return id === null ? errors.streamIdInvalid : { threshold: id, isApproximate, end: at + 1 };
   }

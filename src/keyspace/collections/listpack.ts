@@ -30,9 +30,9 @@ export const countedEntriesMax = 0xfffe;
 /** What the header says then. */
 const notCounted = 0xffff;
 
-/** A pack without entries, with room for a few. */
-export function emptyListpack(): Listpack {
-  const pack = Buffer.allocUnsafeSlow(capacityFor(firstEntry + endBytes));
+/** A pack without entries, with room for a few, or for `expectedBytes` in all. */
+export function emptyListpack(expectedBytes = 0): Listpack {
+  const pack = Buffer.allocUnsafeSlow(Math.max(capacityFor(firstEntry + endBytes), expectedBytes));
   pack.writeUInt32LE(firstEntry + endBytes, 0);
   pack.writeUInt16LE(0, 4);
   pack[firstEntry] = endMark;
@@ -208,8 +208,8 @@ export function checkedListpack(bytes: Uint8Array, countMax = countedEntriesMax)
 function withRoom(pack: Listpack, offset: number, removed: number, added: number): Listpack {
   const total = bytesOfPack(pack);
   const needed = total - removed + added;
-  // A pack that is half empty is made anew as well.
-  if (needed <= pack.length && needed * 2 + 64 >= pack.length) {
+  // A pack that has become half empty is made anew as well.
+  if (needed <= pack.length && (added >= removed || needed * 2 + 64 >= pack.length)) {
     if (removed !== added) pack.copyWithin(offset + added, offset + removed, total);
     pack.writeUInt32LE(needed, 0);
     return pack;

@@ -39,6 +39,8 @@ import type { Visits } from "../../keyspace/collections/visits.ts";
 
 const isDeletedFlag = 1;
 const hasSameFieldsFlag = 2;
+/** The most room that a new node takes ahead: a full node of the default size. */
+const expectedBytesMax = 4608;
 /** What it takes to begin a walk over a node, and to read the flags and the ID of an entry; see visits.ts. */
 const visitsPerWalk = 30;
 const visitsPerEntry = 8;
@@ -64,12 +66,14 @@ export class StreamNode implements StreamId {
     this.#pack = pack;
   }
 
-  /** A node for a first entry with these fields, each followed by its value; the entry is yet to be added. */
-  static for(id: StreamId, fields: readonly string[]): StreamNode {
+  /** A node for a first entry with these fields, each followed by its value; the entry is yet to be added. It expects to grow as large as `previous`. */
+  static for(id: StreamId, fields: readonly string[], previous?: StreamNode): StreamNode {
     const master: (string | number)[] = [0, 0, fields.length / 2];
     for (let at = 0; at < fields.length; at += 2) master.push(fields[at]!);
     master.push(0);
-    return new StreamNode(id, appendEntries(emptyListpack(), master));
+    const expectedBytes =
+      previous === undefined ? 0 : Math.min(bytesOfPack(previous.#pack), expectedBytesMax);
+    return new StreamNode(id, appendEntries(emptyListpack(expectedBytes), master));
   }
 
   /** The node whose listpack is `bytes`; null when that has not the parts of a node. Its entries may be in any order. */

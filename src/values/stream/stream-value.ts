@@ -128,7 +128,7 @@ export class StreamValue implements Collection {
       node?.close();
       // For `highestId`, which has to walk the node if it becomes the last one again.
       this.#visits.count += visitsPerClosedElement * (node?.elementCount ?? 0);
-      node = StreamNode.for(id, fields);
+      node = StreamNode.for(id, fields, node);
       this.#insertNode(node);
     }
     const oldBytes = node.dataBytes;

@@ -171,15 +171,13 @@ export class Database {
     const row = table.rowOf(key);
     const isPlain = this.#frozen === null && frequency === null;
     if (isPlain && row === 0) {
-      this.#create(key, value);
+      records.packText(this.#create(key, value));
       this.#timeline.note("created", this.index, key);
       return;
     }
-    if (!isPlain || this.#isVolatile(row) || this.#fieldDeadlines.size > 0) {
-      this.set(key, value);
-      return;
-    }
-    records.replace(row, value);
+    if (!isPlain || this.#isVolatile(row) || this.#fieldDeadlines.size > 0)
+      return this.set(key, value).packText();
+    records.replacePacked(row, value);
     rows.setAccessedMs(row, accessMs);
     this.#renew(row);
     this.#timeline.note("changed", this.index, key);
@@ -390,6 +388,7 @@ export class Database {
     this.#markUsed();
     const row = keys.rows.add(stored.version, stored.sequence, accessedMs);
     keys.place(row, key, value, true);
+    keys.records.packText(row);
     if (stored.rawEncoded) keys.records.setRaw(row, true);
     if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
     if (typeof value === "object") this.#placeFields(new KeyEntry(keys, row, key));

@@ -120,6 +120,11 @@ export class KeyEntry implements WrittenKey {
     this.store.records.writeString(this.row, output);
   }
 
+  /** See `KeyRecords.packText`: for a command that has just stored the value, and is charged for its length. */
+  packText(): void {
+    this.store.records.packText(this.row);
+  }
+
   /** See `sizeOfKey`; without the expiry time. */
   get recordBytes(): number {
     return this.store.records.dataBytesOf(this.row);

@@ -6,7 +6,10 @@
 // A small collection is stored packed, as bytes, while it is not in use. Reading it unpacks it into an object, which stays the same until the
 // database packs it again. That happens between commands, oldest first.
 //
-// An integer is a double. The first half of it may be the place in `objects` of what is no text, or one too long for a block. A long name is kept apart as well,
+// A text that is too long for a block is packed too, in `packed-texts.ts`, by the command that stores it. GET reads it there. A command that needs
+// it as a string unpacks it for good, so that GETRANGE or RENAME copy it at most once for each time it was stored.
+//
+// An integer is a double. The first half of it may be the number of an object or of a long text. A long name is kept apart as well,
 // and its length given as 2047. Kind 0 marks a free place. The record at reference 0 belongs to nobody.
 
 import { LargeMap } from "../base/large-map.ts";
@@ -23,10 +26,11 @@ import { integerBytes, keyBytes } from "./collections/data-size.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { KeyRows } from "./key-rows.ts";
 import { leaveValue } from "./left-behind.ts";
+import { PackedTexts, longTextBytesMax } from "./packed-texts.ts";
 import { Objects } from "./objects.ts";
 import { RowQueue } from "./row-queue.ts";
 import { classFor, placeBytesMax } from "./size-classes.ts";
-import { lengthOf, StringBuffer, type StringValue } from "./string-value.ts";
+import { lengthOf, type StoredString, StringBuffer, type StringValue } from "./string-value.ts";
 import { dataBytesOf, type Value, type ValueType, valueType } from "./value.ts";
 
 /** A value that is no text or number. */
@@ -37,6 +41,7 @@ const packedKinds = packedForms.length;
 const textKind = packedKinds + 1;
 const integerKind = packedKinds + 2;
 const objectKind = packedKinds + 3;
+const longTextKind = packedKinds + 4;
 const kindMask = 15;
 const rawFlag = 16;
 const nameShift = 5;
@@ -50,6 +55,8 @@ const headBytes = 8;
 const numberBytes = 8;
 /** A longer name is kept apart. */
 const nameBytesMax = 1024;
+/** A shorter text fits into a block with any name. */
+const longTextBytesMin = placeBytesMax - headBytes - nameBytesMax;
 /** Stands for the length of such a name. */
 const isApart = nameMask;
 /** Shorter texts are written char by char, longer ones by the runtime's own function. */
@@ -59,21 +66,22 @@ export class KeyRecords {
   readonly rows = new KeyRows();
   readonly #blocks = new Blocks();
   readonly #objects = new Objects<Value>(dataBytesOf);
+  readonly #packedTexts = new PackedTexts();
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
   /** Rows of collections that can perhaps be packed. */
   readonly #unpacked = new RowQueue(unpackedMax);
-  /** The part of `dataBytes` that is not the objects'. */
+  /** The part of `dataBytes` that is in the records. */
   #recordBytes = 0;
 
   /** The sum of {@link dataBytesOf} all keys. Not to be read while a command is changing a value. */
   get dataBytes(): number {
-    return this.#recordBytes + this.#objects.dataBytes;
+    return this.#recordBytes + this.#objects.dataBytes + this.#packedTexts.totalBytes;
   }
 
   /** What names and values take, but for objects. */
   get totalBytes(): number {
-    return this.#blocks.totalBytes;
+    return this.#blocks.totalBytes + this.#packedTexts.totalBytes;
   }
 
   /** More of them are objects than shall be. */
@@ -123,12 +131,34 @@ export class KeyRecords {
     } else this.#rewrite(row, value);
   }
 
+  /** As {@link replace} followed by {@link packText}. */
+  replacePacked(row: number, value: StoredString): void {
+    if (typeof value === "number" || value.length < longTextBytesMin) return this.replace(row, value);
+    const record = this.rows.recordOf(row);
+    const isLongText = (this.#headOf(record) & kindMask) === longTextKind;
+    if (isLongText && this.#packedTexts.overwrite(this.#objectPlaceOf(record), value))
+      return this.setRaw(row, false);
+    this.replace(row, value);
+    this.packText(row);
+  }
+
+  /** Moves the value out of the JavaScript heap if it is a long string. O(n). */
+  packText(row: number): void {
+    const record = this.rows.recordOf(row);
+    if ((this.#headOf(record) & kindMask) !== objectKind) return;
+    const place = this.#objectPlaceOf(record);
+    const value = this.#objects.get(place);
+    if (typeof value !== "string" || value.length > longTextBytesMax) return;
+    this.#objects.delete(place);
+    this.#point(record, longTextKind, this.#packedTexts.add(value));
+  }
+
   /** Frees the record of a key that is gone. */
   delete(row: number): void {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     this.#recordBytes -= this.#bytesInRecord(row, head);
-    if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
+    this.#dropValue(record, head & kindMask);
     if (((head >>> nameShift) & nameMask) === isApart) this.#longNames.delete(row);
     this.#blocks.free(record);
   }
@@ -166,15 +196,17 @@ export class KeyRecords {
     if (kind === textKind) return this.#textOf(record);
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
+    if (kind === longTextKind) return this.#unpackText(record);
     // The key may be gone.
     return kind === 0 ? "" : this.#unpack(row, record, kind);
   }
 
-  /** As {@link valueOf}, to be looked at and not to be changed: a packed collection stays packed. */
+  /** As {@link valueOf}, to be looked at and not to be changed: what is packed stays packed. */
   seenValueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
+    if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
     return kind > 0 && kind <= packedKinds ? unpacked(kind, this.#packOf(record)) : this.valueOf(row);
   }
 
@@ -203,7 +235,7 @@ export class KeyRecords {
   isText(row: number): boolean {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
-    if (kind !== objectKind) return kind === textKind;
+    if (kind !== objectKind) return kind === textKind || kind === longTextKind;
     const value = this.#objects.get(this.#objectPlaceOf(record));
     return typeof value === "string" || value instanceof StringBuffer;
   }
@@ -216,11 +248,13 @@ export class KeyRecords {
     output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + length);
   }
 
-  /** Writes the bytes of a string, without making one of them where they lie in a block. */
+  /** Writes the bytes of a string, without making one of them where they are packed or in a block. */
   writeString(row: number, output: TextOutput): void {
     const record = this.rows.recordOf(row);
     const at = (record & placeMask) << 2;
     const head = this.#blocks.words[record >>> placeBits]![at + 1]!;
+    if ((head & kindMask) === longTextKind)
+      return this.#packedTexts.write(this.#objectPlaceOf(record), output);
     if ((head & kindMask) !== textKind) return output.bulk(textOf(this.valueOf(row)));
     const from = (at << 2) + headBytes + nameLengthOf(head);
     output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + (head >>> textShift));
@@ -228,7 +262,9 @@ export class KeyRecords {
 
   /** How many bytes a string has. */
   stringLengthOf(row: number): number {
-    const head = this.#headOf(this.rows.recordOf(row));
+    const record = this.rows.recordOf(row);
+    const head = this.#headOf(record);
+    if ((head & kindMask) === longTextKind) return this.#packedTexts.lengthOf(this.#objectPlaceOf(record));
     return (head & kindMask) === textKind ? head >>> textShift : lengthOf(this.valueOf(row) as StringValue);
   }
 
@@ -248,6 +284,7 @@ export class KeyRecords {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     const bytes = this.#bytesInRecord(row, head);
+    if ((head & kindMask) === longTextKind) return bytes + this.stringLengthOf(row);
     if ((head & kindMask) !== objectKind) return bytes;
     return bytes + dataBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
   }
@@ -257,12 +294,13 @@ export class KeyRecords {
     this.#objects.measure();
   }
 
-  /** A word of the record, and one 64 bytes on: whoever has read them finds all of a small one in the processor's cache. */
+  /** A word from each of the record's first three cache lines: whoever has read them finds all of a small one in the processor's cache. */
   touch(row: number): number {
     const record = this.rows.recordOf(row);
     const words = this.#blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
-    return words[at + 1]! | words[Math.min(at + 17, words.length - 1)]!;
+    const last = words.length - 1;
+    return words[at + 1]! | words[Math.min(at + 17, last)]! | words[Math.min(at + 33, last)]!;
   }
 
   /** Packs up to `countMax` collections, those that have been in use the longest. */
@@ -285,7 +323,7 @@ export class KeyRecords {
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
     this.#unpacked.clear();
-    return this.#blocks.discard(countMax) || this.#objects.discard(leaveValue);
+    return this.#blocks.discard(countMax) || this.#objects.discard(leaveValue) || this.#packedTexts.discard();
   }
 
   /** A row has another number. */
@@ -340,7 +378,7 @@ export class KeyRecords {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
     this.#recordBytes -= valueBytesIn(head);
-    if ((head & kindMask) === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(old)));
+    this.#dropValue(old, head & kindMask);
     const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayPack);
     const from = this.#nameFrom(old);
     this.#blocks.bytes[old >>> placeBits]!.copy(
@@ -350,6 +388,28 @@ export class KeyRecords {
       from + nameLengthOf(head),
     );
     this.#blocks.free(old);
+  }
+
+  /** Frees what a record of this kind keeps outside of its block. */
+  #dropValue(record: number, kind: number): void {
+    if (kind === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
+    else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
+  }
+
+  #unpackText(record: number): string {
+    const place = this.#objectPlaceOf(record);
+    const text = this.#packedTexts.textOf(place);
+    this.#packedTexts.delete(place);
+    this.#point(record, objectKind, this.#objects.add(text));
+    return text;
+  }
+
+  /** Changes a record from an object to a long text, or back. */
+  #point(record: number, kind: number, place: number): void {
+    const words = this.#blocks.words[record >>> placeBits]!;
+    const at = (record & placeMask) << 2;
+    words[at + 1] = (words[at + 1]! & ~kindMask) | kind;
+    words[at + 2] = place;
   }
 
   /** What a key adds to `#recordBytes`. */

@@ -53,10 +53,13 @@ export class KeyTable {
    */
   lookAhead(keys: readonly string[], count: number): number {
     const records = this.#records;
-    for (let i = 0; i < count; i++) rowsAhead[i] = this.#shared.firstOf(placingHashOf(keys[i]!));
+    const shared = this.#shared;
+    for (let i = 0; i < count; i++) rowsAhead[i] = placingHashOf(keys[i]!);
+    let seen = 0;
+    for (let i = 0; i < count; i++) seen |= shared.touch(rowsAhead[i]!);
+    for (let i = 0; i < count; i++) rowsAhead[i] = shared.firstOf(rowsAhead[i]!);
     let known = 0;
     for (let i = 0; i < count; i++) if (records.rows.recordOf(rowsAhead[i]!) !== 0) known++;
-    let seen = 0;
     for (let i = 0; i < count; i++) seen |= records.touch(rowsAhead[i]!);
     return seen === 0 ? 0 : known;
   }

@@ -79,6 +79,12 @@ export class RowTable {
     }
   }
 
+  /** Reads the slot at which a search for `hash` begins. No branch depends on it, so the processor can wait for many at once. */
+  touch(hash: number): number {
+    const { slots } = this.#segmentOf(hash);
+    return slots[(hash << 1) & (slots.length - 1)]!;
+  }
+
   /** The first row with this hash; 0 when there is none. */
   firstOf(hash: number): number {
     const { slots } = this.#segmentOf(hash);

@@ -56,6 +56,8 @@ export class ChunkWriter implements PartWriter {
   #length = 0;
   #numbers: (number | null)[] = [];
   #longTexts: string[] = [];
+  /** Of the long texts that had to be copied for this chunk. */
+  #copiedBytes = 0;
 
   get isEmpty(): boolean {
     return this.#numbers.length === 0;
@@ -63,7 +65,7 @@ export class ChunkWriter implements PartWriter {
 
   /** To be asked after every key or element, which writes at most two texts. */
   get isFull(): boolean {
-    return this.#length >= chunkBytes || this.#numbers.length >= chunkNumbers;
+    return this.#length + this.#copiedBytes >= chunkBytes || this.#numbers.length >= chunkNumbers;
   }
 
   number(value: number): void {
@@ -90,7 +92,10 @@ export class ChunkWriter implements PartWriter {
   /** Makes no string: a hash of 100,000 fields is written in 31 ms, with strings in 50 ms. */
   bulkSlice(bytes: Buffer, from: number, to: number): void {
     const length = to - from;
-    if (length > shortTextBytesMax) return this.text(bytes.latin1Slice(from, to));
+    if (length > shortTextBytesMax) {
+      this.#copiedBytes += length;
+      return this.text(bytes.latin1Slice(from, to));
+    }
     assert(this.#length + length <= this.#bytes.length, "a chunk that was asked whether it is full");
     this.#numbers.push(length);
     bytes.copy(this.#bytes, this.#length, from, to);
@@ -101,6 +106,7 @@ export class ChunkWriter implements PartWriter {
   *take(kind: string): Generator<Uint8Array, void, undefined> {
     const longTexts = this.#longTexts;
     this.#longTexts = [];
+    this.#copiedBytes = 0;
     for (const text of longTexts) yield* longTextChunks(text);
     const chunk = packr.pack([kind, this.#numbers, this.#bytes.subarray(0, this.#length)]);
     this.#numbers = [];

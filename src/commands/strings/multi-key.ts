@@ -155,11 +155,15 @@ function setAllWithOptions({ db, reply, nowMs }: DataContext, args: readonly str
     const name = args[at] ?? "";
     const value = storedString(args[at + 1] ?? "");
     const kept = expiry === "keepttl" ? db.find(name) : undefined;
-    if (kept !== undefined) db.replaceValue(kept, value);
-    else if (deadlineMs === 0) db.put(name, value);
+    if (kept !== undefined) {
+      db.replaceValue(kept, value);
+      kept.packText();
+    } else if (deadlineMs === 0) db.put(name, value);
     else {
       // Redis announces `expire` before `set` here.
-      db.setExpiry(db.set(name, value, ""), deadlineMs);
+      const entry = db.set(name, value, "");
+      entry.packText();
+      db.setExpiry(entry, deadlineMs);
       if (db.peek(name) !== undefined) db.notice(name, "set");
     }
   }

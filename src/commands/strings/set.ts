@@ -129,7 +129,7 @@ const setnx = {
   run(context, args) {
     const keyName = args[1] ?? "";
     const exists = context.db.find(keyName) !== undefined;
-    if (!exists) context.db.set(keyName, storedString(args[2] ?? ""));
+    if (!exists) context.db.set(keyName, storedString(args[2] ?? "")).packText();
     context.reply.integer(exists ? 0 : 1);
   },
 } as const satisfies DataCommand;
@@ -151,7 +151,7 @@ const getset = {
   run(context, args) {
     const keyName = args[1] ?? "";
     if (!answerOldValue(context, keyName)) return;
-    context.db.set(keyName, storedString(args[2] ?? ""));
+    context.db.set(keyName, storedString(args[2] ?? "")).packText();
   },
 } as const satisfies DataCommand;
 
@@ -180,9 +180,12 @@ function setWithOptions(context: DataContext, args: readonly string[]): void {
   else reply.ok();
   if (!isAllowed) return;
   const stored = storedString(args[2] ?? "");
-  if (expiry === "keepttl" && found !== undefined) db.replaceValue(found, stored);
-  else {
+  if (expiry === "keepttl" && found !== undefined) {
+    db.replaceValue(found, stored);
+    found.packText();
+  } else {
     const entry = db.set(keyName, stored);
+    entry.packText();
     if (deadlineMs !== 0) db.setExpiry(entry, deadlineMs);
   }
 }
@@ -196,6 +199,7 @@ function setUntil(
   const deadlineMs = readDeadline(args[2] ?? "", unit, context.nowMs, commandName);
   if (typeof deadlineMs === "string") return context.reply.error(deadlineMs);
   const entry = context.db.set(args[1] ?? "", storedString(args[3] ?? ""));
+  entry.packText();
   context.db.setExpiry(entry, deadlineMs);
   context.reply.ok();
 }

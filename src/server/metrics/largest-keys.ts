@@ -5,7 +5,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { type ValueType, valueType } from "../../keyspace/value.ts";
+import type { ValueType } from "../../keyspace/value.ts";
 
 export interface FoundKey {
   readonly key: string;
@@ -91,5 +91,5 @@ export class LargestKeys {
 }
 
 function foundAt(dbIndex: number, entry: KeyEntry): FoundKey {
-  return { key: entry.key, dbIndex, type: valueType(entry.value), bytes: sizeOfKey(entry) };
+  return { key: entry.key, dbIndex, type: entry.type, bytes: sizeOfKey(entry) };
 }

@@ -1,5 +1,8 @@
 // Memory of a size that must not wait for the garbage collector.
 
+/** From this size on, freeing a temporary buffer at once costs less than the fresh memory that the next one would need. */
+export const freedBytesMin = 8 * 1024;
+
 /**
  * Frees the memory of `bytes`, into which nobody looks any more: it is empty from now on, and so is every other view of it. Does
  * nothing if it is only a part of something.

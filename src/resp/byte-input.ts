@@ -3,7 +3,7 @@
 // chunk is ever joined with the next one, every byte is looked at once, and a claimed length allocates nothing.
 //
 //   chunk ─┬─ whole tokens: the parser slices them itself, straight from `chunk` between `position` and `end`
-//          └─ a cut token:  copied to #gathered (at most 64 kB); a long string moves on from there, as flat pieces of
+//          └─ a cut token:  copied to #gathered (at most 1 MB); a longer string moves on from there, as flat pieces of
 //                           at least 64 kB that are joined once when its last byte has arrived, or of a very long one
 //                           when somebody first looks into it
 //
@@ -12,9 +12,12 @@
 // It knows nothing of RESP's types. It has no limit of its own on the queue: whoever pushes watches `unreadBytes`.
 
 import { assert } from "../base/assert.ts";
+import { freedBytesMin, giveBack } from "../base/give-back.ts";
 
 /** Parts of a cut string at least this long become pieces as they are; smaller ones are gathered to such pieces first. */
 const pieceBytesMin = 64 * 1024;
+/** A cut string up to this length is gathered whole, which leaves no pieces for the garbage collector. */
+const wholeBytesMax = 1024 * 1024;
 /** The pieces of a longer string are put together only by whoever looks into it first: it takes up to a second for 512 MB. */
 const ropeBytesMin = 16 * 1024 * 1024;
 /** A gathering buffer larger than this is given back when its token is complete. */
@@ -132,7 +135,7 @@ export class ByteInput {
         this.lineTooLong = true;
         return null;
       }
-      this.#gather(from, at < 0 ? this.end : at);
+      this.#gather(from, at < 0 ? this.end : at, pieceBytesMin);
       if (at < 0) continue;
       this.position++;
       this.#dropLeft = rule.dropAfter;
@@ -153,11 +156,13 @@ export class ByteInput {
       }
       if (!this.advance()) return null;
       const to = Math.min(this.end, this.position + missing);
-      if (this.#gatheredBytes === 0 && to - this.position >= pieceBytesMin) {
+      if (length <= wholeBytesMax) this.#gather(this.position, to, length);
+      else if (this.#gatheredBytes === 0 && to - this.position >= pieceBytesMin) {
         this.#addPiece(this.chunk.latin1Slice(this.position, to));
         this.position = to;
       } else {
-        this.#gather(this.position, Math.min(to, this.position + pieceBytesMin - this.#gatheredBytes));
+        const pieceEnd = Math.min(to, this.position + pieceBytesMin - this.#gatheredBytes);
+        this.#gather(this.position, pieceEnd, pieceBytesMin);
         if (this.#gatheredBytes === pieceBytesMin) {
           this.#addPiece(this.#gathered.latin1Slice(0, pieceBytesMin));
           this.#gatheredBytes = 0;
@@ -199,13 +204,13 @@ export class ByteInput {
     return -1;
   }
 
-  /** Copies `[from, to)` of the chunk behind what is gathered, and reads it. */
-  #gather(from: number, to: number): void {
+  /** Copies `[from, to)` of the chunk behind what is gathered, and reads it. Room for more is made up to `roomBytesMax`. */
+  #gather(from: number, to: number, roomBytesMax: number): void {
     const needed = this.#gatheredBytes + to - from;
     if (needed > this.#gathered.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.max(64, needed, Math.min(needed * 2, pieceBytesMin)));
+      const grown = Buffer.allocUnsafeSlow(Math.max(64, needed, Math.min(needed * 2, roomBytesMax)));
       this.#gathered.copy(grown, 0, 0, this.#gatheredBytes);
-      this.#gathered = grown;
+      this.#replaceGathered(grown);
     }
     this.chunk.copy(this.#gathered, this.#gatheredBytes, from, to);
     this.#gatheredBytes = needed;
@@ -215,8 +220,13 @@ export class ByteInput {
   #takeGathered(): string {
     const text = this.#gathered.latin1Slice(0, this.#gatheredBytes);
     this.#gatheredBytes = 0;
-    if (this.#gathered.length > gatheredBytesKept) this.#gathered = emptyBuffer;
+    if (this.#gathered.length > gatheredBytesKept) this.#replaceGathered(emptyBuffer);
     return text;
+  }
+
+  #replaceGathered(buffer: Buffer): void {
+    if (this.#gathered.length >= freedBytesMin) giveBack(this.#gathered);
+    this.#gathered = buffer;
   }
 
   #addPiece(piece: string): void {

@@ -15,6 +15,7 @@
 // latin1Write wins (32 chars: 18 ns against 48 ns).
 
 import { assert } from "../base/assert.ts";
+import { giveBack } from "../base/give-back.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import type { Reply } from "./reply.ts";
 import { workErrors } from "./work-errors.ts";
@@ -130,9 +131,10 @@ export class ReplyBuffer implements Reply {
 
   bulkSlice(bytes: Buffer, from: number, to: number): void {
     const length = to - from;
-    if (length >= chunkBytes) return this.bulk(bytes.latin1Slice(from, to));
+    if (length >= pieceBytes) return this.bulk(bytes.latin1Slice(from, to));
+    // In one buffer, so that one write sends all of it.
+    this.#reserve(headerBytesMax + length + 2);
     this.#header(typeBulk, length);
-    this.#reserve(length + 2);
     const open = this.#open;
     let at = this.#to;
     if (length > loopBytesMax) {
@@ -244,7 +246,10 @@ export class ReplyBuffer implements Reply {
     }
     this.#from = 0;
     this.#to = 0;
-    if (this.#open.length > keptBufferBytes) this.#open = emptyBuffer;
+    if (this.#open.length > keptBufferBytes) {
+      giveBack(this.#open);
+      this.#open = emptyBuffer;
+    }
     return true;
   }
 

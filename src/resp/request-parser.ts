@@ -17,6 +17,7 @@
 
 import { assert } from "../base/assert.ts";
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
+import { RecentArguments } from "../base/recent-arguments.ts";
 import { splitArguments } from "../base/split-arguments.ts";
 import { ByteInput, type LineRule } from "./byte-input.ts";
 import { errorFor } from "./errors.ts";
@@ -37,10 +38,6 @@ const stringBytesMax = 0x7fff_ffff;
 const lineBytesMax = 64 * 1024;
 /** Nothing is allocated for arguments that a header merely announces, beyond this many slots. */
 const argumentSlotsMax = 32;
-
-/** Of each command so many arguments are remembered, unless they are longer: they are not to be kept alive for the next one. */
-const rememberedArguments = 4;
-const rememberedBytesMax = 32;
 
 /** Longer numbers are left to the patient reading, and so is everything that is not a plain number. */
 const plainDigitsMax = 9;
@@ -82,8 +79,7 @@ export class RequestParser {
   #argsTotal = 0;
   /** Length of the argument whose header has been read; -1 between arguments. */
   #bulkBytes = -1;
-  /** The short ones among the previous command's first arguments. */
-  readonly #last: string[] = new Array<string>(rememberedArguments).fill("");
+  readonly #recent = new RecentArguments();
   /** `readBytes` at the end of the last complete command. */
   #completeAt = 0;
 
@@ -100,6 +96,11 @@ export class RequestParser {
   /** All bytes that have arrived and do not belong to a command that `next` has returned; for client-query-buffer-limit. */
   get bufferedBytes(): number {
     return this.#input.readBytes - this.#completeAt + this.#input.unreadBytes;
+  }
+
+  /** Bytes of a pushed chunk have yet to be read. */
+  get holdsChunk(): boolean {
+    return this.#input.unreadBytes > 0;
   }
 
   /** All bytes of the commands that `next` has returned. */
@@ -201,10 +202,7 @@ export class RequestParser {
       const from = input.position;
       const to = from + this.#bulkBytes;
       if (to + 2 <= input.end && !input.midToken) {
-        args[this.#argsFilled] =
-          this.#argsFilled < rememberedArguments
-            ? this.#slice(this.#argsFilled, from, to)
-            : input.chunk.latin1Slice(from, to);
+        args[this.#argsFilled] = this.#recent.stringOf(this.#argsFilled, input.chunk, from, to);
         input.position = to + 2;
       } else {
         const argument = input.readString(this.#bulkBytes, 2);
@@ -216,24 +214,6 @@ export class RequestParser {
     }
     this.#args = noArguments;
     return args;
-  }
-
-  /**
-   * `[from, to)` of the chunk; the previous command's argument at that place itself when the bytes are the same, as those of its
-   * name mostly are, and often a key.
-   */
-  #slice(place: number, from: number, to: number): string {
-    const chunk = this.#input.chunk;
-    const last = this.#last[place]!;
-    if (last.length === to - from) {
-      // What differs is mostly at the end.
-      let left = last.length;
-      while (left > 0 && chunk[from + left - 1] === last.charCodeAt(left - 1)) left--;
-      if (left === 0) return last;
-    }
-    const text = chunk.latin1Slice(from, to);
-    if (text.length <= rememberedBytesMax) this.#last[place] = text;
-    return text;
   }
 
   /** Reads `$<length>` into `#bulkBytes`; false when it is cut or wrong. */

@@ -1,4 +1,4 @@
-// Keeps the runtime's garbage in proportion to maxmemory. Garbage does not count towards the limit, but it takes the machine's memory,
+// Keeps the runtime's garbage in proportion to maxmemory, or to the data. Garbage does not count towards the limit, but it takes the machine's memory,
 // and left to itself the runtime lets it grow as large as the data. A cache at its limit produces it as fast as it is written to.
 //
 // A collection stalls the node: 10 ms with ten million strings, 0.1 s with a million elements in large collections.
@@ -9,13 +9,18 @@ export interface GarbageLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** maxmemory; 0 for no limit. */
   readonly limitBytes: () => number;
+  readonly dataBytes: () => number;
   /** Bytes of removed values that only a collection frees, since the start. */
   readonly removedBytes: () => number;
   /** Collects all garbage. */
   readonly collect: () => void;
+  /** Collects young garbage, if that is due. */
+  readonly collectYoung: () => void;
 }
 
-/** Garbage is collected when it is this share of maxmemory, and at least so many bytes. */
+/** Large arguments are young garbage at hundreds of MB a second, too much to wait for the next round of housekeeping. */
+const youngIntervalMs = 10;
+/** Garbage is collected when it is this share of maxmemory, or without that as large as the data, and at least so many bytes. */
 const garbageShare = 0.25;
 const garbageBytesMin = 16 * 1024 * 1024;
 /** The pause after a collection is so many times its duration. */
@@ -30,6 +35,7 @@ export class GarbageLimit {
   #collectedBytes = 0;
   #endedMs = 0;
   #tookMs = 0;
+  #youngDueMs = 0;
 
   constructor(options: GarbageLimitOptions) {
     this.#options = options;
@@ -37,12 +43,17 @@ export class GarbageLimit {
 
   /** Collects garbage if there is enough. Cheap otherwise: to be called after each turn of applying the log. */
   check(): void {
-    const { clock, collect, limitBytes, removedBytes } = this.#options;
-    if (limitBytes() === 0) return;
-    const excess =
-      (removedBytes() - this.#collectedBytes) / Math.max(limitBytes() * garbageShare, garbageBytesMin);
-    if (excess < 1) return;
+    const { clock, collect, collectYoung, dataBytes, limitBytes, removedBytes } = this.#options;
     const startedMs = clock.monotonicMs();
+    if (startedMs >= this.#youngDueMs) {
+      this.#youngDueMs = startedMs + youngIntervalMs;
+      collectYoung();
+    }
+    const garbageBytes = removedBytes() - this.#collectedBytes;
+    if (garbageBytes < garbageBytesMin) return;
+    const allowedBytes = limitBytes() === 0 ? dataBytes() : limitBytes() * garbageShare;
+    const excess = garbageBytes / Math.max(allowedBytes, garbageBytesMin);
+    if (excess < 1) return;
     if (startedMs - this.#endedMs < this.#tookMs * (excess < urgentFactor ? pauseFactor : urgentPauseFactor))
       return;
     collect();

@@ -106,8 +106,10 @@ export class Server implements ServerPort, ClientHost {
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
       limitBytes: config.watch("maxmemory"),
+      dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
       removedBytes: bytesLeftBehind,
       collect: () => this.#memory.collect(),
+      collectYoung: () => this.#memory.collectYoung(),
     });
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
     this.statistics.latencyTracked = config.get("latency-tracking");

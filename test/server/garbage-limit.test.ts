@@ -9,6 +9,8 @@ function setUp(limitMegabytes, pauseMs = 10) {
   const limit = new GarbageLimit({
     clock: { monotonicMs: () => state.nowMs },
     limitBytes: () => limitMegabytes * megabyte,
+    dataBytes: () => 1000 * megabyte,
+    collectYoung: () => undefined,
     removedBytes: () => state.removed * megabyte,
     collect: () => {
       state.collections++;
@@ -28,7 +30,11 @@ test("garbage is collected when it is a quarter of maxmemory, and at least 16 MB
   expect([large(2000, 99), large(2000, 1), large(2000, 99)]).toEqual([0, 1, 1]);
   const small = setUp(10);
   expect([small(2000, 15), small(2000, 1)]).toEqual([0, 1]);
-  expect(setUp(0)(2000, 5000)).toBe(0);
+});
+
+test("without maxmemory, garbage is collected when it is as large as the data", () => {
+  const after = setUp(0);
+  expect([after(2000, 999), after(2000, 1), after(2000, 999)]).toEqual([0, 1, 1]);
 });
 
 test("collections take a twentieth of the time, and a quarter once the garbage is as large as maxmemory", () => {

@@ -12,6 +12,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { giveBack } from "../../base/give-back.ts";
+import { RecentArguments } from "../../base/recent-arguments.ts";
 import { type Call, nobody } from "../../commands/execution.ts";
 import type { CommandHead } from "../../commands/table.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
@@ -241,7 +242,7 @@ export function forEachCommand(
     for (let i = 0; i < count; i++) {
       const length = readUint32(body, at);
       at += 4;
-      args[i] = i === 0 ? wordOf(body, at, at + length) : byteStringOf(body, at, at + length);
+      args[i] = i === 0 ? wordOf(body, at, at + length) : recentArguments.stringOf(i, body, at, at + length);
       at += length;
     }
     assert(at <= body.length, "a batch that ends with its last argument");
@@ -355,6 +356,7 @@ function wordOf(bytes: Uint8Array, from: number, to: number): string {
   return word;
 }
 
+const recentArguments = new RecentArguments();
 const knownWords = new Array<string>(32).fill("");
 
 function isKnownItem(parts: number): boolean {

@@ -76,6 +76,11 @@ export class ClientConnection {
     return this.#waiting.length === 0 && this.#parser.bufferedBytes === 0;
   }
 
+  /** A chunk that it has received may still be read. */
+  get holdsInput(): boolean {
+    return this.#takeover !== null || this.#parser.holdsChunk;
+  }
+
   /** A command of this client waits for its turn. */
   get isStalled(): boolean {
     return this.#waiting.length > 0;

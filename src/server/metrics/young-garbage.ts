@@ -9,7 +9,7 @@ import { edenGC, fullGC } from "bun:jsc";
 import { setScriptGarbageCollector } from "../../base/script-garbage.ts";
 
 /** Processor time between two collections, each of which takes a millisecond or two. */
-const workMsMin = 100;
+const workMsMin = 50;
 /** They take no more than one part in so many of the processor time, however long one lasts. */
 const workShare = 50;
 

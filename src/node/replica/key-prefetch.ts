@@ -27,9 +27,16 @@ export function prefetch(keyspace: Keyspace, calls: readonly PrefetchedCall[], f
   for (; at < to; at++) {
     const { args, dbIndex } = calls[at] as PrefetchedCall;
     if (dbIndex !== first.dbIndex) break;
-    const key = args[1] ?? "";
+    const key = args[isScriptCall(args) ? 3 : 1] ?? "";
     keys[at - from] = key.length <= keyLengthMax ? key : "";
   }
   keyspace.db(first.dbIndex).lookAhead(keys, at - from);
   return at;
+}
+
+/** EVAL, FCALL and their variants, by the first two letters: their keys follow the script and a count. A wrong guess only costs time. */
+function isScriptCall(args: readonly string[]): boolean {
+  if (args.length < 4) return false;
+  const letters = (args[0]!.charCodeAt(0) << 8) | args[0]!.charCodeAt(1) | 0x2020;
+  return letters === 0x6576 || letters === 0x6663;
 }

@@ -84,8 +84,10 @@ export class InnerCallLog implements InnerCalls {
   /** The command that ran others for `sender` has been answered, and counted. */
   outerEnded(sender: Sender): void {
     const { slowCommands } = this.#statistics;
-    for (const { command, args, tookMs } of this.#slow.splice(0))
-      slowCommands.note(sender, command, args, tookMs);
+    if (this.#slow.length > 0) {
+      for (const { command, args, tookMs } of this.#slow.splice(0))
+        slowCommands.note(sender, command, args, tookMs);
+    }
     this.#depth = 0;
     this.hasRun = false;
     this.#statistics.commands.forgetErrorsBelow(0);

@@ -11,14 +11,14 @@ export interface Image {
 }
 
 /** Writing more words one by one takes longer than copying the whole heap. */
-const changedWordsMax = 2500;
+const changedWordsMax = 3000;
 const noBytes = new Uint8Array(0);
 
 export class ImageDelta {
   /** Size of what is stored beside the reference. */
   readonly sizeBytes: number;
   readonly #reference: Image;
-  /** Pairs: the index of a word in memory, and its value. */
+  /** Runs of words that differ: the index of the first in memory, their count, and their values. */
   readonly #words: Int32Array<ArrayBuffer>;
   /** The heap beyond the end of the reference's. */
   readonly #tail: Uint8Array<ArrayBuffer>;
@@ -28,7 +28,7 @@ export class ImageDelta {
   constructor(state: Image, reference: Image) {
     const inVariables = changedWords(state.variables, reference.variables, luaBuild.variablesAddress);
     const inHeap = changedWords(state.heap, reference.heap, luaBuild.heapAddress);
-    const isSimilar = inHeap.length / 2 <= changedWordsMax;
+    const isSimilar = inHeap.length <= changedWordsMax;
     this.#reference = isSimilar ? reference : { variables: reference.variables, heap: noBytes };
     const words = isSimilar ? inVariables.concat(inHeap) : inVariables;
     const tail = state.heap.subarray(this.#reference.heap.length);
@@ -48,7 +48,10 @@ export class ImageDelta {
     bytes.set(heap, luaBuild.heapAddress);
     bytes.set(this.#tail, luaBuild.heapAddress + heap.length);
     const changed = this.#words;
-    for (let at = 0; at < changed.length; at += 2) words[changed[at]!] = changed[at + 1]!;
+    for (let at = 0; at < changed.length;) {
+      let index = changed[at++]!;
+      for (let left = changed[at++]!; left > 0; left--) words[index++] = changed[at++]!;
+    }
   }
 
   /** Frees the memory now. The garbage collector would do so only in a full collection, which may be hundreds of megabytes away. */
@@ -58,14 +61,19 @@ export class ImageDelta {
   }
 }
 
-/** Index and value of each word of `part`, which lies at `address`, that differs from `reference`, as far as both go. */
+/** The runs of words in `part`, which lies at `address`, that differ from `reference`, as far as both go. */
 function changedWords(part: Uint8Array, reference: Uint8Array, address: number): number[] {
   const count = Math.min(part.length, reference.length) / 4;
   const words = new Int32Array(part.buffer, part.byteOffset, count);
   const referenceWords = new Int32Array(reference.buffer, reference.byteOffset, count);
   const changed: number[] = [];
+  // A run goes on over two equal words, which take no more space than the head of another.
+  const differs = (at: number): boolean => at < count && words[at] !== referenceWords[at];
   for (let at = 0; at < count; at++) {
-    if (words[at] !== referenceWords[at]) changed.push(address / 4 + at, words[at]!);
+    if (words[at] === referenceWords[at]) continue;
+    const first = changed.push(address / 4 + at, 0);
+    while (differs(at) || differs(at + 1) || differs(at + 2)) changed.push(words[at++]!);
+    changed[first - 1] = changed.length - first;
   }
   return changed;
 }

@@ -17,7 +17,8 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
 import minimist from "minimist";
 import { vlotVersion } from "./src/base/version.ts";
-import { withMeter } from "./src/script/lua-build.ts";
+import { moduleOf, variants } from "./src/script/variants.ts";
+import { withWriteMarks } from "./src/script/write-marks.ts";
 import { pageFiles, pageText } from "./src/web/console/page-texts.ts";
 
 /** Programs of threads that the main one starts. */
@@ -35,18 +36,22 @@ const platforms = {
   "darwin-x64": "bun-darwin-x64",
 } as const satisfies Record<string, Bun.Build.CompileTarget>;
 
-/** Lua comes along with its meter. The sources name it by its place in a checkout; where this is a package itself, its own may lie beside it. */
+/** Lua comes along as the finished module of each variant. The sources name it by its place in a checkout; where this is a package itself, its own may lie beside it. */
 const luaWithMeter: Bun.BunPlugin = {
   name: "lua",
   setup(build) {
     build.onLoad({ filter: /\/script\/engine-module\.ts$/ }, () => {
       const lua = join(dirname(Bun.resolveSync("lua-redis-wasm", import.meta.dir)), "redis_lua.wasm");
-      const metered = join(temporary, "lua.wasm");
-      writeFileSync(metered, withMeter(readFileSync(lua)));
+      const imports = variants.map((variant, at) => {
+        const file = join(temporary, `lua-${variant}.wasm`);
+        writeFileSync(file, withWriteMarks(moduleOf(variant, readFileSync(lua))));
+        return `import path${at} from ${JSON.stringify(file)} with { type: "file" };`;
+      });
       const contents = `
         import { readFileSync } from "node:fs";
-        import path from ${JSON.stringify(metered)} with { type: "file" };
-        export const engineModule = () => readFileSync(path);`;
+        ${imports.join("\n")}
+        const paths = { ${variants.map((variant, at) => `"${variant}": path${at}`).join(", ")} };
+        export const engineModule = (variant) => readFileSync(paths[variant]);`;
       return { contents, loader: "js" };
     });
   },

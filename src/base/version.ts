@@ -27,7 +27,7 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *    9   maxmemory checked when a command is applied, commands of scripts charged by their work, 64-bit integers in Lua's libraries,
  *        a limit on the work of logged commands, waiter ids that do not depend on the log index, commands that an operator skips
  *   10   the commands of Redis 8 and Valkey 9, subscriber counts that all replicas share, corrected results of some older commands
- *   11   a restored shard that takes over the slots of a lost one
+ *   11   a restored shard that takes over the slots of a lost one, scripts that take fewer steps to start and to call commands
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
@@ -90,6 +90,9 @@ export const redis8Level = 10;
 
 /** The first level at which a shard can be declared lost, and a restored one takes over its slots. */
 export const takeoverLevel = 11;
+
+/** The first level at which scripts are entered, and call commands, in fewer steps (script/lua-direct.ts). */
+export const directScriptsLevel = 11;
 
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;

@@ -16,13 +16,14 @@ const opcodeRows: readonly (readonly [first: number, mnemonics: string])[] = [
   [0x1a, "drop select"],
   [0x20, "local.get local.set local.tee global.get global.set"],
   [0x28, "i32.load i64.load f32.load f64.load i32.load8_s i32.load8_u"],
-  [0x36, "i32.store i64.store f32.store f64.store i32.store8"],
+  [0x36, "i32.store i64.store f32.store f64.store i32.store8 i32.store16 i64.store8 i64.store16 i64.store32"],
   [0x41, "i32.const i64.const f32.const f64.const"],
   [0x45, "i32.eqz i32.eq i32.ne i32.lt_s i32.lt_u i32.gt_s i32.gt_u i32.le_s i32.le_u i32.ge_s i32.ge_u"],
   [0x50, "i64.eqz i64.eq i64.ne i64.lt_s i64.lt_u i64.gt_s i64.gt_u"],
   [0x61, "f64.eq f64.ne f64.lt f64.gt f64.le f64.ge"],
   [0x6a, "i32.add i32.sub i32.mul"],
-  [0x71, "i32.and i32.or"],
+  [0x71, "i32.and i32.or i32.xor i32.shl i32.shr_s i32.shr_u"],
+  [0x7a, "i64.ctz"],
   [0x7c, "i64.add i64.sub i64.mul i64.div_s i64.div_u"],
   [0x83, "i64.and i64.or i64.xor i64.shl i64.shr_s i64.shr_u"],
   [0x99, "f64.abs f64.neg f64.ceil f64.floor f64.trunc"],
@@ -31,6 +32,7 @@ const opcodeRows: readonly (readonly [first: number, mnemonics: string])[] = [
   [0xb7, "f64.convert_i32_s f64.convert_i32_u f64.convert_i64_s f64.convert_i64_u"],
   [0xfc02, "i32.trunc_sat_f64_s i32.trunc_sat_f64_u"],
   [0xfc06, "i64.trunc_sat_f64_s i64.trunc_sat_f64_u"],
+  [0xfc0a, "memory.copy memory.fill"],
 ];
 
 const opcodes: ReadonlyMap<string, number> = new Map(
@@ -66,11 +68,12 @@ function instruction(mnemonic: string, tokens: string[], names: Names): Uint8Arr
   if (/^(block|loop|if)$/.test(mnemonic)) out.byte(noResult);
   else if (/^(br|br_if|call|local\..*|global\..*)$/.test(mnemonic)) out.unsigned(numberOf(tokens, names));
   else if (/^i..\.const$/.test(mnemonic)) out.signed(numberOf(tokens, names));
+  else if (mnemonic.startsWith("memory.")) out.bytes(mnemonic === "memory.copy" ? [0, 0] : [0]);
   else if (mnemonic === "f64.const")
     out.bytes(new Uint8Array(Float64Array.of(numberOf(tokens, names)).buffer));
   else if (/\.(load|store)/.test(mnemonic)) {
     // The natural alignment, as a power of two.
-    out.byte(mnemonic.includes("8") ? 0 : mnemonic.includes("32") ? 2 : 3);
+    out.byte(mnemonic.includes("8") ? 0 : mnemonic.includes("16") ? 1 : mnemonic.includes("32") ? 2 : 3);
     const hasOffset = tokens.at(-1)?.startsWith("offset=") === true;
     out.unsigned(hasOffset ? Number(tokens.pop()?.slice("offset=".length)) : 0);
   }

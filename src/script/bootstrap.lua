@@ -16,6 +16,10 @@ local floor, lower, tonumber, tostring = math.floor, string.lower, tonumber, tos
 local rawget, getmetatable, load, next = rawget, getmetatable, load, next
 local unpack, collectgarbage = unpack, collectgarbage
 
+--#if 64-bit-7.4-direct
+-- Whether a table is only an array of plain values: lua-direct.ts puts that in the place of this function.
+local isFlat = redis.setresp
+--#end
 local isLibrary = host('\0isLibrary') == 1
 
 -- How deep the tables of a reply may be nested, and the places that writing such a one takes on Lua's stack.
@@ -338,6 +342,9 @@ end
 local function fit(value, depth)
   if depth > nestingMax then return { err = 'ERR reached lua stack limit' } end
   if depth == 5 then select('#', unpack({}, 1, stackPlaces)) end
+--#if 64-bit-7.4-direct
+  if isFlat(value) then return value end
+--#end
   -- The engine would ask metatables for fields, Redis does not.
   local copy = getmetatable(value) and copied(value)
   for key, inner in next, value do

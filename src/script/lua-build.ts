@@ -40,11 +40,18 @@ export const functions = {
   sprintf: 471,
 } as const;
 
-/** Behind each argument of redis.call: what it is. */
-export const argumentKinds = { string: 0, number: 3 } as const;
+/** Offsets of fields in Lua's structures, and the numbers of two types. */
+export const layout = {
+  state: { top: 8, base: 12 },
+  /** On the stack and in an array: a number or an address, then the type. */
+  value: { type: 8, bytes: 16 },
+  string: { length: 12, bytes: 16 },
+  table: { metatable: 16, array: 20, nodes: 24, arraySize: 36 },
+  types: { number: 3, string: 4 },
+} as const;
 
 /** What a command costs for each of its arguments, beside what the engine itself does: so much time goes by outside of it. */
-const stepsPerArgument = 30;
+export const stepsPerArgument = 30;
 /** Where the meter's counts are; see metering.ts. */
 const stepsGlobal = 2;
 const levelsGlobal = 3;

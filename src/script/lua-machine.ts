@@ -1,19 +1,19 @@
 // The engine itself: one WebAssembly instance, and the few functions that it asks of its host. Its whole state is its memory, so
-// a state can be kept as a copy of the part in use, and going back to it takes some microseconds. Every script starts from such a
+// a state can be kept as a copy of the part in use, and going back to it takes little time (`restore`). Every script starts from such a
 // copy: what it does depends on nothing that ran before, not even where its tables lie in memory, and it leaves nothing behind.
 
 import { assert } from "../base/assert.ts";
 import { noteGarbage } from "../base/script-garbage.ts";
 import { platform } from "../platform/platform.ts";
 import type { Image, ImageDelta } from "./image-delta.ts";
-import type { ScriptLimits } from "./limits.ts";
+import { type ScriptLimits, wideLimits } from "./limits.ts";
 import { luaBuild } from "./lua-build.ts";
-import { meterExports } from "./metering.ts";
+import { counterWords, lineShift, marksAddress, savedAddress, savedEndMax } from "./write-marks.ts";
 
 /** What scripts reach the host by. Addresses and lengths are of the machine's memory. */
 export interface MachineHost {
   /** Takes the arguments of redis.call (`mayRaise`) or redis.pcall and gives the address of the reply; see `allocate`. */
-  call(address: number, mayRaise: boolean): ReplyPlace;
+  call(address: number, length: number, mayRaise: boolean): ReplyPlace;
   log(level: number, address: number, length: number): void;
   sha1hex(address: number, length: number): ReplyPlace;
   /** The API is there and not yet locked: the time to add to it. */
@@ -46,9 +46,7 @@ interface Exports {
   readonly setThrew: (threw: number, value: number) => void;
   readonly _emscripten_stack_restore: (pointer: number) => void;
   readonly emscripten_stack_get_current: () => number;
-  readonly [meterExports.steps]: { value: number };
-  readonly [meterExports.levels]: { value: number };
-  readonly [meterExports.pages]: { value: number };
+  readonly undo: (firstLine: number, lastLine: number) => void;
 }
 
 /** The machine cannot go on with this script. The next one starts from a state before it. */
@@ -68,11 +66,16 @@ const garbageBytesPerJump = 1024;
  */
 const levelsMax = 2500;
 const luaStepsMax = 0xffff_ffff;
+const { steps: stepsWord, levels: levelsWord, pages: pagesWord } = counterWords;
+/** To save a state costs as much as to restore it in full, so it is done for one that is restored so often in a row. */
+const repeatsToSave = 3;
 
 /** Takes address space for the most that a script may have, and as much memory of it as its scripts have used. */
 export class LuaMachine {
   /** All memory; it never grows. */
   readonly bytes: Buffer;
+  /** The same memory, for numbers at any address. */
+  readonly view: DataView;
   readonly #words: Int32Array;
   readonly #host: MachineHost;
   readonly #exports: Exports;
@@ -80,13 +83,23 @@ export class LuaMachine {
   #granted = 0;
   #left = 0;
   #idleStepsMax = 0;
+  /** The state that was restored last, and how often in a row. */
+  #restored: ImageDelta | null = null;
+  #repeats = 0;
+  /** The state that `undo` goes back to, and where it ends. */
+  #saved: ImageDelta | null = null;
+  #savedEnd = 0;
+  /** Entries of the engine's table of functions: to look one up takes 50 ns. */
+  readonly #invoked: ((first: number, second: number) => void)[] = [];
 
   constructor(module: WebAssembly.Module, host: MachineHost) {
     this.#host = host;
     this.#exports = instanceExports(new WebAssembly.Instance(module, this.#imports()));
     const memory = this.#exports.memory.buffer;
     this.bytes = Buffer.from(memory);
+    this.view = new DataView(memory);
     this.#words = new Int32Array(memory);
+    this.#words[pagesWord] = wideLimits.memoryPages;
     this.reset();
   }
 
@@ -112,7 +125,7 @@ export class LuaMachine {
 
   /** A run begins that may take so much. */
   begin({ stepsMax, idleStepsMax, memoryPages }: ScriptLimits): void {
-    this.#exports[meterExports.pages].value = memoryPages;
+    this.#words[pagesWord] = memoryPages;
     this.#idleStepsMax = idleStepsMax;
     this.#left = stepsMax;
     this.#grant();
@@ -120,40 +133,40 @@ export class LuaMachine {
 
   /** How many steps the script may still take in all. */
   get stepsLeft(): number {
-    return this.#left - (this.#granted - this.#exports[meterExports.steps].value);
+    return this.#left - (this.#granted - this.#words[stepsWord]!);
   }
 
   /** The script has made a call, which cost the host as much work as `steps`. When that is more than it has left, it ends there. */
   called(steps: number): void {
-    this.#left -= this.#granted - this.#exports[meterExports.steps].value + Math.floor(steps);
+    this.#left -= this.#granted - this.#words[stepsWord]! + Math.floor(steps);
     this.#grant();
   }
 
   /** Takes steps for what the host does without a call. */
   charge(steps: number): void {
-    const counter = this.#exports[meterExports.steps];
-    if (steps >= 1) counter.value = Math.max(-1, counter.value - Math.floor(steps));
+    if (steps >= 1) this.#words[stepsWord] = Math.max(-1, this.#words[stepsWord]! - Math.floor(steps));
   }
 
   #grant(): void {
     this.#granted = Math.max(-1, Math.min(this.#left, this.#idleStepsMax));
-    this.#exports[meterExports.steps].value = this.#granted;
+    this.#words[stepsWord] = this.#granted;
   }
 
   /** The run that was ended by a trap had taken all steps that it may. */
   get isExhausted(): boolean {
-    return this.#exports[meterExports.steps].value < 0;
+    return this.#words[stepsWord]! < 0;
   }
 
   /** Whether redis.call gives nil and not false where there is nothing, as with RESP3. */
   set nilIsNil(isNil: boolean) {
     this.#words[luaBuild.nilIsNilWord] = isNil ? 1 : 0;
+    this.#mark(luaBuild.nilIsNilWord * 4, 4);
   }
 
   /** Makes the machine fit for use after a run that did not come to its end. */
   reset(): void {
-    this.#exports[meterExports.levels].value = levelsMax;
-    this.#exports[meterExports.steps].value = 0x7fff_ffff;
+    this.#words[levelsWord] = levelsMax;
+    this.#words[stepsWord] = 0x7fff_ffff;
     this.#exports._emscripten_stack_restore(luaBuild.heapAddress);
   }
 
@@ -172,13 +185,39 @@ export class LuaMachine {
     return { variables: new Uint8Array(variables), heap: new Uint8Array(heap) };
   }
 
+  /** Goes back to a state: line by line if the last run began from it too and it is saved (0.3 us), otherwise in full (3 us and more). */
   restore(state: ImageDelta): void {
-    state.restore(this.bytes, this.#words);
+    const { variablesAddress, stackEndAddress, heapAddress } = luaBuild;
+    if (state === this.#restored && state === this.#saved) {
+      this.#exports.undo(variablesAddress >> lineShift, stackEndAddress >> lineShift);
+      this.#exports.undo(heapAddress >> lineShift, this.#savedEnd >> lineShift);
+      return;
+    }
+    const { bytes } = this;
+    state.restore(bytes, this.#words);
+    this.#repeats = state === this.#restored ? this.#repeats + 1 : 1;
+    this.#restored = state;
+    // Marks that are left from other states only make the first `undo` copy more.
+    if (this.#repeats < repeatsToSave || this.heapEnd > savedEndMax) return;
+    this.#saved = state;
+    this.#savedEnd = this.heapEnd;
+    // From the beginning of a line, which may have constants too.
+    const first = (variablesAddress >> lineShift) << lineShift;
+    bytes.copyWithin(savedAddress + first, first, stackEndAddress);
+    bytes.copyWithin(savedAddress + heapAddress, heapAddress, this.heapEnd);
   }
 
-  /** The address of `count` new bytes; 0 when there is no room. */
+  /** The address of `count` new bytes, which the host may write to; 0 when there is no room. */
   allocate(count: number): number {
-    return this.#exports.alloc(count);
+    const address = this.#exports.alloc(count);
+    if (address !== 0) this.#mark(address, count);
+    return address;
+  }
+
+  /** The host writes to these bytes. */
+  #mark(address: number, count: number): void {
+    const last = Math.min(address + count, savedEndMax) >> lineShift;
+    for (let line = address >> lineShift; line <= last; line++) this.bytes[marksAddress + line] = 1;
   }
 
   /** Runs `code`, whose text is at an address, with arguments in the engine's form; gives the address of the result. */
@@ -211,10 +250,10 @@ export class LuaMachine {
         host_sha1hex: (place: number, address: number, length: number): void =>
           this.#answer(place, host.sha1hex(address, length)),
         host_redis_setresp: unused,
-        host_redis_call: (place: number, address: number): void =>
-          this.#answer(place, host.call(address, true)),
-        host_redis_pcall: (place: number, address: number): void =>
-          this.#answer(place, host.call(address, false)),
+        host_redis_call: (place: number, address: number, length: number): void =>
+          this.#answer(place, host.call(address, length, true)),
+        host_redis_pcall: (place: number, address: number, length: number): void =>
+          this.#answer(place, host.call(address, length, false)),
         invoke_vii: this.#invoke,
         _emscripten_throw_longjmp: (): never => {
           throw longJump;
@@ -241,13 +280,13 @@ export class LuaMachine {
   readonly #invoke = (index: number, first: number, second: number): void => {
     const exports = this.#exports;
     const stack = exports.emscripten_stack_get_current();
-    const levels = exports[meterExports.levels].value;
+    const levels = this.#words[levelsWord]!;
     try {
-      exports.__indirect_function_table.get(index)(first, second);
+      (this.#invoked[index] ??= exports.__indirect_function_table.get(index))(first, second);
     } catch (error) {
       if (error !== longJump) throw error;
-      exports[meterExports.levels].value = levels;
-      exports[meterExports.steps].value -= stepsPerJump;
+      this.#words[levelsWord] = levels;
+      this.#words[stepsWord]! -= stepsPerJump;
       exports._emscripten_stack_restore(stack);
       exports.setThrew(1, 0);
       noteGarbage(garbageBytesPerJump);
@@ -262,5 +301,5 @@ function instanceExports(instance: WebAssembly.Instance): Exports {
 }
 
 function isLua(exports: object): exports is Exports {
-  return "eval_with_args" in exports && meterExports.steps in exports;
+  return "eval_with_args" in exports && "undo" in exports;
 }

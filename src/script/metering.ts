@@ -25,7 +25,7 @@ import { assert } from "../base/assert.ts";
 import { ByteWriter } from "./byte-writer.ts";
 
 /** What the metered module exports besides its own. */
-export const meterExports = { steps: "steps_left", levels: "levels_left", pages: "memory_pages" } as const;
+const meterExports = { steps: "steps_left", levels: "levels_left", pages: "memory_pages" } as const;
 
 /** Memory of a machine is counted in these. */
 export const pageBytes = 0x1_0000;
@@ -91,7 +91,7 @@ const op = {
   extended: 0xfc,
 } as const;
 /** What follows an instruction: so many numbers of variable length, or one of the others. */
-const operands = {
+export const operands = {
   none: 0,
   number: 1,
   twoNumbers: 2,
@@ -106,7 +106,8 @@ const operands = {
   float64Result: 10,
 } as const;
 
-const operandsOf = new Uint8Array(256).fill(operands.unknown);
+/** By opcode. */
+export const operandsOf = new Uint8Array(256).fill(operands.unknown);
 operandsOf.fill(operands.none, 0, op.numericLast + 1);
 operandsOf.fill(operands.number, op.localGet, op.tableSet + 1);
 operandsOf.fill(operands.twoNumbers, op.memoryFirst, op.memoryLast + 1);

@@ -37,46 +37,108 @@ export interface PatchSet {
   readonly stepsGlobal: number;
 }
 
-const sectionIds = { type: 1, import: 2, function: 3, code: 10 } as const;
+const sectionIds = { type: 1, import: 2, function: 3, memory: 5, export: 7, code: 10 } as const;
 const headerBytes = 8;
 const functionType = 0x60;
 const end = 0x0b;
 
 /** A position in a module. */
-interface Cursor {
+export interface Cursor {
   readonly bytes: Uint8Array;
   at: number;
 }
 
+/** What is done to all of a module's functions. */
+export interface Rewriting {
+  /** These take no steps. */
+  readonly added: Readonly<Record<string, AddedFunction>>;
+  /** The one of them that the host may call. */
+  readonly exported: string;
+  readonly memoryPages: number;
+  /** Gives the new body for an old one. `names` are those of the added functions. */
+  readonly rewrite: (body: Uint8Array, parameterCount: number, names: Names) => Uint8Array;
+}
+
+/** A module that is being changed. */
+interface Parts {
+  readonly header: Uint8Array;
+  readonly sections: Map<number, Uint8Array>;
+  readonly bodies: Uint8Array[];
+  readonly importCount: number;
+}
+
 /** `module`, which imports functions only, with the changes. Throws an AssertionError when a patch does not fit it. */
 export function patchedModule(module: Uint8Array, set: PatchSet): Uint8Array<ArrayBuffer> {
-  const sections = sectionsOf(module);
-  const cursorIn = (id: number): Cursor => ({ bytes: sections.get(id) ?? new Uint8Array(1), at: 0 });
-  const typeCount = readUnsigned(cursorIn(sectionIds.type));
-  const importCount = readUnsigned(cursorIn(sectionIds.import));
-  const firstAdded = importCount + readUnsigned(cursorIn(sectionIds.function));
-  const names = { ...set.known, ...numbered(Object.keys(set.added), firstAdded) };
-  const added = Object.values(set.added);
-
-  const code = cursorIn(sectionIds.code);
-  const bodies = Array.from({ length: readUnsigned(code) }, () => readSized(code));
+  const parts = partsOf(module);
+  const { bodies, importCount } = parts;
+  const names = { ...set.known, ...numbered(Object.keys(set.added), importCount + bodies.length) };
   for (const patch of set.patches) {
     const body = bodies[patch.within - importCount];
     assert(body !== undefined, `a function ${patch.within}`);
     bodies[patch.within - importCount] = patchedBody(body, patch, names);
   }
-  for (const one of added) bodies.push(bodyOf(one, names, set.stepsGlobal));
+  const added = Object.values(set.added).map((one) => metered(one, set.stepsGlobal));
+  return joined(parts, added, names);
+}
 
+/** `module`, which imports functions only, with each of its functions rewritten. */
+export function rewrittenModule(module: Uint8Array, rewriting: Rewriting): Uint8Array<ArrayBuffer> {
+  const { added, exported, memoryPages, rewrite } = rewriting;
+  const parts = partsOf(module);
+  const { sections, bodies, importCount } = parts;
+  const names = numbered(Object.keys(added), importCount + bodies.length);
+  const parameterCounts = itemsOf(cursorIn(sections, sectionIds.type), (types) => {
+    types.at++;
+    const [parameters] = [readSized(types), readSized(types)];
+    return parameters.length;
+  });
+  for (const [at, type] of itemsOf(cursorIn(sections, sectionIds.function), readUnsigned).entries())
+    bodies[at] = rewrite(bodies[at]!, parameterCounts[type]!, names);
+  const size = unsignedBytes(memoryPages);
+  sections.set(sectionIds.memory, Uint8Array.of(1, 1, ...size, ...size));
+  const entry = Uint8Array.of(
+    exported.length,
+    ...Buffer.from(exported),
+    0,
+    ...unsignedBytes(names[exported]!),
+  );
+  sections.set(sectionIds.export, appended(cursorIn(sections, sectionIds.export), [entry]));
+  return joined(parts, Object.values(added), names);
+}
+
+function partsOf(module: Uint8Array): Parts {
+  const sections = sectionsOf(module);
+  const bodies = itemsOf(cursorIn(sections, sectionIds.code), readSized);
+  const importCount = readUnsigned(cursorIn(sections, sectionIds.import));
+  return { header: module.subarray(0, headerBytes), sections, bodies, importCount };
+}
+
+function cursorIn(sections: Parts["sections"], id: number): Cursor {
+  return { bytes: sections.get(id) ?? new Uint8Array(1), at: 0 };
+}
+
+/** Reads a count, and so many items. */
+function itemsOf<Item>(cursor: Cursor, read: (cursor: Cursor) => Item): Item[] {
+  return Array.from({ length: readUnsigned(cursor) }, () => read(cursor));
+}
+
+function joined(
+  { header, sections, bodies }: Parts,
+  added: readonly AddedFunction[],
+  names: Names,
+): Uint8Array<ArrayBuffer> {
+  for (const one of added) bodies.push(bodyOf(one, names));
+  const typeCount = readUnsigned(cursorIn(sections, sectionIds.type));
   const typeIndexes = added.map((_, at) => unsignedBytes(typeCount + at));
-  sections.set(sectionIds.type, appended(cursorIn(sectionIds.type), added.map(typeOf)));
-  sections.set(sectionIds.function, appended(cursorIn(sectionIds.function), typeIndexes));
+  sections.set(sectionIds.type, appended(cursorIn(sections, sectionIds.type), added.map(typeOf)));
+  sections.set(sectionIds.function, appended(cursorIn(sections, sectionIds.function), typeIndexes));
   sections.set(sectionIds.code, Buffer.concat([unsignedBytes(bodies.length), ...bodies.flatMap(sized)]));
   const parts = [...sections].flatMap(([id, section]) => [
     Uint8Array.of(id),
     unsignedBytes(section.length),
     section,
   ]);
-  return Buffer.concat([module.subarray(0, headerBytes), ...parts]);
+  return Buffer.concat([header, ...parts]);
 }
 
 /** By their ids, in their order. */
@@ -108,19 +170,17 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1");
 }
 
-function bodyOf({ parameters, locals = {}, code }: AddedFunction, names: Names, steps: number): Uint8Array {
+function metered(added: AddedFunction, steps: number): AddedFunction {
   const step = `
     (global.set ${steps} (i32.sub (global.get ${steps}) (i32.const 1)))
     (i32.lt_s (global.get ${steps}) (i32.const 0)) if unreachable end `;
-  const metered = step + code.replace(/;;.*/g, "").replace(/\bloop\b/g, `loop ${step}`);
+  return { ...added, code: step + added.code.replace(/;;.*/g, "").replace(/\bloop\b/g, `loop ${step}`) };
+}
+
+function bodyOf({ parameters, locals = {}, code }: AddedFunction, names: Names): Uint8Array {
   const variables = numbered([...Object.keys(parameters), ...Object.keys(locals)], 0);
   const declared = Object.values(locals).flatMap((type) => [1, valueTypes[type]]);
-  return Uint8Array.of(
-    declared.length / 2,
-    ...declared,
-    ...assemble(metered, { ...names, ...variables }),
-    end,
-  );
+  return Uint8Array.of(declared.length / 2, ...declared, ...assemble(code, { ...names, ...variables }), end);
 }
 
 function typeOf({ parameters, result }: AddedFunction): Uint8Array {
@@ -151,7 +211,8 @@ function readSized(cursor: Cursor): Uint8Array {
   return cursor.bytes.subarray(cursor.at - size, cursor.at);
 }
 
-function readUnsigned(cursor: Cursor): number {
+/** Reads a number of variable length (LEB128). */
+export function readUnsigned(cursor: Cursor): number {
   let value = 0;
   for (let factor = 1; ; factor *= 128) {
     const byte = cursor.bytes[cursor.at++] ?? 0;

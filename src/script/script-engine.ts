@@ -8,16 +8,16 @@
 
 import { assert } from "../base/assert.ts";
 import { lazily } from "../base/lazily.ts";
-import { formatDouble } from "../base/numbers/format-double.ts";
 import { noteGarbage, noteScriptStart } from "../base/script-garbage.ts";
+import { CallArguments } from "./call-arguments.ts";
+import { engineModule } from "./engine-module.ts";
 import { type Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, tightLimits } from "./limits.ts";
 import loading from "./loading.lua" with { type: "text" };
-import { argumentKinds } from "./lua-build.ts";
 import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
 import { type ReplySink, readValue } from "./value-reader.ts";
-import { ValueWriter } from "./value-writer.ts";
-import { bootstrapOf, moduleOf, redisVersionIn, type Variant } from "./variants.ts";
+import { ValueWriter, writeLatin1 } from "./value-writer.ts";
+import { bootstrapOf, redisVersionIn, type Variant } from "./variants.ts";
 
 /** What is left of the steps that a script may take. */
 export interface Budget {
@@ -104,16 +104,14 @@ export type Outcome = "replied" | "stopped" | "overflowed";
 /** For long texts that the host hashes or logs. */
 const bytesPerStep = 4;
 /** Estimates of the garbage that a call leaves. */
-const garbageBytesPer = { argument: 32, replyByte: 3 } as const;
+const garbageBytesPerReplyByte = 3;
 const hasherBytes = 512;
 
 /** Memory that a machine keeps between two runs. */
 const keptHeapBytes = 8 * 1024 * 1024;
-const entryCode = "return __redis__err__handler()";
+const entryName = "__redis__err__handler";
 const sourcePartBytes = 512;
 const callMark = "\x01";
-/** A longer argument is not compared with the one before. */
-const comparedCharsMax = 128;
 
 /** One of each variant is enough for a whole process: a run leaves nothing behind. */
 export class ScriptEngine {
@@ -131,8 +129,7 @@ export class ScriptEngine {
   readonly #place: ReplyPlace = { address: 0, length: 0 };
   #host: ScriptHost | null = null;
   #source: ScriptSource | null = null;
-  /** Of the last call, but between two runs only its name: most calls have much in common with the one before. */
-  #lastArguments: readonly string[] = [];
+  readonly #arguments = lazily(() => new CallArguments(this.#variant));
   #isLibrary = false;
   #isTrial = false;
 
@@ -174,8 +171,8 @@ export class ScriptEngine {
       : "it takes too long, or too much memory";
   }
 
-  /** Runs a program to its end, and gives what it returns to `sink`. A run cannot begin within another. */
-  run(program: Program, args: ScriptArguments, host: ScriptHost, sink: ReplySink): Outcome {
+  /** Runs a program to its end, and gives what it returns to `sink`, if there is one. A run cannot begin within another. */
+  run(program: Program, args: ScriptArguments, host: ScriptHost, sink: ReplySink | null): Outcome {
     assert(this.#host === null, "one script at a time");
     assert(program.variant === this.#variant, "a program of this variant");
     this.#host = host;
@@ -183,8 +180,6 @@ export class ScriptEngine {
       return this.#enter(this.#freshMachine(), program, args, sink);
     } finally {
       this.#host = null;
-      const [name = ""] = this.#lastArguments;
-      this.#lastArguments = name.length > comparedCharsMax ? [] : [name];
       this.#rest();
     }
   }
@@ -194,7 +189,7 @@ export class ScriptEngine {
     if (this.#machine?.shrink(keptHeapBytes) === false) this.#machine = null;
   }
 
-  #enter(machine: LuaMachine, program: Program, args: ScriptArguments, sink: ReplySink): Outcome {
+  #enter(machine: LuaMachine, program: Program, args: ScriptArguments, sink: ReplySink | null): Outcome {
     const { code, result } = program.entrance;
     noteScriptStart();
     machine.restore(program.state);
@@ -213,7 +208,7 @@ export class ScriptEngine {
       return outcome;
     }
     if (replyAt === 0) return "overflowed";
-    readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
+    if (sink !== null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
     return "replied";
   }
 
@@ -230,13 +225,14 @@ export class ScriptEngine {
   #newBase(isLibrary: boolean, isTrial = false): Base {
     this.#isLibrary = isLibrary;
     this.#isTrial = isTrial;
-    this.#module ??= new WebAssembly.Module(moduleOf(this.#variant));
+    this.#module ??= new WebAssembly.Module(engineModule(this.#variant));
     this.#machine = new LuaMachine(this.#module, this.#machineHost);
     this.#machine.start();
     assert(this.#entrance !== null, "a machine that was prepared");
     const image = this.#machine.image();
     const started = { variant: this.#variant, state: new ImageDelta(image, image), entrance: this.#entrance };
-    const problem = this.#read({ text: "", name: "" }, started);
+    // With a name as long as that of a script, more objects lie where those of a script will.
+    const problem = this.#read({ text: "", name: sha1Hex("") }, started);
     assert(problem === null, "an empty text that compiles");
     return { ...started, reference: this.#machine.image() };
   }
@@ -261,26 +257,28 @@ export class ScriptEngine {
         readValue(machine.bytes, machine.evaluate(confinement, args, 0, result), 2, problem);
       }
       assert(problem.text === null, `a bootstrap without mistakes: ${problem.text}`);
-      this.#entrance = { code: writeText(machine, entryCode), result };
+      this.#entrance = { code: writeEntry(machine, this.#variant), result };
     },
-    call: (address, mayRaise) => {
+    call: (address, length, mayRaise) => {
       const machine = this.#machine!;
       const writer = this.#writer;
       writer.clear();
-      const args = readArguments(machine.bytes, address, this.#lastArguments, this.#variant);
+      const reader = this.#arguments();
+      const args = reader.read(machine, address, length);
       const first = args[0];
       if (first !== undefined && first.charCodeAt(0) === 0) this.#answerBootstrap(first.slice(1), args);
       else if (this.#host === null)
         writer.error("ERR redis.call can only be called inside a script invocation");
       else {
-        this.#lastArguments = args;
         writer.errorMark = mayRaise ? callMark : "";
         this.#host.call(args, writer, machine);
         writer.errorMark = "";
         machine.called(this.#host.steps);
       }
       const reply = this.#reply(machine);
-      noteGarbage(garbageOf(args, reply.length) + (this.#host?.garbageBytes ?? 0));
+      noteGarbage(
+        reader.garbageBytes + reply.length * garbageBytesPerReplyByte + (this.#host?.garbageBytes ?? 0),
+      );
       return reply;
     },
     log: (level, address, length) => {
@@ -359,12 +357,6 @@ function partOf(text: string, [, from]: readonly string[]): string {
   return text.slice(Number(from), Number(from) + sourcePartBytes);
 }
 
-function garbageOf(args: readonly string[], replyBytes: number): number {
-  let bytes = replyBytes * garbageBytesPer.replyByte;
-  for (let at = 0; at < args.length; at++) bytes += garbageBytesPer.argument + args[at]!.length;
-  return bytes;
-}
-
 /** `bytes` as 40 hexadecimal digits. */
 export function sha1Hex(bytes: Uint8Array | string): string {
   const input = typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes;
@@ -376,6 +368,12 @@ function writeText(machine: LuaMachine, text: string): ReplyPlace {
   if (address === 0) throw new MachineFault("no room in memory");
   machine.bytes.latin1Write(text, address, text.length);
   return { address, length: text.length };
+}
+
+/** The direct variant takes a function's name, without a length, in the place of code that calls it. */
+function writeEntry(machine: LuaMachine, variant: Variant): ReplyPlace {
+  if (variant !== "64-bit-7.4-direct") return writeText(machine, `return ${entryName}()`);
+  return { address: writeText(machine, `${entryName}\0`).address, length: 0 };
 }
 
 /** Puts the arguments into the machine as KEYS and ARGV are made of; null when there is no room. */
@@ -390,56 +388,16 @@ function writeArguments(machine: LuaMachine, given: ScriptArguments): ReplyPlace
   }
   const address = machine.allocate(length);
   if (address === 0) return null;
-  const { bytes } = machine;
-  let at = bytes.writeUInt32LE(count, address);
-  for (let index = firstKey; index < args.length; index++) at = writeArgument(bytes, at, args[index]!);
-  if (functionName !== null) writeArgument(bytes, at, functionName);
+  machine.view.setInt32(address, count, true);
+  let at = address + 4;
+  for (let index = firstKey; index < args.length; index++) at = writeArgument(machine, at, args[index]!);
+  if (functionName !== null) writeArgument(machine, at, functionName);
   return { address, length };
 }
 
-function writeArgument(bytes: Buffer, at: number, text: string): number {
-  const from = bytes.writeUInt32LE(text.length, at);
-  bytes.latin1Write(text, from, text.length);
-  return from + text.length;
-}
-
-/**
- * The arguments of redis.call: count 4, then each with its length 4 and, as its last byte, its kind. Those that are the same in the `last`
- * call are the same strings: that takes less time than to make others, and less memory; and the hash of a name is known to who looks it up.
- */
-function readArguments(bytes: Buffer, address: number, last: readonly string[], variant: Variant): string[] {
-  const count = wordAt(bytes, address);
-  const args: string[] = [];
-  let at = address + 4;
-  for (let index = 0; index < count; index++) {
-    const from = at + 4;
-    const to = from + wordAt(bytes, at) - 1;
-    const known = index < last.length ? last[index]! : "";
-    if (bytes[to] === argumentKinds.number) args.push(numberArgument(bytes, from, variant));
-    else if (isTextAt(bytes, from, to, known)) args.push(known);
-    else args.push(bytes.latin1Slice(from, to));
-    at = to + 1;
-  }
-  return args;
-}
-
-/** Redis 7.2 passes -0 to a command as "0", and NaN with its sign. */
-function numberArgument(bytes: Buffer, at: number, variant: Variant): string {
-  const value = bytes.readDoubleLE(at);
-  if (variant === "32-bit") return formatDouble(value);
-  if (value === 0) return "0";
-  return Number.isNaN(value) && bytes[at + 7]! >= 0x80 ? "-nan" : formatDouble(value);
-}
-
-/** Half as long as `readUInt32LE`, which checks more. */
-function wordAt(bytes: Buffer, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
-}
-
-function isTextAt(bytes: Buffer, from: number, to: number, text: string): boolean {
-  if (to - from !== text.length || text.length > comparedCharsMax) return false;
-  for (let at = 0; at < text.length; at++) if (bytes[from + at] !== text.charCodeAt(at)) return false;
-  return true;
+function writeArgument({ bytes, view }: LuaMachine, at: number, text: string): number {
+  view.setInt32(at, text.length, true);
+  return writeLatin1(bytes, at + 4, text);
 }
 
 /** Keeps the text of an error, where nothing else is expected. */

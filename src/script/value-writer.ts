@@ -201,12 +201,7 @@ export class ValueWriter {
   }
 
   #write(text: string): void {
-    const length = text.length;
-    const buffer = this.#buffer;
-    const at = this.#length;
-    if (length > loopCharsMax) buffer.latin1Write(text, at, length);
-    else for (let index = 0; index < length; index++) buffer[at + index] = text.charCodeAt(index);
-    this.#length = at + length;
+    this.#length = writeLatin1(this.#buffer, this.#length, text);
   }
 
   #grow(needed: number): void {
@@ -214,4 +209,12 @@ export class ValueWriter {
     this.#buffer.copy(grown, 0, 0, this.#length);
     this.#buffer = grown;
   }
+}
+
+/** Writes a byte string at `at`, and gives where it ends. A loop is faster than the runtime's function for a short one. */
+export function writeLatin1(buffer: Buffer, at: number, text: string): number {
+  const length = text.length;
+  if (length > loopCharsMax) buffer.latin1Write(text, at, length);
+  else for (let index = 0; index < length; index++) buffer[at + index] = text.charCodeAt(index);
+  return at + length;
 }

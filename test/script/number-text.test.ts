@@ -7,6 +7,7 @@ import { engineParts, functions, luaBuild } from "../../src/script/lua-build.ts"
 import { LuaMachine, type MachineHost } from "../../src/script/lua-machine.ts";
 import { meteredModule } from "../../src/script/metering.ts";
 import { numberText } from "../../src/script/number-text.ts";
+import { withWriteMarks } from "../../src/script/write-marks.ts";
 
 const lua = readFileSync("node_modules/lua-redis-wasm/dist/redis_lua.wasm");
 /** Two words that nothing else uses: the meter's count before a number is written, and after. */
@@ -26,12 +27,17 @@ function countKept(address: number): number[] {
   return [0x41, ...numberOf("signed", address), 0x23, stepsGlobal, 0x36, 2, 0];
 }
 
-/** Of each number that `source` goes through: its text, and how many steps that took. */
-function texts(source: string, writing: readonly number[]): string[] {
+function moduleWith(writing: readonly number[]): WebAssembly.Module {
   const instructions = [...countKept(countsAt), ...writing, ...countKept(countsAt + 4)];
   const replacements = [{ within: functions.concatenate, callee: sprintf, instructions }];
   const stack = { pointerGlobal: 0, endAddress: luaBuild.stackEndAddress };
-  const module = new WebAssembly.Module(meteredModule(lua, { stack, memoryPages, replacements }));
+  return new WebAssembly.Module(withWriteMarks(meteredModule(lua, { stack, memoryPages, replacements })));
+}
+
+const modules = { own: moduleWith(numberText(engineParts)), sprintf: moduleWith(called) };
+
+/** Of each number that `source` goes through: its text, and how many steps that took. */
+function texts(source: string, module: WebAssembly.Module): string[] {
   const found: string[] = [];
   const nilBytes = 5;
   const host: MachineHost = {
@@ -78,7 +84,7 @@ test.each([
   ].map((middle) => `= ${middle - 40}, ${middle + 40}`),
   "= 1, 3 * 10 ^ 8, 104729",
 ])("numberText() writes what sprintf() does, in as many steps: %s", (source) => {
-  const own = texts(source, numberText(engineParts));
+  const own = texts(source, modules.own);
   expect(own.length).toBeGreaterThan(20);
-  expect(own).toEqual(texts(source, called));
+  expect(own).toEqual(texts(source, modules.sprintf));
 });

@@ -2,7 +2,7 @@
 
 import { assert } from "../../src/base/assert.ts";
 import { type ScriptLimits, tightLimits } from "../../src/script/limits.ts";
-import { ScriptEngine, type ScriptHost } from "../../src/script/script-engine.ts";
+import { type Program, ScriptEngine, type ScriptHost } from "../../src/script/script-engine.ts";
 import type { ReplySink } from "../../src/script/value-reader.ts";
 import type { Variant } from "../../src/script/variants.ts";
 
@@ -11,11 +11,14 @@ export class ScriptHarness {
   readonly strings = new Map<string, string>();
   readonly logged: string[] = [];
   seed = 1;
+  /** At the last call of the last run; 0 without one. */
+  stepsLeft = 0;
   limits: ScriptLimits = tightLimits;
   readonly #host: ScriptHost = {
     steps: 0,
     garbageBytes: 0,
-    call: ([name = "", key = "", value = ""], reply) => {
+    call: ([name = "", key = "", value = ""], reply, budget) => {
+      this.stepsLeft = budget.stepsLeft;
       const known = this.strings.get(key);
       if (name === "GET") {
         if (known === undefined) reply.nil();
@@ -39,7 +42,7 @@ export class ScriptHarness {
     seed: () => this.seed,
   };
 
-  constructor(variant: Variant = "64-bit-7.4") {
+  constructor(variant: Variant = "64-bit-7.4-direct") {
     this.engine = new ScriptEngine(variant);
   }
 
@@ -47,8 +50,14 @@ export class ScriptHarness {
   run(text: string, ...args: readonly string[]): string {
     const program = this.engine.compile({ text, name: "sha" });
     if (typeof program === "string") return `does not compile: ${program}`;
+    return this.runProgram(program, args, null);
+  }
+
+  /** The same for a compiled script, or for a function of a library. */
+  runProgram(program: Program, args: readonly string[], functionName: string | null): string {
+    this.stepsLeft = 0;
     const sink = new LineSink();
-    const given = { args, firstKey: 0, keyCount: 0, functionName: null, limits: this.limits };
+    const given = { args, firstKey: 0, keyCount: 0, functionName, limits: this.limits };
     const outcome = this.engine.run(program, given, this.#host, sink);
     assert(outcome === "replied" || sink.line === "", "no reply but at the end");
     return outcome === "replied" ? sink.line.trim() : outcome;

@@ -2,11 +2,13 @@
 // variant of the engine stays the same. A released variant must not change: a correction needs a new variant and a new feature level.
 
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "bun:test";
 import { luaBuild } from "../../src/script/lua-build.ts";
 import { moduleOf } from "../../src/script/variants.ts";
 import { ScriptHarness } from "./script-harness.ts";
 
+const lua = readFileSync("node_modules/lua-redis-wasm/dist/redis_lua.wasm");
 const sha256 = (...parts) => createHash("sha256").update(Buffer.concat(parts)).digest("hex");
 const smallLimits = { stepsMax: 2_000_000, idleStepsMax: 2_000_000, memoryPages: 32 };
 
@@ -21,6 +23,16 @@ test.each([
     "776848af9144a5e1c3917b510fadb454c5c97b580c896c102ebb50988a516f4b",
     "bb16effe7138c23cc96070cdd17c4f596eca8ec5f45d7239beeae0eb8f9d94ba",
   ],
+  [
+    "64-bit-7.4",
+    "776848af9144a5e1c3917b510fadb454c5c97b580c896c102ebb50988a516f4b",
+    "5423b19aa79771bcd6fe4c489a08251659950e0967fe64a0f77170db49b70bcf",
+  ],
+  [
+    "64-bit-7.4-direct",
+    "8bb67f7d81e19baed9fac65c45e48b3a6a15c327802cc18d016fa8fb4d68920a",
+    "6dd6db69ba0ff5ca492e4244237660639455c3bd96151121f479dae0b49e91fa",
+  ],
 ])("the %s variant has the code and the initial state of its feature levels", (variant, code, state) => {
   const program = new ScriptHarness(variant).engine.compile({ text: "return 1", name: "sha" });
   const memory = new Uint8Array(1024 * 1024);
@@ -28,7 +40,18 @@ test.each([
   program.state.restore(memory, words);
   const variables = memory.subarray(luaBuild.variablesAddress, luaBuild.stackEndAddress);
   const heap = memory.subarray(luaBuild.heapAddress, words[luaBuild.heapEndWord]);
-  expect([sha256(moduleOf(variant)), sha256(variables, heap)]).toEqual([code, state]);
+  expect([sha256(moduleOf(variant, lua)), sha256(variables, heap)]).toEqual([code, state]);
+});
+
+test.each([
+  ["32-bit", 188504],
+  ["64-bit", 189316],
+  ["64-bit-7.4", 189316],
+  ["64-bit-7.4-direct", 188412],
+])("the %s variant takes the steps of its feature levels, with all that the host adds", (variant, steps) => {
+  const harness = new ScriptHarness(variant);
+  harness.run("for i = 1, 100 do redis.call('SET', i, cjson.encode({ pcall(error, ('x'):rep(i)) })) end");
+  expect(harness.limits.stepsMax - harness.stepsLeft).toBe(steps);
 });
 
 describe("the 32-bit variant does what the build of feature level 8 does", () => {

@@ -50,10 +50,8 @@ export class CommandHost implements ScriptHost {
   #restricted: User | null = null;
   #dbIndex = 0;
   #hasWritten = false;
-  /** The last command that scripts with these rights may call, whoever calls it: most make many calls of the same. */
-  #allowed: FoundCommand | null = null;
-  /** It may look through far more than its reply shows. */
-  #takesEffort = false;
+  /** Commands that every script has been found to be allowed to call, unless its caller or its flags forbid it. */
+  readonly #allowed = new WeakSet<FoundCommand>();
 
   /** To be called before each run. */
   begin(context: DataContext, rights: ScriptRights): void {
@@ -63,7 +61,6 @@ export class CommandHost implements ScriptHost {
     this.#restricted = restrictedCaller(context);
     this.#dbIndex = context.dbIndex;
     this.#hasWritten = false;
-    this.#allowed = null;
   }
 
   /** To be called after each run, so that nothing is kept of it. */
@@ -101,7 +98,7 @@ export class CommandHost implements ScriptHost {
     }
     if (found.isWrite) this.#hasWritten = true;
     if (this.#chargesWork) return this.#executeMetered(command, args, reply, budget);
-    if (this.#takesEffort) {
+    if (takesEffort(found)) {
       this.steps = effortOf(found, args, context.keyspace.db(this.#dbIndex)) * stepsPerMember;
       this.garbageBytes = this.steps * garbageBytesPerStep;
     }
@@ -167,7 +164,7 @@ export class CommandHost implements ScriptHost {
   }
 
   #refusal(found: FoundCommand, args: readonly string[]): string | null {
-    if (found !== this.#allowed && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
+    if (!this.#allowed.has(found) && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
     const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args);
     if (denial !== null) {
       this.#context?.denied({ context: "lua", denial, found, args });
@@ -188,12 +185,10 @@ export class CommandHost implements ScriptHost {
   #isNeverAllowed(found: FoundCommand): boolean {
     const { command, fullName } = found;
     if (!isForScripts(command)) return true;
-    const isOfOneNode =
-      answersOfOneNode.has(fullName) ||
-      (fullName === "memory|usage" && this.#context!.keyspace.level < redis8Level);
-    if (!this.#rights.isReadOnly && isOfOneNode) return true;
-    this.#allowed = found;
-    this.#takesEffort = takesEffort(found);
+    if (answersOfOneNode.has(fullName)) return !this.#rights.isReadOnly;
+    if (fullName === "memory|usage")
+      return !this.#rights.isReadOnly && this.#context!.keyspace.level < redis8Level;
+    this.#allowed.add(found);
     return false;
   }
 

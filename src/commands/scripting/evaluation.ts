@@ -119,11 +119,12 @@ function runKnown(context: DataContext, args: readonly string[], isReadOnly: boo
 
 /** The script that is defined under `sha`, in either case, or an error text. */
 function definedScript({ definitions, level }: Keyspace, sha: string): Script | string {
-  const name = definitions.get("script", sha) === undefined ? sha.toLowerCase() : sha;
+  const isDefined = definitions.get("script", sha) !== undefined;
+  const known = isDefined ? knownScript(sha, level) : undefined;
+  if (known !== undefined) return known;
+  const name = isDefined ? sha : sha.toLowerCase();
   const body = bodyOf(definitions, name);
-  return body === undefined
-    ? errors.noScript
-    : (knownScript(name, level) ?? compiledScript(name, body, level));
+  return body === undefined ? errors.noScript : compiledScript(name, body, level);
 }
 
 /** The text of the script `sha`; undefined if there is none. */

@@ -15,6 +15,7 @@ export const engines: Readonly<Record<Variant, ScriptEngine>> = {
   "32-bit": new ScriptEngine("32-bit"),
   "64-bit": new ScriptEngine("64-bit"),
   "64-bit-7.4": new ScriptEngine("64-bit-7.4"),
+  "64-bit-7.4-direct": new ScriptEngine("64-bit-7.4-direct"),
 };
 
 /** Valid until the next script is compiled. */

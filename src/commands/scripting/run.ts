@@ -6,6 +6,7 @@ import { replicatedLimitsLevel } from "../../base/version.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
 import type { DataContext } from "../context.ts";
 import { CommandHost } from "./command-host.ts";
@@ -62,7 +63,7 @@ export function runScript(
     functionName: functionName ?? null,
     limits: limitsFor(context),
   };
-  const outcome = engines[program.variant].run(program, args, host, reply);
+  const outcome = engines[program.variant].run(program, args, host, reply === noReply ? null : reply);
   host.end();
   if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
   if (outcome !== "stopped") return;

@@ -24,6 +24,11 @@ export function noteScriptStart(): void {
   hasCollectedInRun = false;
 }
 
+/** To be called after a collection between two scripts. */
+export function noteCollection(): void {
+  uncollectedBytes = 0;
+}
+
 /** To be called after the host has done something for a script, with the size of the strings and arrays that this took. */
 export function noteGarbage(bytes: number): void {
   uncollectedBytes += bytesPerEvent + bytes;

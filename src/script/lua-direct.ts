@@ -5,6 +5,7 @@
 
 import { engineParts, functions, layout, stepsPerArgument } from "./lua-build.ts";
 import { type AddedFunction, type Patch, patchedModule } from "./patching.ts";
+import { exchange } from "./write-marks.ts";
 
 const known = {
   ...functions,
@@ -118,7 +119,12 @@ const added: Readonly<Record<string, AddedFunction>> = {
       (i32.store (local.get $frame) (i32.const 0))
       (call $replyToLua (local.get $state) (i32.load (local.get $place)) (i32.load offset=4 (local.get $place))
         (local.get $frame) (local.get $mayRaise))
-      (call $free (i32.load (local.get $place)))`,
+      (call $freeReply (i32.load (local.get $place)))`,
+  },
+  // A short reply lies behind the end of the heap, and was not allocated.
+  freeReply: {
+    parameters: { address: "i32" },
+    code: `(i32.ne (local.get $address) (i32.const ${exchange.address})) if (call $free (local.get $address)) end`,
   },
 };
 
@@ -143,6 +149,12 @@ const patches: readonly Patch[] = [
     within: setProtocol,
     find: "(call $luaCheckInteger (local.get 0) (i32.const 1))",
     replace: "(call $luaPushBoolean (local.get 0) (call $isFlat (local.get 0))) (br 0 (i32.const 1))",
+  },
+  { within: functions.replyToLua, find: "call $free", replace: "call $freeReply" },
+  {
+    within: functions.redisCall,
+    find: "(call $free (i32.load offset=8))",
+    replace: "(call $freeReply (i32.load offset=8))",
   },
   // Local 4 is the frame, of 16 bytes.
   {

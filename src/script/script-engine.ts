@@ -18,6 +18,7 @@ import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./l
 import { type ReplySink, readValue } from "./value-reader.ts";
 import { ValueWriter, writeLatin1 } from "./value-writer.ts";
 import { bootstrapOf, redisVersionIn, type Variant } from "./variants.ts";
+import { exchange } from "./write-marks.ts";
 
 /** What is left of the steps that a script may take. */
 export interface Budget {
@@ -197,7 +198,7 @@ export class ScriptEngine {
     machine.begin(args.limits);
     let replyAt: number;
     try {
-      const place = writeArguments(machine, args);
+      const place = writeArguments(machine, args, this.#variant);
       if (place === null) return "overflowed";
       replyAt = machine.evaluate(code, place, args.keyCount, result);
     } catch (error) {
@@ -248,8 +249,8 @@ export class ScriptEngine {
       const machine = this.#machine!;
       const result = machine.allocate(8);
       const code = writeText(machine, bootstrapCode);
-      const args = writeArguments(machine, noArguments);
-      assert(args !== null, "room for the bootstrap");
+      // Allocated, since they may be used twice.
+      const args = writeText(machine, "\0\0\0\0");
       const problem = new FirstError();
       readValue(machine.bytes, machine.evaluate(code, args, 0, result), 2, problem);
       if (this.#isTrial) {
@@ -298,7 +299,7 @@ export class ScriptEngine {
 
   #reply(machine: LuaMachine): ReplyPlace {
     const { length, isCut } = this.#writer;
-    const address = isCut ? 0 : machine.allocate(length);
+    const address = isCut ? 0 : inputAddress(machine, length, this.#variant);
     if (address === 0) throw new MachineFault("no room in memory");
     this.#writer.copyTo(machine.bytes, address);
     this.#place.address = address;
@@ -376,8 +377,15 @@ function writeEntry(machine: LuaMachine, variant: Variant): ReplyPlace {
   return { address: writeText(machine, `${entryName}\0`).address, length: 0 };
 }
 
+/** Where to write so many bytes of a script's arguments or a command's reply; 0 when there is no room. */
+function inputAddress(machine: LuaMachine, length: number, variant: Variant): number {
+  return variant === "64-bit-7.4-direct" && length <= exchange.bytes
+    ? exchange.address
+    : machine.allocate(length);
+}
+
 /** Puts the arguments into the machine as KEYS and ARGV are made of; null when there is no room. */
-function writeArguments(machine: LuaMachine, given: ScriptArguments): ReplyPlace | null {
+function writeArguments(machine: LuaMachine, given: ScriptArguments, variant: Variant): ReplyPlace | null {
   const { args, firstKey, functionName } = given;
   let count = args.length - firstKey;
   let length = 4 + count * 4;
@@ -386,7 +394,7 @@ function writeArguments(machine: LuaMachine, given: ScriptArguments): ReplyPlace
     count++;
     length += 4 + functionName.length;
   }
-  const address = machine.allocate(length);
+  const address = inputAddress(machine, length, variant);
   if (address === 0) return null;
   machine.view.setInt32(address, count, true);
   let at = address + 4;

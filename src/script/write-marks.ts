@@ -5,7 +5,7 @@
 //   the meter's globals     become words of memory, which the host reads without a call into the runtime (20 ns each)
 //   `undo`                  a new export: copies the marked lines back from a saved state, and clears their marks
 //
-//   memory: what a script may have (256 MB) | counters | marks, a byte for each line | saved state, laid out as from address 0
+//   memory: what a script may have (256 MB) | counters | exchange buffer | marks, a byte for each line | saved state, laid out as from address 0
 
 import { assemble, type Names } from "./assembler.ts";
 import { ByteWriter } from "./byte-writer.ts";
@@ -17,7 +17,9 @@ import { type AddedFunction, type Cursor, readUnsigned, rewrittenModule } from "
 export const lineShift = 6;
 const lineBytes = 1 << lineShift;
 const countersAddress = wideLimits.memoryPages * pageBytes;
-export const marksAddress = countersAddress + lineBytes;
+/** For short arguments and replies on their way into the direct variant, whose code has this address. No part of any state. */
+export const exchange = { address: countersAddress + lineBytes, bytes: 4096 } as const;
+export const marksAddress = exchange.address + exchange.bytes;
 /** Half a page off, so that a line and its saved copy do not compete for the same place in the processor's cache. */
 export const savedAddress = countersAddress + (countersAddress >> lineShift) + pageBytes + 2048;
 /** A state that ends at a higher address is not saved. */

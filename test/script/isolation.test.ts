@@ -7,6 +7,7 @@ import { luaBuild } from "../../src/script/lua-build.ts";
 import { LuaMachine } from "../../src/script/lua-machine.ts";
 import type { Program } from "../../src/script/script-engine.ts";
 import { variants } from "../../src/script/variants.ts";
+import { exchange } from "../../src/script/write-marks.ts";
 import { ScriptHarness } from "./script-harness.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -17,7 +18,7 @@ const actions: readonly string[] = [
   "",
   "kept[#kept + 1] = text count = count + n",
   "redis.call('SET', 'key', text) seen = redis.call('GET', 'key')",
-  "seen = #redis.call('LONG', n)",
+  "seen = #redis.call('LONG', 3 * n)",
   "redis.call('SET', 'key', ('x'):rep(256):rep(257))",
   "seen = redis.sha1hex(text)",
   "redis.setresp(3)",
@@ -115,4 +116,24 @@ test("a command gets the arguments of its own call, whatever earlier calls have 
   const texts = Array.from({ length: 5000 }, textOf);
   harness.run("for i, text in ipairs(ARGV) do redis.call('SET', i, text) end", ...texts);
   expect([...harness.strings.values()]).toEqual(texts);
+});
+
+test("arguments and replies come through on both sides of the sizes at which they take another way", () => {
+  const harness = new ScriptHarness();
+  const echo = "redis.call('SET', 'k', ARGV[1]) pcall(redis.call, 'NONE') return redis.call('GET', 'k')";
+  for (const limit of [exchange.bytes, 64 * 1024]) {
+    for (let length = limit - 12; length <= limit + 2; length++) {
+      const text = String(length).padStart(length, "x");
+      expect(harness.run(echo, text)).toBe(`"${text}"`);
+    }
+  }
+});
+
+test("the engine's memory limits the arguments of a call, also when they are all the same string", () => {
+  const harness = new ScriptHarness();
+  harness.limits = { stepsMax: 1e8, idleStepsMax: 1e8, memoryPages: 32 };
+  const call =
+    "local t, s = {}, ('x'):rep(60000) for i = 1, ARGV[1] do t[i] = s end return redis.call('SET', unpack(t))";
+  expect(harness.run(call, "2")).toBe("+OK");
+  expect(harness.run(call, "100")).toStartWith("-ERR");
 });

@@ -30,8 +30,8 @@ test.each([
   ],
   [
     "64-bit-7.4-direct",
-    "8bb67f7d81e19baed9fac65c45e48b3a6a15c327802cc18d016fa8fb4d68920a",
-    "6dd6db69ba0ff5ca492e4244237660639455c3bd96151121f479dae0b49e91fa",
+    "0b8991a8eca359a98024633d91c3984e5c5a1c9248a7710a3455b646a35bb353",
+    "3573aefda6e649c1547c6fdbd509d16b9919da7aff933b20bfb0006bd7df7b03",
   ],
 ])("the %s variant has the code and the initial state of its feature levels", (variant, code, state) => {
   const program = new ScriptHarness(variant).engine.compile({ text: "return 1", name: "sha" });
@@ -47,7 +47,7 @@ test.each([
   ["32-bit", 188504],
   ["64-bit", 189316],
   ["64-bit-7.4", 189316],
-  ["64-bit-7.4-direct", 188412],
+  ["64-bit-7.4-direct", 188230],
 ])("the %s variant takes the steps of its feature levels, with all that the host adds", (variant, steps) => {
   const harness = new ScriptHarness(variant);
   harness.run("for i = 1, 100 do redis.call('SET', i, cjson.encode({ pcall(error, ('x'):rep(i)) })) end");

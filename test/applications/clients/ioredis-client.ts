@@ -30,6 +30,8 @@ export function ioredisClient(ports: readonly number[]): StockClient {
       });
     },
     async transaction(key, meanwhile) {
+      // With an outdated map, the library sends WATCH to any replica, and MULTI to the master once it has learned of it.
+      await new Promise((resolve) => transactions.refreshSlotsCache(resolve));
       await transactions.watch(key);
       const value = Number(await transactions.get(key));
       await meanwhile();

@@ -25,7 +25,7 @@ export interface AwsSettings {
 
 type Profile = ReadonlyMap<string, string>;
 
-/** Reads the files anew. Throws StoreError, whose message quotes nothing from a file. */
+/** Reloads the files. Throws StoreError, whose message quotes nothing from a file. */
 export async function readAwsSettings(env: Environment): Promise<AwsSettings> {
   const variable = (name: string): string | undefined => (env[name] === "" ? undefined : env[name]);
   const home = variable("HOME");

@@ -9,7 +9,7 @@ import type { LogIndex } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import { checksumOf } from "../../storage/log/record.ts";
 
-/** Where a snapshot may be put as a file, and who is told of each piece. */
+/** Where to store a downloaded snapshot, and the callback for progress. */
 export interface SnapshotDestination {
   readonly disk: Disk;
   readonly path: string;

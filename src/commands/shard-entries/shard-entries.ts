@@ -47,7 +47,7 @@ export const shardCommand: DataCommand = {
   },
 };
 
-/** As `retire`. Blocked clients ask anew, and are refused. */
+/** As `retire`. Blocked commands are retried, and refused. */
 export function retireShard(context: DataContext, shard: Shard): void {
   retire(shard);
   for (const waiter of context.keyspace.waiters.all()) context.end(waiter.id, null);

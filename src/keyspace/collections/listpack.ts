@@ -208,7 +208,7 @@ export function checkedListpack(bytes: Uint8Array, countMax = countedEntriesMax)
 function withRoom(pack: Listpack, offset: number, removed: number, added: number): Listpack {
   const total = bytesOfPack(pack);
   const needed = total - removed + added;
-  // A pack that has become half empty is made anew as well.
+  // A pack that has become half empty is reallocated too.
   if (needed <= pack.length && (added >= removed || needed * 2 + 64 >= pack.length)) {
     if (removed !== added) pack.copyWithin(offset + added, offset + removed, total);
     pack.writeUInt32LE(needed, 0);

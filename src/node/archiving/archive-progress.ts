@@ -28,7 +28,7 @@ export interface ArchiveStatus {
 /** The activities that can fail independently. */
 export type Activity = "log" | "upkeep";
 
-/** An error that goes on is logged again after this long. */
+/** A persistent error is logged again after this long. */
 const repeatWarningMs = 60_000;
 
 /** One for each member. */

@@ -1,5 +1,5 @@
 // The leader's upload of its log: once per `archive-interval` while there are writes, and without pause while it is behind. Only applied
-// entries are uploaded. Those are committed, so they are the same on every node, and a deposed leader that goes on does no harm.
+// entries are uploaded. Those are committed, so they are the same on every node, and a deposed leader that keeps uploading does no harm.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Catalog } from "../../archive/catalog.ts";

@@ -7,8 +7,8 @@ import { Cluster } from "../../support/cluster.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { until } from "../../support/until.ts";
 import { fill, keyName } from "./fill.ts";
-import { warmUp } from "./measurement.ts";
-import { compare } from "./rounds.ts";
+import { measure, trial, warmUp } from "./measurement.ts";
+import { Comparison } from "./rounds.ts";
 import { newPlace, remove, startVlot } from "./servers.ts";
 import { median } from "./statistics.ts";
 import { digits, ratioText, table } from "./table.ts";
@@ -46,7 +46,7 @@ export async function archiving(options) {
         works.map(({ load }) => load),
       ),
     );
-  const comparison = await compare(servers, works, options);
+  const comparison = await compareAtOnce(servers, works, options);
   for (const server of servers) await server.stop();
   await remove(place);
   const ratios = works.map((work) => comparison.ratio(work, ["with", "without"], leaderUs));
@@ -64,8 +64,36 @@ export async function archiving(options) {
   };
 }
 
+/** Loads all servers at the same time: the machine's speed drifts by more than 5 % between two turns, and this way all share the drift. */
+async function compareAtOnce(servers, works, { rounds, seconds, alone }) {
+  const comparison = new Comparison(
+    works,
+    servers.map(({ name }) => name),
+  );
+  for (const work of works) {
+    const [rate] = await Promise.all(servers.map((server) => trial(server, work.load)));
+    for (let round = 1; round <= rounds; round++) {
+      console.error(`round ${round} of ${rounds}: ${work.name}`);
+      const order = round % 2 === 1 ? servers : servers.toReversed();
+      const run = async (server) =>
+        comparison.note(work, server.name, await measure(server, work.load, rate * seconds));
+      await alone(() => Promise.all(order.map(run)));
+    }
+  }
+  return comparison;
+}
+
 function leaderUs({ cpuUs }) {
   return cpuUs[0];
+}
+
+/** Asks for a snapshot unless one is being written, which may be of an earlier state. */
+async function isSaved(node) {
+  const info = await node.ask("INFO", "persistence");
+  if (info.includes("rdb_bgsave_in_progress:1")) return false;
+  if (info.includes("rdb_changes_since_last_save:0\r")) return true;
+  await node.ask("BGSAVE");
+  return false;
 }
 
 /** A restore of the newest state beside the start of a node from its snapshot. */
@@ -80,12 +108,7 @@ export async function restoring({ builds: [{ path: executable }], rounds, alone,
   await fill(node.port, { keys, valueBytes: 100 });
   const hasAll = async () => /archive_lag_entries:0\r/.test(await node.ask("INFO", "archive"));
   await until("the archive", hasAll, waitMsMax);
-  await node.ask("BGSAVE");
-  await until(
-    "a snapshot",
-    async () => /rdb_changes_since_last_save:0\r/.test(await node.ask("INFO", "persistence")),
-    waitMsMax,
-  );
+  await until("a snapshot of all keys", () => isSaved(node), waitMsMax);
   const figures = [];
   for (let round = 1; round <= rounds; round++)
     await alone(async () => {

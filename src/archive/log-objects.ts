@@ -17,9 +17,19 @@ import type { LogObject } from "./object-names.ts";
 
 const localPartBytes = 8;
 
-/** Copies runs of verified, consecutive records into the contents of one object, and describes it. */
-export function packRecords(runs: readonly Uint8Array[]): { log: LogObject; contents: Uint8Array } {
-  const contents = Buffer.concat(runs);
+/** Copies runs of verified, consecutive records into the contents of one object, and describes it. Uses `space` if they fit. */
+export function packRecords(
+  runs: readonly Uint8Array[],
+  space: Uint8Array = new Uint8Array(0),
+): { log: LogObject; contents: Uint8Array } {
+  const sizeBytes = runs.reduce((sum, { length }) => sum + length, 0);
+  const contents =
+    sizeBytes <= space.length ? space.subarray(0, sizeBytes) : Buffer.allocUnsafeSlow(sizeBytes);
+  let end = 0;
+  for (const run of runs) {
+    contents.set(run, end);
+    end += run.length;
+  }
   const view = new DataView(contents.buffer, contents.byteOffset, contents.length);
   let lastOffset = 0;
   let hasSkip = false;

@@ -20,6 +20,8 @@ export class LogUploader {
   /** The last log object of that run; null while it is empty. */
   newest: LogObject | null = null;
   readonly #context: ArchivingContext;
+  /** For the contents of each object in turn: new memory would cost a page fault for every 4 kB. */
+  readonly #space = Buffer.allocUnsafeSlow(objectBytesMax);
   readonly #runStarted: () => void;
   readonly #logged: (sizeBytes: number) => void;
 
@@ -85,9 +87,9 @@ export class LogUploader {
     const first = progress.loggedIndex + 1;
     if (first < log.firstIndex) return yield* this.#startRun(first);
     const last = Math.min(stateMachine.appliedIndex, log.lastIndexWithin(first, objectBytesMax));
-    const packed = packRecords(log.records(first, last));
+    const packed = packRecords(log.records(first, last), this.#space);
     progress.uploaded(yield* shard.write(logName(packed.log), packed.contents));
-    giveBack(packed.contents);
+    if (packed.contents.length > objectBytesMax) giveBack(packed.contents);
     progress.loggedIndex = last;
     this.newest = packed.log;
     this.extendChain();

@@ -1,9 +1,6 @@
 // The data with which the successor of a lost shard begins: of each of its slots, the keys in the newest snapshot that owns the slot.
 
-import { keySlot } from "../../base/key-slot.ts";
 import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
-import { Keyspace } from "../../keyspace/keyspace.ts";
-import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { heirOf } from "../../shard-state/lost-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
@@ -12,8 +9,8 @@ import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";
+import { addKeys } from "./add-keys.ts";
 import type { Takeover } from "./rejoin-steps.ts";
-import { chunksOf, withFormatFaults } from "./shard-of-file.ts";
 
 /** `files` are those of `takeover.sources`. Scripts, settings, users and functions come from the lost shard's own file, if there is one. Throws StorageError. */
 export function rejoinData(
@@ -43,34 +40,4 @@ export function rejoinData(
       addKeys(keyspace, path, (slot) => isFrom(at, slot), progress);
   progress.clear();
   return { keyspace, point: head.point };
-}
-
-function addKeys(
-  keyspace: Keyspace,
-  path: string,
-  isWanted: (slot: number) => boolean,
-  progress: Progress,
-): void {
-  const receivers = keyspace.databases.map((database): KeyReceiver & { lastSequence: number } => ({
-    index: database.index,
-    lastSequence: 0,
-    restore({ key, value, rawEncoded, expireAtMs, sequence }) {
-      this.lastSequence = sequence;
-      if (!isWanted(keySlot(key))) return true;
-      const entry = database.set(key, value);
-      if (rawEncoded) entry.rawEncoded = true;
-      if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);
-      return true;
-    },
-  }));
-  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
-  const loader = new KeyspaceLoader(new Keyspace(0), receivers);
-  withFormatFaults(path, () => {
-    for (const chunk of chunksOf(reader)) {
-      loader.load(chunk);
-      progress.show(reader.offset, reader.sizeBytes);
-    }
-    loader.finish();
-  });
-  reader.close();
 }

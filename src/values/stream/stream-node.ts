@@ -144,7 +144,10 @@ export class StreamNode implements StreamId {
     }
     entry.push(entry.length);
     if (this.#highestId !== null && compareIds(id, this.#highestId) > 0) this.#highestId = id;
-    this.#pack = appendEntries(replaceEntry(this.#pack, firstEntry, String(this.size + 1)), entry);
+    // An integer below 128 is its own byte.
+    if (this.#pack[firstEntry]! < 127) this.#pack[firstEntry]!++;
+    else this.#pack = replaceEntry(this.#pack, firstEntry, String(this.size + 1));
+    this.#pack = appendEntries(this.#pack, entry);
   }
 
   /** The entries, deleted ones as well, from the first on. */

@@ -18,9 +18,14 @@ export const lookAheadMax = 32;
 /** Its way to them, kept here so that nothing is allocated. */
 const rowsAhead = new Int32Array(lookAheadMax);
 /** Whoever has looked for a key often looks for it again at once. Bytes are below 256, so this is none. */
-let lastKey = "\u0100";
+const noKey = "\u0100";
+let lastKey = noKey;
 let lastHash = 0;
 let lastSeed = 0;
+/** The keys of the last `lookAhead` with their hashes, and which of them is likely to be looked for next. */
+const keysAhead: string[] = new Array<string>(lookAheadMax + 1).fill(noKey);
+const hashesAhead = new Int32Array(lookAheadMax);
+let nextAhead = 0;
 
 export class KeyTable {
   readonly #records: KeyRecords;
@@ -54,10 +59,10 @@ export class KeyTable {
   lookAhead(keys: readonly string[], count: number): number {
     const records = this.#records;
     const shared = this.#shared;
-    for (let i = 0; i < count; i++) rowsAhead[i] = placingHashOf(keys[i]!);
+    rememberHashes(keys, count);
     let seen = 0;
-    for (let i = 0; i < count; i++) seen |= shared.touch(rowsAhead[i]!);
-    for (let i = 0; i < count; i++) rowsAhead[i] = shared.firstOf(rowsAhead[i]!);
+    for (let i = 0; i < count; i++) seen |= shared.touch(hashesAhead[i]!);
+    for (let i = 0; i < count; i++) rowsAhead[i] = shared.firstOf(hashesAhead[i]!);
     let known = 0;
     for (let i = 0; i < count; i++) if (records.rows.recordOf(rowsAhead[i]!) !== 0) known++;
     for (let i = 0; i < count; i++) seen |= records.touch(rowsAhead[i]!);
@@ -144,10 +149,23 @@ function* allOf(parts: readonly Iterable<number>[]): Generator<number, void, und
   for (const rows of parts) yield* rows;
 }
 
-function knownHashOf(key: string): number {
-  if (key === lastKey && lastSeed === hashSeed()) return lastHash;
-  lastHash = placingHashOf(key);
+function rememberHashes(keys: readonly string[], count: number): void {
+  if (lastSeed !== hashSeed()) forgetHashes();
+  for (let i = 0; i < count; i++) hashesAhead[i] = placingHashOf((keysAhead[i] = keys[i]!));
+  keysAhead[count] = noKey;
+  nextAhead = 0;
+}
+
+function forgetHashes(): void {
   lastSeed = hashSeed();
+  lastKey = noKey;
+  keysAhead[nextAhead] = noKey;
+}
+
+function knownHashOf(key: string): number {
+  if (lastSeed !== hashSeed()) forgetHashes();
+  if (key === keysAhead[nextAhead]) lastHash = hashesAhead[nextAhead++]!;
+  else if (key !== lastKey) lastHash = placingHashOf(key);
   lastKey = key;
   return lastHash;
 }

@@ -47,8 +47,13 @@ function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallS
     }
     return slot;
   }
-  const [slot = "none", ...others] = new Set(Array.from(keysTouched(commands, command, args), keySlot));
-  return others.length > 0 ? "several" : slot;
+  let slot: CallSlot = "none";
+  for (const key of keysTouched(commands, command, args)) {
+    const next = keySlot(key);
+    if (slot !== "none" && slot !== next) return "several";
+    slot = next;
+  }
+  return slot;
 }
 
 /** Whether a call that a cluster of one shard has carried out would be refused by one of several, wherever its keys are. */

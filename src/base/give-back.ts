@@ -5,9 +5,9 @@ export const freedBytesMin = 8 * 1024;
 
 /**
  * Frees the memory of `bytes`, into which nobody looks any more: it is empty from now on, and so is every other view of it. Does
- * nothing if it is only a part of something.
+ * nothing if it is only a part of something, or has been freed already.
  */
 export function giveBack(bytes: ArrayBufferView): void {
   const { buffer, byteLength } = bytes;
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
+  if (byteLength > 0 && buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }

@@ -144,6 +144,8 @@ export interface DataCommand extends CommandFacts {
   readonly work?: Work;
   /** What keyspace notifications call its changes of values; the command's name when left out. See server/messaging/key-events.ts. */
   readonly event?: string;
+  /** The index of an argument that it can take as bytes (`DataContext.value`). Nothing but `run` may depend on that argument. */
+  readonly valuePlace?: number;
   /** Whether a call with these arguments may wait for its answer: the client's next commands come after it then. */
   waits?(args: readonly string[]): boolean;
   /**

@@ -2,6 +2,7 @@
 // nothing else; a local command sees its client, its server and the cluster through the ports below, which the server
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
+import type { ValueBytes } from "../base/value-bytes.ts";
 import type { LogLevel } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
 import type { Config } from "../config/config.ts";
@@ -41,6 +42,8 @@ export interface DataContext {
   /** The same on every replica for a write. */
   readonly caller: Caller;
   readonly commands: CommandTable;
+  /** For a command with a `valuePlace`: unless this is null, it is that argument. */
+  readonly value: ValueBytes | null;
   /**
    * Runs another data command within this one, with its answer into `reply`; time, chance and caller stay. For
    * transactions and scripts, which ask for permissions themselves.

@@ -4,6 +4,7 @@
 
 import type { LogLevel } from "../base/logger.ts";
 import { type Random, SeededRandom } from "../base/random.ts";
+import type { CallWithValue, ValueBytes } from "../base/value-bytes.ts";
 import { countedWaitersLevel, redis8Level } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
@@ -43,7 +44,7 @@ import type { CommandTable, FoundCommand } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
 
 /** A data command as it is to run. */
-export interface Call extends SlottedCall, ReportedCall {
+export interface Call extends SlottedCall, ReportedCall, CallWithValue {
   readonly dbIndex: number;
   readonly caller: Caller;
 }
@@ -118,6 +119,7 @@ export class Execution implements DataContext {
   dbIndex = 0;
   nowMs = 0;
   caller: Caller = nobody;
+  value: ValueBytes | null = null;
   readonly #events: ExecutionEvents;
   readonly #memory: MemoryGuard;
   /** The running command is logged, and there is a memory limit. */
@@ -392,7 +394,7 @@ export class Execution implements DataContext {
     this.#isLimited = command.bringsData !== true;
     this.#perform(command, args);
     this.#isLimited = false;
-    this.#memory.end(args);
+    this.#memory.end(call);
   }
 
   #performUnlessGrowing(command: DataCommand, args: readonly string[]): void {
@@ -470,6 +472,7 @@ export class Execution implements DataContext {
     this.#readsReport = report?.wantsReads === true ? report : null;
     this.#waiterId = 0;
     this.caller = caller;
+    this.value = call.value ?? null;
     this.#someDatabaseIsFull = caller.noMemory;
     this.#isFollowing = command.bringsData === true;
     this.#select(dbIndex, reply);

@@ -6,6 +6,7 @@
 //
 // The constants decide the results of log entries: changing one needs a new feature level.
 
+import { argumentsOf, type CallWithValue } from "../base/value-bytes.ts";
 import { evictDownTo } from "../keyspace/immediate-eviction.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { excessBytes, hasEvictableKeys } from "../keyspace/memory-limit.ts";
@@ -56,8 +57,8 @@ export class MemoryGuard {
     return true;
   }
 
-  /** To be called after each command of a log entry, with its arguments. */
-  end(args: readonly string[]): void {
+  /** To be called after each command of a log entry. */
+  end(call: CallWithValue): void {
     const keyspace = this.#keyspace;
     const { limits, dataBytes } = keyspace;
     const marginBytes = Math.max(limits.memoryBytes / 4, marginBytesMin);
@@ -65,7 +66,7 @@ export class MemoryGuard {
     const dueBytes = Math.min(dataBytes - this.#startBytes, excessBytes(keyspace, limits) - marginBytes);
     if (dueBytes <= 0 || !hasEvictableKeys(keyspace, limits)) return;
     keyspace.observer?.commandBegins(evictCommand, noReply);
-    evictDownTo(keyspace, dataBytes - dueBytes, new Set(args));
+    evictDownTo(keyspace, dataBytes - dueBytes, new Set(argumentsOf(call)));
   }
 }
 

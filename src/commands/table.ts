@@ -99,6 +99,12 @@ export class CommandTable {
     return (this.find(fullName)?.level ?? 1) > Math.max(level, redis8Level - 1);
   }
 
+  /** See `DataCommand.valuePlace`; 0 for a command that has none, and for a name in mixed case. */
+  valuePlaceOf(name: string): number {
+    const command = this.#bySpelling.get(name)?.command;
+    return command?.scope === "data" ? (command.valuePlace ?? 0) : 0;
+  }
+
   /** Whether such a command goes through the log. Allocates nothing. */
   isWrite(head: CommandHead): boolean {
     const { name, argumentCount } = head;

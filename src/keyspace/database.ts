@@ -9,6 +9,7 @@
 
 import { Heap } from "../base/heap.ts";
 import type { Random } from "../base/random.ts";
+import type { ValueBytes } from "../base/value-bytes.ts";
 import type { FieldDeadlines } from "../values/hash/field-deadlines.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import { FrozenKeys, type Moment } from "./frozen-keys.ts";
@@ -19,7 +20,7 @@ import type { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import type { Timeline } from "./timeline.ts";
 import type { StoredString } from "./string-value.ts";
-import { type Value, valueType } from "./value.ts";
+import { type NewValue, valueType } from "./value.ts";
 
 /** RANDOMKEY tries this often to hit a live key before it walks to the next one, as Redis does. */
 const randomTriesMax = 100;
@@ -146,7 +147,7 @@ export class Database {
    * Creates `key`, or replaces its value and drops its deadline; its place in the order of creation stays. Here and below,
    * `event` is for {@link KeyspaceObserver}.
    */
-  set(key: string, value: Value, event?: string): KeyEntry {
+  set(key: string, value: NewValue, event?: string): KeyEntry {
     const keys = this.#keys;
     const stored = keys.table.rowOf(key);
     if (stored !== 0) {
@@ -165,7 +166,7 @@ export class Database {
   }
 
   /** As {@link set} for a string that nobody changes further: most of the time that takes no entry. */
-  put(key: string, value: StoredString): void {
+  put(key: string, value: StoredString | ValueBytes): void {
     const { accessMs, frequency } = this.#timeline;
     const { records, rows, table } = this.#keys;
     const row = table.rowOf(key);
@@ -184,7 +185,7 @@ export class Database {
   }
 
   /** Gives a row to a key that is not there. */
-  #create(key: string, value: Value): number {
+  #create(key: string, value: NewValue): number {
     const timeline = this.#timeline;
     timeline.revision += 1;
     this.#lastSequence += 1;
@@ -196,7 +197,7 @@ export class Database {
   }
 
   /** Gives a key that is there another value, and takes its deadline. */
-  #reset(entry: KeyEntry, value: Value, event?: string): void {
+  #reset(entry: KeyEntry, value: NewValue, event?: string): void {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     this.#dropDeadline(entry);
     if (this.#timeline.frequency !== null) this.#noteAccess(entry, this.#timeline.accessMs);
@@ -204,20 +205,20 @@ export class Database {
   }
 
   /** As {@link set}; whoever listens hears of a new key also when there was one, which Redis deletes before. */
-  setAnew(key: string, value: Value, event?: string): KeyEntry {
+  setAnew(key: string, value: NewValue, event?: string): KeyEntry {
     if (this.#timeline.observer !== null && this.peek(key) !== undefined) this.notice(key, "new");
     const entry = this.set(key, value, event);
     this.#noteCreation(key, value);
     return entry;
   }
 
-  #noteCreation(key: string, value: Value): void {
+  #noteCreation(key: string, value: NewValue): void {
     const { waiters } = this.#timeline;
     if (waiters.count > 0) waiters.signal(this.index, key, valueType(value));
   }
 
   /** Gives `entry` another value and keeps its deadline. The new value is not `rawEncoded`, unless the caller says so after. */
-  replaceValue(entry: KeyEntry, value: Value, event?: string): void {
+  replaceValue(entry: KeyEntry, value: NewValue, event?: string): void {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     if (this.#fieldDeadlines.size > 0) this.release(entry);
     const { accessMs, frequency } = this.#timeline;

@@ -110,9 +110,16 @@ export class FrozenKeys {
   /** To be called before anything about `entry` changes but its time of access. `isValueDone`: its value is never used again. */
   keep(entry: KeyEntry, isValueDone = false): void {
     if (!this.#isOwed(entry)) return;
-    const { value } = entry;
     this.#kept ??= new KeptKeys();
+    const { longText } = entry;
+    if (longText !== null) return this.#kept.add(entry, longText);
+    const { value } = entry;
     this.#kept.add(entry, isValueDone ? value : this.#moment.copyOf(value));
+  }
+
+  /** The size of the keys that are kept. */
+  get keptBytes(): number {
+    return this.#kept?.store.dataBytes ?? 0;
   }
 
   /** Their database has let go of all keys at once: they stay as they are from now on. */

@@ -4,8 +4,7 @@
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { KeyEntry, type WrittenKey } from "./key-entry.ts";
 import { KeyStore } from "./key-store.ts";
-import { stringOf } from "./string-value.ts";
-import { isString, type Value } from "./value.ts";
+import type { NewValue, Value } from "./value.ts";
 
 /** Keys with different names, which come in any order and leave oldest first. */
 export class KeptKeys {
@@ -14,6 +13,8 @@ export class KeptKeys {
    * have that in the place of their last access.
    */
   readonly store = new KeyStore();
+  /** The row of the key that was taken last, whose long text may still be read; 0 before the first. */
+  #takenRow = 0;
 
   /** Of the oldest; Infinity when there is none. */
   get firstSequence(): number {
@@ -25,7 +26,7 @@ export class KeptKeys {
   }
 
   /** Keeps `entry` as it is, with a `value` that nobody changes any more. */
-  add(entry: KeyEntry, value: Value): void {
+  add(entry: KeyEntry, value: NewValue): void {
     const { deadlines, records, rows, table } = this.store;
     const row = rows.add(entry.version, entry.sequence, entry.expireAtMs);
     records.create(row, entry.key, value, true);
@@ -34,39 +35,47 @@ export class KeptKeys {
     deadlines.push(row, entry.sequence);
   }
 
-  /** Takes out the oldest; there is one. */
+  /** Takes out the oldest; there is one. The result is valid until the next call. */
   takeFirst(): WrittenKey {
     const { deadlines, records, rows, table } = this.store;
+    if (this.#takenRow !== 0) {
+      records.delete(this.#takenRow);
+      rows.delete(this.#takenRow);
+    }
     const row = deadlines.rowAt(0);
     const taken = new TakenKey(new KeyEntry(this.store, row, null, true));
     deadlines.delete(row);
     table.delete(taken.key, row);
-    records.delete(row);
-    rows.delete(row);
+    this.#takenRow = row;
     return taken;
   }
 }
 
-/** A kept key that needs its row no more. */
+/** A kept key as it is to be written. */
 class TakenKey implements WrittenKey {
   readonly key: string;
-  readonly value: Value;
   readonly expireAtMs: number;
   readonly version: number;
   readonly sequence: number;
   readonly rawEncoded: boolean;
+  readonly #entry: KeyEntry;
+  #value: Value | null = null;
 
   constructor(entry: KeyEntry) {
     this.key = entry.key;
-    this.value = entry.value;
+    this.#entry = entry;
     this.expireAtMs = entry.accessedMs;
     this.version = entry.version;
     this.sequence = entry.sequence;
     this.rawEncoded = entry.rawEncoded;
   }
 
+  get value(): Value {
+    return (this.#value ??= this.#entry.value);
+  }
+
   get isText(): boolean {
-    return typeof this.value !== "number" && isString(this.value);
+    return this.#entry.isText;
   }
 
   writeName(output: TextOutput): void {
@@ -74,6 +83,6 @@ class TakenKey implements WrittenKey {
   }
 
   writeString(output: TextOutput): void {
-    if (isString(this.value)) output.bulk(stringOf(this.value));
+    this.#entry.writeString(output);
   }
 }

@@ -1,6 +1,7 @@
 // One key of a database: its name, its value and what the database keeps about it. An entry holds nothing of that but the name: it knows where
 // the rest stands, and is made anew whenever somebody asks for the key. It is good as long as the key is there, and for the command that runs.
 
+import type { ValueBytes } from "../base/value-bytes.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import type { ObjectValue } from "./key-records.ts";
 import type { KeyStore } from "./key-store.ts";
@@ -59,6 +60,11 @@ export class KeyEntry implements WrittenKey {
   /** The value if it is an object, as for {@link value}; null for any other. */
   get object(): ObjectValue | null {
     return this.store.records.objectOf(this.row);
+  }
+
+  /** See `KeyRecords.longTextOf`. */
+  get longText(): ValueBytes | null {
+    return this.store.records.longTextOf(this.row);
   }
 
   /** As TYPE names it. */

@@ -13,6 +13,7 @@
 // and its length given as 2047. Kind 0 marks a free place. The record at reference 0 belongs to nobody.
 
 import { LargeMap } from "../base/large-map.ts";
+import { ValueBytes, valueBytesMax } from "../base/value-bytes.ts";
 import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
 import {
   unpacked,
@@ -26,12 +27,12 @@ import { integerBytes, keyBytes } from "./collections/data-size.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { KeyRows } from "./key-rows.ts";
 import { leaveValue } from "./left-behind.ts";
-import { PackedTexts, longTextBytesMax } from "./packed-texts.ts";
+import { PackedTexts } from "./packed-texts.ts";
 import { Objects } from "./objects.ts";
 import { RowQueue } from "./row-queue.ts";
 import { classFor, placeBytesMax } from "./size-classes.ts";
 import { lengthOf, type StoredString, StringBuffer, type StringValue } from "./string-value.ts";
-import { dataBytesOf, type Value, type ValueType, valueType } from "./value.ts";
+import { dataBytesOf, type NewValue, type Value, type ValueType, valueType } from "./value.ts";
 
 /** A value that is no text or number. */
 export type ObjectValue = Exclude<Value, string | number>;
@@ -105,7 +106,7 @@ export class KeyRecords {
   }
 
   /** Gives a row without one its record. `mayPack`: nobody uses the value any more. */
-  create(row: number, name: string, value: Value, mayPack = false): void {
+  create(row: number, name: string, value: NewValue, mayPack = false): void {
     const isLong = name.length > nameBytesMax;
     if (isLong) this.#longNames.set(row, name);
     this.#recordBytes += keyBytes + name.length;
@@ -114,7 +115,7 @@ export class KeyRecords {
   }
 
   /** Gives the key another value, which is not raw. */
-  replace(row: number, value: Value): void {
+  replace(row: number, value: NewValue): void {
     const record = this.rows.recordOf(row);
     const words = this.#blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
@@ -123,7 +124,7 @@ export class KeyRecords {
     if (typeof value === "number" && kind === integerKind) {
       this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
       words[at + 1] = head & ~rawFlag;
-    } else if (typeof value === "string" && kind === textKind && staysInPlace(head, value)) {
+    } else if (kind === textKind && isNewText(value) && staysInPlace(head, value)) {
       const from = (at << 2) + headBytes + nameLengthOf(head);
       writeText(this.#blocks.bytes[record >>> placeBits]!, from, value);
       this.#recordBytes += value.length - (head >>> textShift);
@@ -132,7 +133,7 @@ export class KeyRecords {
   }
 
   /** As {@link replace} followed by {@link packText}. */
-  replacePacked(row: number, value: StoredString): void {
+  replacePacked(row: number, value: StoredString | ValueBytes): void {
     if (typeof value === "number" || value.length < longTextBytesMin) return this.replace(row, value);
     const record = this.rows.recordOf(row);
     const isLongText = (this.#headOf(record) & kindMask) === longTextKind;
@@ -148,7 +149,7 @@ export class KeyRecords {
     if ((this.#headOf(record) & kindMask) !== objectKind) return;
     const place = this.#objectPlaceOf(record);
     const value = this.#objects.get(place);
-    if (typeof value !== "string" || value.length > longTextBytesMax) return;
+    if (typeof value !== "string" || value.length > valueBytesMax) return;
     this.#objects.delete(place);
     this.#point(record, longTextKind, this.#packedTexts.add(value));
   }
@@ -208,6 +209,13 @@ export class KeyRecords {
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
     return kind > 0 && kind <= packedKinds ? unpacked(kind, this.#packOf(record)) : this.valueOf(row);
+  }
+
+  /** The value if it is a packed long text, valid until the key changes; null for any other. */
+  longTextOf(row: number): ValueBytes | null {
+    const record = this.rows.recordOf(row);
+    if ((this.#headOf(record) & kindMask) !== longTextKind) return null;
+    return this.#packedTexts.bytesOf(this.#objectPlaceOf(record));
   }
 
   /** The value if it is an object, to be used and changed; null for any other. */
@@ -347,21 +355,25 @@ export class KeyRecords {
   };
 
   /** Writes a record for `row`, in a new place and without its name. */
-  #write(row: number, nameLength: number, value: Value, mayPack = false): number {
+  #write(row: number, nameLength: number, value: NewValue, mayPack = false): number {
     const named = nameLength === isApart ? 0 : nameLength;
-    const pack = mayPack && packedRecordBytesOf(named, value) > 0 ? packedBytesOf(value) : null;
-    const textLength = pack === null ? textLengthOf(named, value) : packedSizeOf(value);
+    const packed = mayPack && !isNewText(value) && packedRecordBytesOf(named, value) > 0 ? value : null;
+    const pack = packed === null ? null : packedBytesOf(packed);
+    const textLength = packed === null ? textLengthOf(named, value) : packedSizeOf(packed);
     const record = this.#blocks.allocate(headBytes + named + (textLength < 0 ? numberBytes : textLength));
     const words = this.#blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     const name = nameLength << nameShift;
     words[at] = row;
     if (textLength >= 0) {
-      words[at + 1] = (pack === null ? textKind : packedFormOf(value)) | name | (textLength << textShift);
+      words[at + 1] = (packed === null ? textKind : packedFormOf(packed)) | name | (textLength << textShift);
       const bytes = this.#blocks.bytes[record >>> placeBits]!;
       const from = (at << 2) + headBytes + named;
       if (pack !== null) pack.copy(bytes, from, 0, textLength);
-      else writeText(bytes, from, value as string);
+      else writeText(bytes, from, value as string | ValueBytes);
+    } else if (value instanceof ValueBytes) {
+      words[at + 1] = longTextKind | name;
+      words[at + 2] = this.#packedTexts.add(value);
     } else {
       words[at + 1] = (typeof value === "number" ? integerKind : objectKind) | name;
       if (typeof value === "number") this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
@@ -374,7 +386,7 @@ export class KeyRecords {
   }
 
   /** Writes the record of a row anew, with another value or the same in another form. */
-  #rewrite(row: number, value: Value, mayPack = false): void {
+  #rewrite(row: number, value: NewValue, mayPack = false): void {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
     this.#recordBytes -= valueBytesIn(head);
@@ -487,24 +499,27 @@ function packedRecordBytesOf(nameLength: number, value: Value): number {
 }
 
 /** Whether the place of a record with a text has room for another text, and no other place would do better. */
-function staysInPlace(head: number, text: string): boolean {
+function staysInPlace(head: number, text: string | ValueBytes): boolean {
   const others = headBytes + nameLengthOf(head);
   const bytes = others + text.length;
   return bytes <= placeBytesMax && classFor(bytes) === classFor(others + (head >>> textShift));
 }
 
 /** How long a text is that has room in a record; -1 for any other value. */
-function textLengthOf(nameLength: number, value: Value): number {
-  return typeof value === "string" && headBytes + nameLength + value.length <= placeBytesMax
-    ? value.length
-    : -1;
+function textLengthOf(nameLength: number, value: NewValue): number {
+  return isNewText(value) && headBytes + nameLength + value.length <= placeBytesMax ? value.length : -1;
+}
+
+function isNewText(value: NewValue): value is string | ValueBytes {
+  return typeof value === "string" || value instanceof ValueBytes;
 }
 
 function textOf(value: Value): string {
   return value instanceof StringBuffer ? value.text : String(value);
 }
 
-function writeText(bytes: Buffer, offset: number, text: string): void {
+function writeText(bytes: Buffer, offset: number, text: string | ValueBytes): void {
+  if (typeof text !== "string") return text.copyTo(bytes, offset);
   const { length } = text;
   if (length > loopCharsMax) bytes.latin1Write(text, offset, length);
   else for (let at = 0; at < length; at++) bytes[offset + at] = text.charCodeAt(at);

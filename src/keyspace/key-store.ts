@@ -14,7 +14,7 @@ import { KeyEntry } from "./key-entry.ts";
 import { KeyOrder } from "./key-order.ts";
 import { KeyRecords } from "./key-records.ts";
 import { KeyTable } from "./key-table.ts";
-import type { Value } from "./value.ts";
+import type { NewValue } from "./value.ts";
 
 /** Of the small collections that are objects, one in so many is packed after each call. */
 const packedShare = 256;
@@ -35,7 +35,7 @@ export class KeyStore {
   }
 
   /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */
-  place(row: number, key: string, value: Value, mayPack = false): void {
+  place(row: number, key: string, value: NewValue, mayPack = false): void {
     this.records.create(row, key, value, mayPack);
     this.table.add(key, row);
     this.order.append(row);

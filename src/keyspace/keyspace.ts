@@ -271,6 +271,11 @@ export class Keyspace {
     return { moment, databases: this.#frozen };
   }
 
+  /** The size of the old values that the frozen moment still needs. */
+  get keptBytes(): number {
+    return this.#frozen.reduce((sum, { keptBytes }) => sum + keptBytes, 0);
+  }
+
   thaw(): void {
     for (const frozen of this.#frozen) this.db(frozen.index).thaw(frozen);
     this.#frozen = [];

@@ -1,12 +1,10 @@
 // String values that are too long for a block, each in a buffer outside the JavaScript heap. Its memory is freed as soon as the value is
-// replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than a call.
+// replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than a command.
 
 import { giveBack } from "../base/give-back.ts";
+import { ValueBytes } from "../base/value-bytes.ts";
 import type { TextOutput } from "./collections/listpack-entry.ts";
 import { Objects } from "./objects.ts";
-
-/** Longer values stay strings, which replies and snapshots refer to without copying them. */
-export const longTextBytesMax = 1024 * 1024 - 1;
 
 /** The long strings of one database, by number. */
 export class PackedTexts {
@@ -18,19 +16,19 @@ export class PackedTexts {
   }
 
   /** Copies `text`, and returns its number. */
-  add(text: string): number {
+  add(text: string | ValueBytes): number {
     const bytes = Buffer.allocUnsafeSlow(text.length);
-    bytes.latin1Write(text, 0, text.length);
+    fill(bytes, text);
     const at = this.#buffers.add(bytes);
     this.#buffers.measure();
     return at;
   }
 
   /** Overwrites a text with another of the same length. Returns false, and changes nothing, if the lengths differ. */
-  overwrite(at: number, text: string): boolean {
+  overwrite(at: number, text: string | ValueBytes): boolean {
     const bytes = this.#buffers.get(at);
     if (bytes.length !== text.length) return false;
-    bytes.latin1Write(text, 0, text.length);
+    fill(bytes, text);
     return true;
   }
 
@@ -41,6 +39,12 @@ export class PackedTexts {
   /** A new string each time. O(n). */
   textOf(at: number): string {
     return this.#buffers.get(at).latin1Slice();
+  }
+
+  /** Valid until the text changes. */
+  bytesOf(at: number): ValueBytes {
+    const bytes = this.#buffers.get(at);
+    return new ValueBytes(bytes, 0, bytes.length, 0);
   }
 
   write(at: number, output: TextOutput): void {
@@ -56,4 +60,9 @@ export class PackedTexts {
   discard(): boolean {
     return this.#buffers.discard(giveBack);
   }
+}
+
+function fill(bytes: Buffer, text: string | ValueBytes): void {
+  if (typeof text === "string") bytes.latin1Write(text, 0, text.length);
+  else text.copyTo(bytes, 0);
 }

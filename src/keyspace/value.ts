@@ -1,6 +1,7 @@
 // What a key may hold, and the questions every type answers: its name for TYPE, its encoding for OBJECT ENCODING, a copy of its
 // own. Strings are in `string-value.ts`, each other type is a class in `collections/`.
 
+import { ValueBytes } from "../base/value-bytes.ts";
 import { parseInt64, parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import type { Collection, CollectionEncoding, CollectionType } from "./collections/collection.ts";
 import { integerBytes } from "./collections/data-size.ts";
@@ -12,6 +13,9 @@ import { StringBuffer, type StringValue } from "./string-value.ts";
  * as text (INCRBYFLOAT), which OBJECT ENCODING tells apart, as in Redis.
  */
 export type Value = StringValue | Collection;
+
+/** What a key can be given. Bytes are copied, and become a string value. */
+export type NewValue = Value | ValueBytes;
 
 /** Names as TYPE and SCAN's TYPE option spell them. */
 export type ValueType = "string" | CollectionType;
@@ -33,8 +37,8 @@ export function isString(value: Value): value is StringValue {
 }
 
 /** As TYPE names it. */
-export function valueType(value: Value): ValueType {
-  return isString(value) ? "string" : value.type;
+export function valueType(value: NewValue): ValueType {
+  return value instanceof ValueBytes || isString(value) ? "string" : value.type;
 }
 
 /** Its share of `Keyspace.dataBytes`. A string counts its length, whether it is a text or a buffer at the moment. O(1). */

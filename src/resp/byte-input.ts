@@ -179,6 +179,22 @@ export class ByteInput {
     return length < ropeBytesMin ? pieces.join("") : pieces.reduce((rope, piece) => rope + piece);
   }
 
+  /** As `readString` for at most 1 MB, in a buffer that belongs to the caller. */
+  readBuffer(length: number, dropAfter: number): Buffer | null {
+    while (this.#dropLeft < 0) {
+      const missing = length - this.#gatheredBytes;
+      if (missing === 0) this.#dropLeft = dropAfter;
+      else if (this.advance())
+        this.#gather(this.position, Math.min(this.end, this.position + missing), length);
+      else return null;
+    }
+    if (!this.#drop()) return null;
+    const buffer = this.#gathered;
+    this.#gathered = emptyBuffer;
+    this.#gatheredBytes = 0;
+    return buffer;
+  }
+
   #enter(chunk: Uint8Array): void {
     this.#readBefore += this.end;
     this.chunk = Buffer.isBuffer(chunk)

@@ -19,6 +19,7 @@ import { assert } from "../base/assert.ts";
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
 import { RecentArguments } from "../base/recent-arguments.ts";
 import { splitArguments } from "../base/split-arguments.ts";
+import { ValueBytes, valueBytesMax } from "../base/value-bytes.ts";
 import { ByteInput, type LineRule } from "./byte-input.ts";
 import { errorFor } from "./errors.ts";
 
@@ -41,6 +42,9 @@ const argumentSlotsMax = 32;
 
 /** Longer numbers are left to the patient reading, and so is everything that is not a plain number. */
 const plainDigitsMax = 9;
+
+/** A shorter value becomes a string, which takes less time than a buffer of its own. */
+const ownBufferBytesMin = 4096;
 
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
@@ -69,7 +73,11 @@ export class RequestParser {
   /** Without authentication Redis allows only small requests; may change between any two calls of `next`. */
   authenticated: boolean;
 
+  /** The long value of the command that `next` has returned, if `valuePlaceOf` names one. It belongs to the caller. */
+  value: ValueBytes | null = null;
+
   readonly #limits: RequestLimits;
+  readonly #valuePlaceOf: (name: string) => number;
   readonly #input = new ByteInput();
   #error: string | null = null;
   #beginsHandshake = false;
@@ -83,8 +91,14 @@ export class RequestParser {
   /** `readBytes` at the end of the last complete command. */
   #completeAt = 0;
 
-  constructor(limits: RequestLimits, authenticated: boolean) {
+  /** `valuePlaceOf` says which argument of a command may be given as `value`, 0 for none. */
+  constructor(
+    limits: RequestLimits,
+    authenticated: boolean,
+    valuePlaceOf: (name: string) => number = () => 0,
+  ) {
     this.#limits = limits;
+    this.#valuePlaceOf = valuePlaceOf;
     this.authenticated = authenticated;
   }
 
@@ -144,6 +158,7 @@ export class RequestParser {
 
   #begin(): boolean {
     const input = this.#input;
+    this.value = null;
     if (!input.advance()) return false;
     const first = input.chunk[input.position];
     if (first === asterisk) this.#kind = "count";
@@ -201,7 +216,12 @@ export class RequestParser {
       if (this.#bulkBytes < 0 && !this.#readBulkHeader()) return null;
       const from = input.position;
       const to = from + this.#bulkBytes;
-      if (to + 2 <= input.end && !input.midToken) {
+      if (this.#bulkBytes >= ownBufferBytesMin && this.#isAtValue) {
+        const bytes = input.readBuffer(this.#bulkBytes, 2);
+        if (bytes === null) return null;
+        this.value = new ValueBytes(bytes, 0, this.#bulkBytes, this.#argsFilled);
+        args[this.#argsFilled] = "";
+      } else if (to + 2 <= input.end && !input.midToken) {
         args[this.#argsFilled] = this.#recent.stringOf(this.#argsFilled, input.chunk, from, to);
         input.position = to + 2;
       } else {
@@ -214,6 +234,11 @@ export class RequestParser {
     }
     this.#args = noArguments;
     return args;
+  }
+
+  get #isAtValue(): boolean {
+    const place = this.#argsFilled;
+    return place > 0 && this.#bulkBytes <= valueBytesMax && place === this.#valuePlaceOf(this.#args[0]!);
   }
 
   /** Reads `$<length>` into `#bulkBytes`; false when it is cut or wrong. */

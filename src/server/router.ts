@@ -5,6 +5,7 @@
 
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
+import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
@@ -81,8 +82,10 @@ export class Router {
    * Runs what `client` has `sent` or hands them on. False when the command may not run yet: the client keeps it, stops
    * reading its input, and dispatches it again when some of its requests are answered or `resume` is called on it.
    */
-  dispatch(client: Client, sent: readonly string[]): boolean {
+  dispatch(client: Client, sent: readonly string[], value: ValueBytes | null): boolean {
     if (client.isHeldUp) return false;
+    if (value !== null && client.transaction.isOpen)
+      return this.dispatch(client, takeArguments({ args: sent, value }), null);
     const found = this.#commands.lookup(sent);
     client.lastCommand = found.fullName;
     if (client.inbox.awaitsReport && !found.fullName.endsWith("subscribe")) return false;
@@ -118,12 +121,12 @@ export class Router {
       return true;
     }
     if (pending >= pendingPerClientMax) return false;
-    return this.#route(
-      client,
-      client,
-      new Request(client, found.command, args, client.dbIndex, found.isWrite),
-    );
+    const request = new Request(client, found.command, args, client.dbIndex, found.isWrite);
+    request.value = value;
+    return this.#route(client, client, request);
   }
+
+  readonly valuePlaceOf = (name: string): number => this.#commands.valuePlaceOf(name);
 
   /** Keeps a command for EXEC, unless it is clear already that it cannot be done. */
   #queue(client: Client, { command, isWrite }: FoundCommand, args: readonly string[]): boolean {
@@ -206,6 +209,7 @@ export class Router {
       requester.began(request);
       return true;
     }
+    request.useStrings();
     const staleRead = client.readOnly ? this.#staleReadOf(client, request) : null;
     if (staleRead !== null) {
       if (pendingCount(client) > 0) return false;
@@ -269,6 +273,7 @@ export class Router {
       if (pendingCount(client) > 0) return false;
     }
     const queues = known ?? this.#newQueues(client);
+    request.useStrings();
     if (queues.take(requester, request)) {
       this.#released(client);
       return true;

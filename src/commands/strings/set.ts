@@ -1,9 +1,10 @@
 // SET and the older commands that it replaces.
 
+import type { ValueBytes } from "../../base/value-bytes.ts";
 import { redis8Level } from "../../base/version.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { storedString } from "../../keyspace/string-value.ts";
+import { type StoredString, storedString } from "../../keyspace/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
@@ -33,6 +34,7 @@ const set = {
   arity: -3,
   flags: ["write", "denyoom"],
   work: storesValueIf,
+  valuePlace: 2,
   keySpecs: [
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),
@@ -69,7 +71,7 @@ const set = {
   ],
   run(context, args) {
     if (args.length > 3) return setWithOptions(context, args);
-    context.db.put(args[1] ?? "", storedString(args[2] ?? ""));
+    context.db.put(args[1] ?? "", valueIn(context, args[2]));
     context.reply.ok();
   },
 } as const satisfies DataCommand;
@@ -86,6 +88,7 @@ const setex = {
   arity: 4,
   flags: ["write", "denyoom"],
   work: storesValue,
+  valuePlace: 3,
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [key, { name: "seconds", type: "integer" }, value],
   run(context, args) {
@@ -105,6 +108,7 @@ const psetex = {
   arity: 4,
   flags: ["write", "denyoom"],
   work: storesValue,
+  valuePlace: 3,
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [key, { name: "milliseconds", type: "integer" }, value],
   run(context, args) {
@@ -157,6 +161,10 @@ const getset = {
 
 export const setCommands: readonly Command[] = [set, setex, psetex, setnx, getset];
 
+function valueIn({ value: bytes }: DataContext, argument = ""): StoredString | ValueBytes {
+  return bytes ?? storedString(argument);
+}
+
 function setWithOptions(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;
   const options = parseSetOptions(args, 3, { get: true, comparison: context.keyspace.level >= redis8Level });
@@ -179,7 +187,7 @@ function setWithOptions(context: DataContext, args: readonly string[]): void {
   else if (options.get || !isAllowed) reply.nil();
   else reply.ok();
   if (!isAllowed) return;
-  const stored = storedString(args[2] ?? "");
+  const stored = valueIn(context, args[2]);
   if (expiry === "keepttl" && found !== undefined) {
     db.replaceValue(found, stored);
     found.packText();
@@ -198,7 +206,7 @@ function setUntil(
 ): void {
   const deadlineMs = readDeadline(args[2] ?? "", unit, context.nowMs, commandName);
   if (typeof deadlineMs === "string") return context.reply.error(deadlineMs);
-  const entry = context.db.set(args[1] ?? "", storedString(args[3] ?? ""));
+  const entry = context.db.set(args[1] ?? "", valueIn(context, args[3]));
   entry.packText();
   context.db.setExpiry(entry, deadlineMs);
   context.reply.ok();

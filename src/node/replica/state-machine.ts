@@ -16,7 +16,7 @@ import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unbloc
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
-import { argsForTheRest, type Caller } from "../../keyspace/waiters.ts";
+import { argsForTheRest } from "../../keyspace/waiters.ts";
 import {
   type CommandPosition,
   type Entry,
@@ -31,11 +31,11 @@ import type { Reply } from "../../resp/reply.ts";
 import { stateDiverged } from "../../storage/errors.ts";
 import {
   batchProblem,
+  BatchReader,
   bodyStart,
   forEachCommand,
-  type LoggedCall,
   type MayBeLogged,
-  type PassedFrom,
+  type ReadCall,
 } from "../requests/batch.ts";
 import { CommandFailure, namedCommand } from "./command-failure.ts";
 import { type PrefetchedCall, prefetch } from "./key-prefetch.ts";
@@ -85,7 +85,8 @@ export class StateMachine {
   /** Commands that were left out here, until their skips are applied. */
   #leftOut: CommandPosition[] = [];
   /** Commands of the body that is being run, which are run together. */
-  readonly #collected: Required<LoggedCall>[] = [];
+  readonly #collected: ReadCall[] = [];
+  readonly #reader = new BatchReader((name) => this.#commands.valuePlaceOf(name));
 
   constructor(commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.#commands = commands;
@@ -166,10 +167,15 @@ export class StateMachine {
    * `from`, and pauses when `isLate` says so after a command. Returns where to go on: at the body's length when all have run.
    */
   runBody(body: Uint8Array, from = bodyStart, isLate: () => boolean = never): number {
+    const reader = this.#reader;
+    const collected = this.#collected;
     let at = from;
     while (at < body.length) {
-      const next = forEachCommand(body, this.#collect, at);
-      const { length } = this.#collected;
+      reader.offset = at;
+      while (reader.offset < body.length && collected.length < lookAheadMax)
+        collected.push(reader.next(body));
+      const next = reader.offset;
+      const { length } = collected;
       let count = this.#runCollected(isLate);
       if (count < length) return forEachCommand(body, () => --count === 0, at);
       at = next;
@@ -256,10 +262,6 @@ export class StateMachine {
   readonly #mayBeLogged: MayBeLogged = (command) =>
     command.dbIndex < databaseCount && this.#commands.isWrite(command);
 
-  /** True when no more can be run together. */
-  readonly #collect = (dbIndex: number, args: string[], caller: Caller, origin: PassedFrom | null): boolean =>
-    this.#collected.push({ dbIndex, args, caller, origin }) === lookAheadMax;
-
   /** Runs what is collected, at least the first; returns how many commands that were until `isLate` said so. */
   #runCollected(isLate: () => boolean): number {
     const collected = this.#collected;
@@ -271,13 +273,13 @@ export class StateMachine {
     return count;
   }
 
-  #runLogged({ dbIndex, args, caller, origin }: Required<LoggedCall>): void {
+  #runLogged({ dbIndex, args, caller, origin, value }: ReadCall): void {
     const found = this.#commands.lookup(args);
     assert(
       found.kind === "command" && found.command.scope === "data",
       `the logged command ${args[0]} known here`,
     );
-    const call: Call = { command: found.command, args, dbIndex, caller };
+    const call: Call = { command: found.command, args, dbIndex, caller, value };
     const { passed } = this;
     if (origin === null || passed === null || origin.node !== passed.node) {
       this.run(call, noReply);

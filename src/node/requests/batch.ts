@@ -13,6 +13,7 @@
 import { assert } from "../../base/assert.ts";
 import { giveBack } from "../../base/give-back.ts";
 import { RecentArguments } from "../../base/recent-arguments.ts";
+import { argumentsOf, ValueBytes, valueBytesMax, valueBytesMin } from "../../base/value-bytes.ts";
 import { type Call, nobody } from "../../commands/execution.ts";
 import type { CommandHead } from "../../commands/table.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
@@ -35,7 +36,7 @@ export interface PassedFrom {
 }
 
 /** A command as it goes into an entry. */
-export interface LoggedCall extends Pick<Call, "args" | "dbIndex" | "caller"> {
+export interface LoggedCall extends Pick<Call, "args" | "dbIndex" | "caller" | "value"> {
   readonly origin?: PassedFrom | null;
 }
 
@@ -71,7 +72,8 @@ export class BatchBuilder {
     const itemBytes = itemBytesOf(call);
     this.#count++;
     if (itemBytes < lateBytesMin && this.#late.length === 0) return this.#encode(call, itemBytes);
-    this.#late.push(call);
+    const { caller, dbIndex, origin = null } = call;
+    this.#late.push({ args: argumentsOf(call), caller, dbIndex, origin });
     this.#lateBytes += itemBytes;
   }
 
@@ -109,9 +111,14 @@ export class BatchBuilder {
 
   #encode(call: LoggedCall, itemBytes: number): void {
     let at = this.#encodeHead(call, itemBytes);
-    const { args } = call;
+    const { args, value = null } = call;
     const buffer = this.#buffer;
     for (let i = 0; i < args.length; i++) {
+      if (value !== null && i === value.place) {
+        value.copyTo(buffer, writeUint32(buffer, value.length, at));
+        at += 4 + value.length;
+        continue;
+      }
       const arg = args[i] as string;
       at = writeUint32(buffer, arg.length, at);
       buffer.latin1Write(arg, at, arg.length);
@@ -168,8 +175,8 @@ export class BatchBuilder {
 }
 
 /** Bytes that `call` takes in a body. */
-function itemBytesOf({ args, caller, origin = null }: LoggedCall): number {
-  let bytes = itemHeaderBytes + 4 * args.length;
+function itemBytesOf({ args, caller, origin = null, value }: LoggedCall): number {
+  let bytes = itemHeaderBytes + 4 * args.length + (value?.length ?? 0);
   for (let i = 0; i < args.length; i++) bytes += (args[i] as string).length;
   if (caller !== nobody) bytes += callerHeaderBytes + caller.user.length;
   return origin === null ? bytes : bytes + originBytes;
@@ -206,19 +213,28 @@ const keptCapacityBytes = 8 * 1024 * 1024;
 /** Where in a body the first command stands. */
 export const bodyStart = 1;
 
-/**
- * Calls `visit` for each command of a `command` entry's body, in order, from the one at offset `from` on, until it answers
- * true. Returns where the next command stands, the body's length after the last. The body has passed its record's checksum, so
- * a malformed one is a bug or a newer format: both must stop the node.
- */
-export function forEachCommand(
-  body: Uint8Array,
-  visit: (dbIndex: number, args: string[], caller: Caller, origin: PassedFrom | null) => unknown,
-  from = bodyStart,
-): number {
-  assert(body[0] === formatVersion, `a batch of format ${formatVersion}`);
-  let at = from;
-  while (at < body.length) {
+/** A command as it comes out of an entry. */
+export interface ReadCall extends Required<LoggedCall> {
+  readonly args: string[];
+}
+
+/** Reads the commands of bodies that have passed their record's checksum, so a malformed one is a bug or a newer format: both must stop the node. */
+export class BatchReader {
+  /** Where the next command stands; the body's length after the last. */
+  offset = bodyStart;
+  readonly #valuePlaceOf: (name: string) => number;
+  #lastName = "";
+  #valuePlace = 0;
+
+  /** `valuePlaceOf` says which argument of a command is to stay in the body as `value`, 0 for none. */
+  constructor(valuePlaceOf: (name: string) => number) {
+    this.#valuePlaceOf = valuePlaceOf;
+  }
+
+  /** The command at `offset`, which moves past it. */
+  next(body: Uint8Array): ReadCall {
+    assert(body[0] === formatVersion, `a batch of format ${formatVersion}`);
+    let at = this.offset;
     const parts = (body[at] as number) - commandItem;
     assert(isKnownItem(parts), "an item of a known kind in a batch");
     const dbIndex = body[at + 1] as number;
@@ -239,16 +255,46 @@ export function forEachCommand(
       at += originBytes;
     }
     const args = new Array<string>(count);
+    let value: ValueBytes | null = null;
     for (let i = 0; i < count; i++) {
       const length = readUint32(body, at);
       at += 4;
-      args[i] = i === 0 ? wordOf(body, at, at + length) : recentArguments.stringOf(i, body, at, at + length);
+      if (i === 0) args[0] = this.#nameOf(body, at, at + length);
+      else if (i === this.#valuePlace && length >= valueBytesMin && length <= valueBytesMax) {
+        args[i] = "";
+        value = new ValueBytes(body, at, length, i);
+      } else args[i] = recentArguments.stringOf(i, body, at, at + length);
       at += length;
     }
     assert(at <= body.length, "a batch that ends with its last argument");
+    this.offset = at;
+    return { dbIndex, args, caller, origin, value };
+  }
+
+  #nameOf(body: Uint8Array, from: number, to: number): string {
+    const name = wordOf(body, from, to);
+    if (name !== this.#lastName) this.#valuePlace = this.#valuePlaceOf(name);
+    this.#lastName = name;
+    return name;
+  }
+}
+
+/**
+ * Calls `visit` for each command of a `command` entry's body, in order, from the one at offset `from` on, until it answers
+ * true. Returns where the next command stands, the body's length after the last. All arguments are strings.
+ */
+export function forEachCommand(
+  body: Uint8Array,
+  visit: (dbIndex: number, args: string[], caller: Caller, origin: PassedFrom | null) => unknown,
+  from = bodyStart,
+): number {
+  assert(body[0] === formatVersion, `a batch of format ${formatVersion}`);
+  const reader = new BatchReader(() => 0);
+  for (reader.offset = from; reader.offset < body.length;) {
+    const { dbIndex, args, caller, origin } = reader.next(body);
     if (visit(dbIndex, args, caller, origin) === true) break;
   }
-  return at;
+  return reader.offset;
 }
 
 /** The command at `position`, from 1, in the body of a `command` entry; null when it has fewer. */

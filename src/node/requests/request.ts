@@ -1,5 +1,6 @@
 // One command of one client on its way through the node, and the little that the node needs to know of who asked.
 
+import { takeArguments, type ValueBytes } from "../../base/value-bytes.ts";
 import type { CallReport } from "../../commands/call-report.ts";
 import type { DataCommand } from "../../commands/command.ts";
 import { type Call, nobody } from "../../commands/execution.ts";
@@ -53,6 +54,8 @@ export class Request implements Call {
   readonly command: DataCommand;
   /** One that has waited and is taken back asks for the rest of its time. */
   args: readonly string[];
+  /** A long value, which belongs to this request. Only a leader takes such a request: see `useStrings`. */
+  value: ValueBytes | null = null;
   readonly dbIndex: number;
   /** Who asks; set for commands that run others, which ask what this user may. */
   caller: Caller = nobody;
@@ -79,5 +82,12 @@ export class Request implements Call {
     this.args = args;
     this.dbIndex = dbIndex;
     this.isWrite = isWrite;
+  }
+
+  /** Moves `value` into `args`, before the command is shown or passed on. */
+  useStrings(): void {
+    if (this.value === null) return;
+    this.args = takeArguments(this);
+    this.value = null;
   }
 }

@@ -27,8 +27,12 @@ export interface LiveSnapshotOptions {
 const restMs = 1;
 /** On a busy node a step comes late, and writes a piece more for each millisecond: so it has its share of the time there too. */
 const piecesPerStepMax = 16;
+const urgentPiecesMax = 64;
 /** Keys that were kept take several times as long as others. */
 const stepMsMax = 6;
+/** While the old values that are kept for the snapshot take more than this, and than this share of the data, each step takes its full time. */
+const keptBytesMin = 4 * 1024 * 1024;
+const keptShare = 0.05;
 
 export class LiveSnapshot implements SnapshotJob {
   readonly #options: LiveSnapshotOptions;
@@ -60,9 +64,11 @@ export class LiveSnapshot implements SnapshotJob {
   }
 
   readonly #step = (): void => {
-    const { clock } = this.#options;
+    const { clock, state } = this.#options;
     const beganMs = clock.monotonicMs();
-    const pieces = Math.max(1, Math.min(Math.floor(beganMs - this.#dueMs), piecesPerStepMax));
+    const isUrgent = state.keyspace.keptBytes > Math.max(keptBytesMin, state.keyspace.dataBytes * keptShare);
+    const dueCount = Math.max(1, Math.min(Math.floor(beganMs - this.#dueMs), piecesPerStepMax));
+    const pieces = isUrgent ? urgentPiecesMax : dueCount;
     try {
       for (let left = pieces; left > 0 && !this.#writer.isSyncDue; left--) {
         const step = this.#chunks.next();

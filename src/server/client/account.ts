@@ -39,6 +39,7 @@ export class Account {
 
   /** The same, for a command on data. */
   answered(request: Request): void {
+    if (request.value !== null && this.#mayShow(request, request.value.length)) request.useStrings();
     const { command, args, tookMs, longWait } = request;
     if (this.#client.pipelined.commandsOf(request) !== undefined) {
       const failed = this.#out.countErrors() && !this.#host.innerCalls.hasRun;
@@ -122,6 +123,15 @@ export class Account {
   /** What has been written so far does not count for the size of the next reply. */
   skipEarlierReplies(): void {
     this.#out.takeReplyBytes();
+  }
+
+  /** Whether anything will show or count the arguments of a request whose value has `valueBytes`. */
+  #mayShow({ args, longWait, tookMs }: Request, valueBytes: number): boolean {
+    const { statistics, messaging } = this.#host;
+    if (messaging.monitors.isWatched || longWait !== null) return true;
+    if (tookMs >= statistics.slowCommands.thresholdMs) return true;
+    const requestBytes = requestBytesOf(args) + valueBytes + String(valueBytes).length;
+    return statistics.traffic.mayNote(requestBytes, this.#out.sizeBytes);
   }
 
   /** `shown` is what the client has sent, where `args` ran in its place. */

@@ -11,6 +11,7 @@
 // While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. Who waits
 // for others is read all the same: a paused socket does not tell that its client has gone, and what comes next would go with it.
 
+import { takeArguments } from "../../base/value-bytes.ts";
 import { platform } from "../../platform/platform.ts";
 import { RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
@@ -67,7 +68,11 @@ export class ClientConnection {
     this.#socket = socket;
     this.#out = out;
     this.#refusal = refusal;
-    this.#parser = new RequestParser(host.requestLimits, client.access.isLoggedIn);
+    this.#parser = new RequestParser(
+      host.requestLimits,
+      client.access.isLoggedIn,
+      host.dispatcher.valuePlaceOf,
+    );
     this.#hold = new InputHold(socket);
   }
 
@@ -204,14 +209,16 @@ export class ClientConnection {
       if (this.#closing || this.#closed || this.client.wait.isForLater || this.#takeover !== null)
         return false;
       if (this.#out.isFull || !this.pace.allows(pendingCount(this.client))) return false;
-      const args = this.#waiting.length > 0 ? (this.#waiting.shift() as readonly string[]) : this.#parse();
+      const isNew = this.#waiting.length === 0;
+      const args = isNew ? this.#parse() : (this.#waiting.shift() as readonly string[]);
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
       if (this.#refusal !== null && !isForGuests(args[0] as string)) {
         this.turnAway();
         return false;
       }
-      if (!this.#host.dispatcher.dispatch(this.client, args)) {
-        this.#waiting.unshift(args);
+      const value = isNew ? this.#parser.value : null;
+      if (!this.#host.dispatcher.dispatch(this.client, args, value)) {
+        this.#waiting.unshift(takeArguments({ args, value }));
         return false;
       }
     }

@@ -2,6 +2,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import type { ValueBytes } from "../../base/value-bytes.ts";
 import type { LocalContext, PeerHello } from "../../commands/context.ts";
 import type { BufferLimits } from "../../config/option.ts";
 import type { ConnectionHandlers } from "../../peer/connection.ts";
@@ -17,8 +18,10 @@ import type { Statistics } from "../metrics/statistics.ts";
 
 /** What becomes of a command; the router. */
 export interface Dispatcher {
-  /** False when the command may not run yet: the client keeps it and offers it again. */
-  dispatch(client: Client, args: readonly string[]): boolean;
+  /** False when the command may not run yet: the client keeps it and offers it again. Otherwise `value` is the dispatcher's. */
+  dispatch(client: Client, args: readonly string[], value: ValueBytes | null): boolean;
+  /** See `CommandTable.valuePlaceOf`. */
+  readonly valuePlaceOf: (name: string) => number;
 }
 
 /** What a client needs of its server. */

@@ -257,6 +257,7 @@ export class Client implements ClientPort, Requester {
     this.account.answered(request);
     this.inbox.answered(request, true);
     this.#finished(request);
+    request.value?.free();
   }
 
   answeredByLeader(request: Request, encodedReply: Uint8Array): void {
@@ -269,6 +270,7 @@ export class Client implements ClientPort, Requester {
 
   takeBack(request: Request): void {
     if (this.isClosed) return;
+    request.useStrings();
     this.inbox.cameBack(request);
     this.connection.requeue(this.pipelined.cameBack(request, !this.connection.hasRequeued));
     this.wait.ended(request);

@@ -52,6 +52,11 @@ export class Traffic implements TrafficPort {
     this.#adopt(config);
   }
 
+  /** Whether a command of at most these sizes may be logged or counted. */
+  mayNote(requestBytes: number, replyBytes: number): boolean {
+    return this.countsSlots || requestBytes >= this.#requestBytesMin || replyBytes >= this.#replyBytesMin;
+  }
+
   /** A command has been answered. */
   note(caller: Sender, args: readonly string[], requestBytes: number, replyBytes: number): void {
     if (requestBytes < this.#requestBytesMin && replyBytes < this.#replyBytesMin) return;

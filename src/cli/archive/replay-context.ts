@@ -3,6 +3,7 @@
 import { fullGC } from "bun:jsc";
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
+import { systemClock } from "../../node/system-clock.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";
@@ -10,10 +11,15 @@ import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
 import type { ReplayContext } from "./replay.ts";
 
+/** A downloaded object outlives the young collections while it is read, so full ones follow at this distance, for a tenth of the time at most. */
+const betweenFullBytes = 48 * 1024 * 1024;
+const fullTimeFactor = 10;
+
 /** `totalBytes` is how many bytes are expected to pass. */
 export function replayContext(scratch: string, progress: Progress, totalBytes: number): ReplayContext {
   const garbage = new YoungGarbage();
   let doneBytes = 0;
+  const full = { dueBytes: betweenFullBytes, dueMs: 0 };
   return {
     disk: new SystemDisk(),
     readOnlyDisk: new ReadOnlyDisk(),
@@ -22,6 +28,12 @@ export function replayContext(scratch: string, progress: Progress, totalBytes: n
     passed: (sizeBytes) => {
       doneBytes += sizeBytes;
       garbage.passed(sizeBytes);
+      if (doneBytes >= full.dueBytes && systemClock.monotonicMs() >= full.dueMs) {
+        const startMs = systemClock.monotonicMs();
+        fullGC();
+        full.dueBytes = doneBytes + betweenFullBytes;
+        full.dueMs = startMs + (systemClock.monotonicMs() - startMs) * fullTimeFactor;
+      }
       progress.show(doneBytes, doneBytes <= totalBytes ? totalBytes : null);
     },
     discarded: () => void fullGC(),

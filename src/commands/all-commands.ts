@@ -1,5 +1,8 @@
 // The list of all commands. Each family's file exports its own.
 
+import { decisionCommands } from "./cross-shard/decisions.ts";
+import { prepareCommand } from "./cross-shard/prepare.ts";
+import { crossShardReadCommands } from "./cross-shard/reads.ts";
 import type { Command } from "./command.ts";
 import { aclCommands } from "./acl/container.ts";
 import { bitCombinationCommands } from "./bitmaps/combining.ts";
@@ -203,6 +206,9 @@ export const allCommands: readonly Command[] = [
   ...shardedClusterEntryCommands,
   ...takeoverEntryCommands,
   ...relayCommands,
+  prepareCommand,
+  ...decisionCommands,
+  ...crossShardReadCommands,
   ...shardGroupCommands,
   ...spreadingCommands,
   ...introductionCommands,

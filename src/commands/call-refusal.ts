@@ -20,6 +20,8 @@ export function refusalOfCalls(
 ): string | null {
   const { command, args } = call;
   if (command.runsOthers !== true || command.internal !== true) return isRefused(call) ? error : null;
+  // A cross-shard transaction is checked by its PREPARE, and cannot be refused after that.
+  if (command.carriesClock === true) return null;
   const hasRefused = (transactionOf(args)?.calls ?? []).some((inner) => {
     const found = commands.lookup(inner.args);
     if (found.kind === "error" || found.command.scope !== "data") return false;

@@ -2,6 +2,7 @@
 // extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
 // commands in one array; `table.ts` lists the families. Adding a command touches one file.
 
+import type { UsedKeys } from "./cross-shard/messages.ts";
 import type { LocalContext, DataContext } from "./context.ts";
 import type { Work } from "./costs/work.ts";
 
@@ -157,6 +158,12 @@ export interface DataCommand extends CommandFacts {
   readonly isLogged?: true;
   /** An argument that is no key, and decides the slot of the call as a key would; undefined when any shard can answer. */
   routedBy?(args: readonly string[]): string | undefined;
+  /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
+  readonly usesAllKeys?: true;
+  /** For an internal command whose keys no key specification describes. */
+  usedKeys?(args: readonly string[]): UsedKeys;
+  /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */
+  readonly carriesClock?: true;
   /** Refused as soon as the cluster has several shards. */
   readonly isForOneShard?: boolean;
   /** The same for calls with certain arguments. */

@@ -2,6 +2,7 @@
 // nothing else; a local command sees its client, its server and the cluster through the ports below, which the server
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
+import type { PartScope } from "./cross-shard/part-scope.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
 import type { LogLevel } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
@@ -49,6 +50,8 @@ export interface DataContext {
    * transactions and scripts, which ask for permissions themselves.
    */
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void;
+  /** What `run` executes has the time and the caller of `scope`. */
+  within<Result>(scope: PartScope, run: () => Result): Result;
   /** To be told of commands that this one answers or refuses in the place of running them. */
   readonly innerCalls: InnerCalls;
   /** A command within this one was denied: for ACL LOG on the node of the client. */

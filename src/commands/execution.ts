@@ -19,7 +19,7 @@ import {
   Waiter,
 } from "../keyspace/waiters.ts";
 import { errors } from "../resp/errors.ts";
-import { shardErrors } from "../resp/shard-errors.ts";
+import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { noReply } from "../resp/no-reply.ts";
 import type { Reply } from "../resp/reply.ts";
 import { denialFor } from "./acl/permission.ts";
@@ -30,15 +30,12 @@ import { type CallReport, type DeniedCall, type ReportedCall, reportDenial } fro
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
+import { isLocked } from "./cross-shard/footprint.ts";
+import type { PartScope } from "./cross-shard/part-scope.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
-import {
-  refusalByShard,
-  slotOfCall,
-  type SlottedCall,
-  touchesForeignKeys,
-} from "./shard-entries/ownership.ts";
+import { refusalByShard, refusalOfInnerCall, type SlottedCall } from "./shard-entries/ownership.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import type { CommandTable, FoundCommand } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
@@ -153,6 +150,7 @@ export class Execution implements DataContext {
   #reported: ReportedCall | null = null;
   /** Its report, if that is to have the keys that are read. */
   #readsReport: CallReport | null = null;
+  #refusalInPart: PartScope["refusalOf"] = null;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
@@ -211,7 +209,7 @@ export class Execution implements DataContext {
     this.#beginCommand(call, reply);
     const refusal = this.#isBarred(call.command)
       ? errors.following
-      : (this.#shardRefusal(call) ?? refusalOfWork(this, call));
+      : (this.#shardRefusal(call) ?? this.#lockRefusal(call) ?? refusalOfWork(this, call));
     if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
     else this.#performWithinLimit(call);
@@ -312,10 +310,9 @@ export class Execution implements DataContext {
     this.#isScript = command.group === "scripting";
     this.#isOfScript = outerIsScript;
     try {
-      const { shard } = this.keyspace;
+      const refusal = this.keyspace.shard === null ? null : this.#innerRefusal(command, args);
       if (this.#isBarred(command)) reply.error(errors.following);
-      else if (shard !== null && touchesForeignKeys(shard, command, args))
-        reply.error(shardErrors.keyOfOtherShard);
+      else if (refusal !== null) reply.error(refusal);
       else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#perform(command, args);
@@ -326,6 +323,17 @@ export class Execution implements DataContext {
       this.#select(outerDbIndex, outerReply);
     }
     this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
+  }
+
+  within<Result>({ atMs, caller, refusalOf }: PartScope, run: () => Result): Result {
+    const outer = { nowMs: this.nowMs, caller: this.caller };
+    this.nowMs = atMs;
+    this.caller = caller;
+    this.#refusalInPart = refusalOf;
+    const result = this.keyspace.atTime(atMs, run);
+    this.#refusalInPart = null;
+    ({ nowMs: this.nowMs, caller: this.caller } = outer);
+    return result;
   }
 
   waitFor(wait: Wait, claim?: Claim): void {
@@ -418,7 +426,17 @@ export class Execution implements DataContext {
   #shardRefusal(call: Call): string | null {
     const { keyspace } = this;
     if (keyspace.shard === null) return null;
-    return refusalByShard(keyspace, slotOfCall(this.commands, call), this.reply.link ?? ownLink);
+    return refusalByShard(keyspace, this.commands, call, this.reply.link ?? ownLink);
+  }
+
+  /** The leader holds such a command back, so this is only for what has slipped past it. */
+  #lockRefusal(call: Call): string | null {
+    return isLocked(this.keyspace, this.commands, call) ? crossShardErrors.keysLocked : null;
+  }
+
+  #innerRefusal(command: DataCommand, args: readonly string[]): string | null {
+    if (this.#refusalInPart === null) return refusalOfInnerCall(this.keyspace, command, args);
+    return this.#refusalInPart({ command, args, dbIndex: this.dbIndex });
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */
@@ -505,6 +523,7 @@ export class Execution implements DataContext {
     if (found.kind === "error" || found.command.scope !== "data") return;
     if (this.#endIfDenied(waiter, found)) return;
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
+    if (isLocked(this.keyspace, this.commands, call)) return this.#drop(waiter);
     const reply = this.#events.waiting.replyTo(waiter.id);
     this.#retried = waiter;
     if (waiter.isShared) {

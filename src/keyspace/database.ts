@@ -25,9 +25,6 @@ import { type NewValue, valueType } from "./value.ts";
 /** RANDOMKEY tries this often to hit a live key before it walks to the next one, as Redis does. */
 const randomTriesMax = 100;
 
-/** INFO's average time to live looks at fewer than twice this many keys of a database. */
-const ttlSamplesMax = 1000;
-
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
 
@@ -141,6 +138,12 @@ export class Database {
   peek(key: string, isSeenOnly = false): KeyEntry | undefined {
     const row = this.#keys.table.rowOf(key);
     return row === 0 || this.#isExpired(row) ? undefined : new KeyEntry(this.#keys, row, key, isSeenOnly);
+  }
+
+  /** As {@link peek}, also if its deadline has come. */
+  peekStored(key: string): KeyEntry | undefined {
+    const row = this.#keys.table.rowOf(key);
+    return row === 0 ? undefined : this.#entryOf(row);
   }
 
   /**
@@ -339,16 +342,7 @@ export class Database {
    * the mean of a sample, as in Redis: the cost is bounded.
    */
   averageTtl(nowMs: number): number {
-    const { deadlines } = this.#keys;
-    // Spread evenly over the heap, whose front holds the nearest deadlines.
-    const step = Math.max(1, Math.floor(deadlines.size / ttlSamplesMax));
-    let total = 0;
-    let samples = 0;
-    for (let at = 0; at < deadlines.size; at += step) {
-      total += Math.max(0, deadlines.deadlineAt(at) - nowMs);
-      samples++;
-    }
-    return samples === 0 ? 0 : Math.floor(total / samples);
+    return this.#keys.averageTtl(nowMs);
   }
 
   /**
@@ -411,6 +405,14 @@ export class Database {
     if (isField) this.#dropField(fields!);
     else if (!sparesKeys && deadlines.size > 0) this.#drop(this.#entryOf(deadlines.rowAt(0)));
     return isField;
+  }
+
+  /** The name of the key that `dropEarliest` would free or change; null for none. */
+  earliestKey(sparesKeys = false): string | null {
+    const { deadlines } = this.#keys;
+    const fields = this.#fieldDeadlines.first;
+    if (sparesKeys || (fields?.rankMs ?? Infinity) < deadlines.firstMs) return fields?.entry?.key ?? null;
+    return deadlines.size === 0 ? null : this.#entryOf(deadlines.rowAt(0)).key;
   }
 
   /** Whether the key or one of its fields has a deadline in (clock, nowMs], or one that has come but is not freed yet. */

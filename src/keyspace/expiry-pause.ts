@@ -2,6 +2,7 @@
 // `expired` event, and DBSIZE still counts them. Each node keeps the end of its pause in the replicated settings.
 
 import { redis8Level } from "../base/version.ts";
+import type { Database } from "./database.ts";
 import type { Keyspace } from "./keyspace.ts";
 
 const prefix = "paused-until ";
@@ -17,4 +18,11 @@ export function isExpiryPaused({ level, settings, shard }: Keyspace, atMs: numbe
   if (settings.size === 0 || level < redis8Level || (shard?.departures.size ?? 0) > 0) return false;
   for (const [name, text] of settings) if (name.startsWith(prefix) && Number(text) > atMs) return true;
   return false;
+}
+
+/** Whether a cross-shard transaction has locked what `database.dropEarliest` would free. It runs as of a time when that may still exist. */
+export function isEarliestLocked({ shard }: Keyspace, database: Database, sparesKeys = false): boolean {
+  if (shard === null || shard.transactions.prepared.size === 0) return false;
+  const key = database.earliestKey(sparesKeys);
+  return key !== null && shard.transactions.locks.has(key);
 }

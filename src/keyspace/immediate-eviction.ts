@@ -6,6 +6,7 @@
 
 import { SeededRandom } from "../base/random.ts";
 import type { Database } from "./database.ts";
+import { isEarliestLocked } from "./expiry-pause.ts";
 import type { KeyEntry } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
 
@@ -30,14 +31,14 @@ export function evictDownTo(keyspace: Keyspace, targetBytes: number, spared: Rea
   random.reseed(keyspace.revision);
   while (keyspace.dataBytes > targetBytes) {
     const expiring = keyspace.databases.find(({ nextDeadlineMs }) => nextDeadlineMs <= keyspace.dueMs);
-    if (expiring !== undefined) {
+    if (expiring !== undefined && !isEarliestLocked(keyspace, expiring)) {
       expiring.dropEarliest();
       keyspace.counters.expired++;
       continue;
     }
     const victim =
       keyspace.limits.evicts === "all" ? leastRecentlyWritten(keyspace, spared) : firstToExpire(keyspace);
-    if (victim === null) return;
+    if (victim === null || keyspace.shard?.transactions.locks.has(victim.entry.key) === true) return;
     victim.database.evict(victim.entry.key, Infinity);
   }
 }

@@ -19,6 +19,9 @@ import type { NewValue } from "./value.ts";
 /** Of the small collections that are objects, one in so many is packed after each call. */
 const packedShare = 256;
 
+/** INFO's average time to live looks at fewer than twice this many keys of a database. */
+const ttlSamplesMax = 1000;
+
 /** In blocks, which take up to 0.1 ms each. */
 const discardedAtOnce = 16;
 
@@ -32,6 +35,20 @@ export class KeyStore {
   /** See `Keyspace.dataBytes`. */
   get dataBytes(): number {
     return this.records.dataBytes + this.deadlines.size * expiryBytes;
+  }
+
+  /** See `Database.averageTtl`. */
+  averageTtl(nowMs: number): number {
+    const { deadlines } = this;
+    // Spread evenly over the heap, whose front holds the nearest deadlines.
+    const step = Math.max(1, Math.floor(deadlines.size / ttlSamplesMax));
+    let total = 0;
+    let samples = 0;
+    for (let at = 0; at < deadlines.size; at += step) {
+      total += Math.max(0, deadlines.deadlineAt(at) - nowMs);
+      samples++;
+    }
+    return samples === 0 ? 0 : Math.floor(total / samples);
   }
 
   /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */

@@ -27,7 +27,7 @@ import type { Shard } from "../shard-state/shard.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
-import { isExpiryPaused } from "./expiry-pause.ts";
+import { isEarliestLocked, isExpiryPaused } from "./expiry-pause.ts";
 
 /** 1 to 3 ms of work, the latter with a million keys stored. */
 const freedKeysPerEntryMax = 1000;
@@ -160,6 +160,15 @@ export class Keyspace {
     return this.#earliest()?.nextDeadlineMs ?? Infinity;
   }
 
+  /** The next key to be freed has expired while it is locked. No key is freed until its transaction has ended. */
+  get isExpiryBlocked(): boolean {
+    if ((this.shard?.transactions.prepared.size ?? 0) === 0) return false;
+    const database = this.#earliest();
+    return (
+      database !== undefined && database.nextDeadlineMs <= this.dueMs && isEarliestLocked(this, database)
+    );
+  }
+
   /** Whether the entry begun last, with its commands so far, has left keys that are due. */
   get isBehind(): boolean {
     return this.#isBehind;
@@ -243,11 +252,16 @@ export class Keyspace {
    * whose deadline has come are freed. It must change nothing. To be called between commands.
    */
   readAhead<Result>(nowMs: number, read: () => Result): Result {
+    return this.atTime(Math.max(this.clockMs, nowMs), read);
+  }
+
+  /** Lets `run` see the data as if the clock stood at `atMs`. For an earlier time, it may only use keys that were locked since then. */
+  atTime<Result>(atMs: number, run: () => Result): Result {
     const timeline = this.#timeline;
     const { clockMs } = timeline;
-    timeline.moveClock(Math.max(clockMs, nowMs));
+    timeline.moveClock(atMs);
     try {
-      return read();
+      return run();
     } finally {
       timeline.moveClock(clockMs);
     }
@@ -305,7 +319,8 @@ export class Keyspace {
     for (let freed = 0; freed < countMax; freed++) {
       const database = this.#earliest();
       if (database === undefined || database.nextDeadlineMs > this.#timeline.dueMs) return false;
-      if (freed === 0 && isExpiryPaused(this, this.clockMs)) return this.#freeDueFields(countMax);
+      if ((freed === 0 && isExpiryPaused(this, this.clockMs)) || isEarliestLocked(this, database))
+        return this.#freeDueFields(countMax);
       database.dropEarliest();
       this.counters.expired++;
     }
@@ -315,7 +330,9 @@ export class Keyspace {
   /** Fields of hashes are visible until they are freed, so no pause applies to them. Returns as `#freeDueKeys`. */
   #freeDueFields(countMax: number): boolean {
     let freed = 0;
-    for (const database of this.databases) while (freed < countMax && database.dropEarliest(true)) freed++;
+    for (const database of this.databases)
+      while (freed < countMax && !isEarliestLocked(this, database, true) && database.dropEarliest(true))
+        freed++;
     this.counters.expired += freed;
     return this.nextDeadlineMs <= this.dueMs;
   }

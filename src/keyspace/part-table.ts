@@ -31,6 +31,7 @@ import {
   writeClaims,
   writeStreamSettings,
 } from "./stream-parts.ts";
+import { hasTransactions, readTransactions, writeTransactions } from "./transactions-part.ts";
 
 export interface StatePart {
   /** The kind of its chunks in a snapshot. */
@@ -108,4 +109,5 @@ export const stateParts: readonly StatePart[] = [
     write: ({ subscribers }, writer) => subscribers.write(writer),
     read: (reader, { subscribers }) => subscribers.read(reader),
   },
+  { kind: "transactions", isPresent: hasTransactions, write: writeTransactions, read: readTransactions },
 ];

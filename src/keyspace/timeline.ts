@@ -46,7 +46,10 @@ export class Timeline {
 
   /** Tells whom it concerns what has happened to a key. Costs three looks while nobody waits or listens. */
   note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
-    if (this.shard !== null) this.shard.keyChanged(dbIndex, key, this.revision);
+    if (this.shard !== null) {
+      this.shard.keyChanged(dbIndex, key, this.revision);
+      if (this.shard.removals !== null && isRemoval(change)) this.shard.removals.note(key, this.revision);
+    }
     if (this.waiters.count > 0) this.waiters.signal(dbIndex, key);
     if (this.observer !== null) this.observer.keyChanged(change, dbIndex, key, event);
   }
@@ -57,4 +60,8 @@ export class Timeline {
     if (this.waiters.count > 0) this.waiters.signalAll(dbIndex);
     if (this.observer !== null) this.observer.databaseChanged(dbIndex);
   }
+}
+
+function isRemoval(change: KeyChange): boolean {
+  return change === "removed" || change === "emptied" || change === "expired" || change === "evicted";
 }

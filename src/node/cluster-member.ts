@@ -281,7 +281,7 @@ export class ClusterMember {
     return (
       this.#limits.refusalOf(request) ??
       this.stoppedScripts.refusalOf(request, keyspace) ??
-      this.sharding.refusalOf(request)
+      this.sharding.admit(request)
     );
   }
 
@@ -332,7 +332,12 @@ export class ClusterMember {
   /** Entries and proxied requests of this node whose answers are open. */
   get openRequests(): number {
     const passedOn = this.proxyOrigin.outstandingCount + this.sharding.proxy.counts.outstandingCount;
-    return this.replica.pendingProposals + passedOn + this.followerReads.openCount;
+    return (
+      this.replica.pendingProposals +
+      passedOn +
+      this.followerReads.openCount +
+      this.sharding.coordinator.openCount
+    );
   }
 
   /** Requests here that wait for keys. */

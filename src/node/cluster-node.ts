@@ -2,7 +2,7 @@
 // a member is in `node-life.ts`, the work of a member in `cluster-member.ts`, and Raft's rules are in `raft/`.
 
 import { assert } from "../base/assert.ts";
-import { sharedSettingsLevel } from "../base/version.ts";
+import { crossShardLevel, sharedSettingsLevel } from "../base/version.ts";
 import { viewFor } from "../commands/cluster/members.ts";
 import type { DataCommand } from "../commands/command.ts";
 import type {
@@ -26,6 +26,7 @@ import type { SlotRange } from "../shard-state/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { AddResult } from "./membership/administration.ts";
 import { clusterNodeViews } from "./membership/cluster-view.ts";
+import type { Coordinator } from "./cross-shard/coordinator.ts";
 import { ClusterMember } from "./cluster-member.ts";
 import type { SlottedCall } from "../commands/shard-entries/ownership.ts";
 import { askLeader, askNode } from "./requests/leader-call.ts";
@@ -207,7 +208,19 @@ export class ClusterNode implements ClusterPort, StatusSource {
       : member.sharding.proxy;
   }
 
-  /** Only when `disposition` is `serve`. Its slot is on the way to another shard: the command has to wait for the end of that. */
+  /** Runs commands on several shards; null while there is only one, or below the feature level that has them. */
+  get crossShard(): Coordinator | null {
+    return this.remoteShards === null || this.keyspace!.level < crossShardLevel
+      ? null
+      : this.#member!.sharding.coordinator;
+  }
+
+  /** The error reply to a command that `holds` has held for too long. */
+  holdRefusal(): string {
+    return this.#member?.sharding.holdRefusal ?? this.waitRefusal();
+  }
+
+  /** Only when `disposition` is `serve`. The command has to wait: its slot is on the way to another shard, or its keys are locked. */
   holds(request: Request): boolean {
     return this.#member?.sharding.holds(request) === true;
   }

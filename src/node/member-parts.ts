@@ -24,7 +24,8 @@ export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
     mayGiveBack: () => member.level >= sharedSettingsLevel,
     submit: (request) => {
       const { leaderId, role, canServe } = member.raft;
-      if (role === "leader") return canServe && member.replica.submitWrite(request);
+      if (role === "leader")
+        return canServe && !member.sharding.locks.holds(request) && member.replica.submitWrite(request);
       return leaderId !== noNode && member.proxyOrigin.submit(request, leaderId);
     },
     sendOn: (givenBack, done) => member.sharding.sendOn(givenBack, done),
@@ -56,7 +57,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     commands,
     standing: () => proxyStandingOf(member),
     ...(executedFor === undefined ? {} : { executed: executedFor }),
-    waitRefusal: () => member.waitRefusal,
+    waitRefusal: () => (member.disposition === "serve" ? member.sharding.holdRefusal : member.waitRefusal),
     users: () => usersOf(member.replica.stateMachine.definitions, commands),
     term: () => member.raft.currentTerm,
     monotonicMs: () => clock.monotonicMs(),

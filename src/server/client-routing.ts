@@ -2,6 +2,7 @@
 // refuses because one standalone Redis would not answer so.
 
 import type { RunnableCommand } from "../commands/command.ts";
+import { clusterWideSplitters } from "../commands/cross-shard/splits.ts";
 import { sharedOption } from "../commands/server/settings.ts";
 import type { FoundCommand, LookupError } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
@@ -65,10 +66,16 @@ export class ClientRouting {
     return mode === "auto" ? !followsRedirects : mode !== "redirect";
   }
 
+  /** Whether the client's commands may use the keys of several slots and shards. */
+  spansShards(client: Client): boolean {
+    return this.isStandalone && !client.followsRedirects && this.#node.crossShard !== null;
+  }
+
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */
   refusalOfPart(client: Client, { fullName }: FoundCommand, args: readonly string[]): string | null {
     if (this.#node.remoteShards === null || client.followsRedirects) return null;
     if (!aboutOneShard.has(fullName) && !hasOptionOfOneShard(fullName, args)) return null;
+    if (clusterWideSplitters.has(fullName) && this.spansShards(client)) return null;
     // All shards have the same functions.
     if (client.wantsFunctionsOnly && fullName.endsWith("sync")) return null;
     return standaloneErrors.oneShard(fullName);

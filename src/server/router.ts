@@ -140,9 +140,9 @@ export class Router {
         disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
       if (isRefused && !takesOldData(client, command))
         return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, client.link));
-      const isElsewhere = this.#routing.forwards(client) && this.#node.remoteShards?.wayFor(request) != null;
+      const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
       if (disposition === "serve" && !isElsewhere) {
-        const foreign = this.#node.shardRefusal(request, client.link);
+        const foreign = this.#shardRefusal(client, request);
         const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
         if (refusal !== null) return isIdle && this.#refuse(client, args, refusal);
       }
@@ -192,9 +192,9 @@ export class Router {
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
       if (client.pendingProxied > 0) return false;
-      const obstacle = node.shardRefusal(request, client.link) ?? obstacleTo(node, request);
+      const obstacle = this.#shardRefusal(client, request) ?? obstacleTo(node, request);
       if (obstacle === slotHandover)
-        return this.#hold(client, sentArgs(requester, request), shardErrors.slotWaits);
+        return this.#hold(client, sentArgs(requester, request), node.holdRefusal());
       if (obstacle !== null)
         return here === 0 && this.#refuse(client, sentArgs(requester, request), obstacle);
       if (
@@ -216,6 +216,12 @@ export class Router {
       if (this.#readHere(client, requester, staleRead)) return true;
     }
     if (disposition === "proxy" || (disposition === "redirect" && this.#isForAnyNode(client, request))) {
+      // The leader does not know what kind of client it is.
+      if (node.remoteShards !== null && this.#isCrossSlot(client, request))
+        return (
+          pendingCount(client) === 0 &&
+          this.#refuse(client, sentArgs(requester, request), shardErrors.crossSlot)
+        );
       // Those are from when this node led.
       if (client.pendingWrites > 0) return false;
       if (client.pendingProxied + client.pendingReads >= proxiedPerClientMax) return false;
@@ -238,6 +244,23 @@ export class Router {
       sentArgs(requester, request),
       node.refusal(command, request.args, client.link),
     );
+  }
+
+  /** With several shards: the client may not use the keys of several slots in one command, and does. */
+  #isCrossSlot(client: Client, request: Request): boolean {
+    return slotOfCall(this.#commands, request) === "several" && !this.#routing.spansShards(client);
+  }
+
+  #shardRefusal(client: Client, request: Request): string | null {
+    const refusal = this.#node.shardRefusal(request, client.link);
+    return refusal === shardErrors.crossSlot && this.#routing.spansShards(client) ? null : refusal;
+  }
+
+  /** With several shards: the command is sent to another one, or to several. */
+  #isForOtherShards(client: Client, request: Request): boolean {
+    if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
+    if (this.#routing.spansShards(client) && this.#node.crossShard?.spans(request) === true) return true;
+    return this.#node.remoteShards?.wayFor(request) != null;
   }
 
   /** Whether a follower that redirects has this command executed all the same. */
@@ -268,10 +291,9 @@ export class Router {
   #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
     const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
-      if (!this.#routing.forwards(client)) return null;
-      if (this.#node.remoteShards?.wayFor(request) == null) return null;
+      if (!this.#isForOtherShards(client, request)) return null;
       if (pendingCount(client) > 0) return false;
-    }
+    } else if (this.#isCrossSlot(client, request)) return false;
     const queues = known ?? this.#newQueues(client);
     request.useStrings();
     if (queues.take(requester, request)) {
@@ -286,6 +308,7 @@ export class Router {
       node: this.#node,
       monotonicMs: () => this.#clock.monotonicMs(),
       patienceMs: () => this.#config.get("leader-wait-timeout"),
+      spansShards: () => this.#routing.spansShards(client),
       hidesRedirects: () => this.#routing.isStandalone,
       stalled: (stalled, soon) => {
         this.#stalledQueues.add(stalled);

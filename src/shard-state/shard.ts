@@ -10,9 +10,11 @@ import { ChangeRecord } from "./change-record.ts";
 import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
 import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
-import { slotCount, type SlotRange, slotsOf } from "./slots.ts";
+import { hasSlot, slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./sharded-cluster.ts";
 import type { LostShard } from "./lost-shard.ts";
+import type { RecentRemovals } from "./recent-removals.ts";
+import { Transactions } from "./transactions.ts";
 
 /** Whether a shard answers for a slot: not while it is fenced, and not when it is another's. */
 export type SlotStanding = "served" | "fenced" | "elsewhere";
@@ -34,6 +36,9 @@ export class Shard {
   readonly lost = new Map<ShardId, LostShard>();
   readonly departures = new Map<string, Departure>();
   readonly arrivals = new Map<string, Arrival>();
+  readonly transactions = new Transactions();
+  /** Null until this node has answered a cross-shard read. */
+  removals: RecentRemovals | null = null;
   /** The newest last. Of this node alone, from its start on. */
   readonly past: PastMove[] = [];
   /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */
@@ -114,7 +119,13 @@ export class Shard {
 
   /** Nobody is answered for the slots from here on, until the target has decided. */
   fence(id: string): boolean {
-    return this.#advance(id, "copying", "fenced");
+    return !this.hasLocksIn(this.departures.get(id)?.slots ?? []) && this.#advance(id, "copying", "fenced");
+  }
+
+  /** Whether a cross-shard transaction has locked a key of these slots. */
+  hasLocksIn(slots: readonly SlotRange[]): boolean {
+    const { locks } = this.transactions;
+    return locks.isWhole || [...locks.keys].some((key) => hasSlot(slots, keySlot(key)));
   }
 
   /** The target has accepted: the slots are its own. */
@@ -303,6 +314,7 @@ export class Shard {
 
   /** All keys of a database were removed. */
   databaseEmptied(dbIndex: number, revision: number): void {
+    this.removals?.noteAll(revision);
     for (const departure of this.departures.values())
       if (isSending(departure)) departure.changes.noteEmptied(dbIndex, revision);
   }

@@ -104,7 +104,7 @@ export function withdraw(shard: Shard): void {
 /** Whether it owns nothing, awaits nothing, and nobody needs it. */
 export function mayLeave(shard: Shard): boolean {
   const isMoving = shard.departures.size + shard.arrivals.size > 0;
-  return !isMoving && !ownsSlots(shard) && !isNeededByOthers(shard);
+  return !isMoving && !shard.transactions.isOpen && !ownsSlots(shard) && !isNeededByOthers(shard);
 }
 
 /** From here on no slot can come to it. */

@@ -11,6 +11,7 @@ import { planScan, stepOf } from "./scan-step.ts";
 
 const clusterScan = {
   name: "clusterscan",
+  usesAllKeys: true,
   scope: "data",
   summary: "Iterates over the keys of all shards; the cursor is routed like a key.",
   since: "9.1.0",

@@ -26,6 +26,7 @@ const flushHistory: CommandFacts["history"] = [
 
 const flushall = {
   name: "flushall",
+  usesAllKeys: true,
   scope: "data",
   summary: "Deletes all keys of all databases.",
   since: "1.0.0",
@@ -49,6 +50,7 @@ const flushall = {
 
 const flushdb = {
   name: "flushdb",
+  usesAllKeys: true,
   scope: "data",
   summary: "Deletes all keys of the selected database.",
   since: "1.0.0",
@@ -72,6 +74,7 @@ const flushdb = {
 
 const swapdb = {
   name: "swapdb",
+  usesAllKeys: true,
   isForOneShard: true,
   scope: "data",
   summary: "Swaps the contents of two databases, for all clients at once.",

@@ -4,10 +4,11 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { ArgumentSpec, Command, KeySpec, LocalCommand } from "../command.ts";
 import type { ClientPort, LocalContext, SubscriptionKind } from "../context.ts";
-import { refusalByShard } from "../shard-entries/ownership.ts";
+import { refusalOfSlot } from "../shard-entries/ownership.ts";
 
 /** Shard channels count as keys, so that clients of a Redis cluster find the node that has them. */
 const shardChannels: KeySpec = {
@@ -134,8 +135,9 @@ function refusalOf(
   names: readonly string[],
 ): string | null {
   if (keyspace === null || keyspace.shard === null) return null;
-  const [slot = "none", ...others] = new Set(names.map(keySlot));
-  const refusal = refusalByShard(keyspace, others.length > 0 ? "several" : slot, client.link);
+  const [slot, ...others] = new Set(names.map(keySlot));
+  if (others.length > 0) return shardErrors.crossSlot;
+  const refusal = slot === undefined ? null : refusalOfSlot(keyspace, slot, client.link);
   const isHidden = refusal?.startsWith("MOVED ") === true && config.get("follower-mode") === "standalone";
   return isHidden ? standaloneErrors.otherShardChannel : refusal;
 }

@@ -22,10 +22,11 @@ export const evictCommand: DataCommand = {
     { name: "revision", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, multiple: true },
   ],
-  run({ db, reply }, args) {
+  run({ db, keyspace, reply }, args) {
     const revision = Number(args[1]);
     let count = 0;
-    for (let at = 2; at < args.length; at++) if (db.evict(args[at] ?? "", revision)) count++;
+    const locks = keyspace.shard?.transactions.locks;
+    for (const key of args.slice(2)) if (locks?.has(key) !== true && db.evict(key, revision)) count++;
     reply.integer(count);
   },
 };

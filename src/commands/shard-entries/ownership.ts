@@ -1,13 +1,14 @@
-// Whether a shard answers a call, by the slots of its keys: from the second shard on a call has the keys of one slot, as in Redis Cluster.
+// Whether a shard answers a call, by the slots of its keys. Whether a client may use several slots in one call is for its own node to decide.
 // Asked when a command is applied and when a read is answered, so the answer is that of a place in the log.
 
 import { keySlot } from "../../base/key-slot.ts";
+import { crossShardLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
-import type { Shard } from "../../shard-state/shard.ts";
 import { isRetired } from "../../shard-state/takeover.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
@@ -25,6 +26,8 @@ export interface SlottedCall {
   readonly args: readonly string[];
   /** As it was found last; null for one that will be asked again. */
   slot?: CallSlot | null;
+  /** Kept by `slotsOfCall` when there are several. */
+  slots?: readonly number[] | null;
 }
 
 /** The slot of a call's keys, those of a transaction's commands and of what it watches included. */
@@ -33,6 +36,13 @@ export function slotOfCall(commands: CommandTable, call: SlottedCall): CallSlot 
   const slot = findSlot(commands, call);
   if (call.slot === null) call.slot = slot;
   return slot;
+}
+
+/** All slots of those keys, each once. */
+export function slotsOfCall(commands: CommandTable, call: SlottedCall): readonly number[] {
+  const slot = slotOfCall(commands, call);
+  if (slot !== "several") return slot === "none" ? [] : [slot];
+  return (call.slots ??= [...new Set(Array.from(keysTouched(commands, call.command, call.args), keySlot))]);
 }
 
 function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallSlot {
@@ -75,12 +85,26 @@ export interface Sight extends ClientLink {
   readonly hidesHost?: boolean;
 }
 
-/** The error reply to a call with keys of `slot` that this shard does not answer as things are; null when it does. */
-export function refusalByShard(keyspace: SlotOwners, slot: CallSlot, sight: Sight): string | null {
-  const { shard } = keyspace;
-  if (shard === null || slot === "none") return null;
-  if (slot === "several") return shardErrors.crossSlot;
-  const standing = shard.standingOf(slot);
+/** The error reply to a call that this shard does not answer as things are; null when it does. */
+export function refusalByShard(
+  keyspace: SlotOwners & Pick<Keyspace, "level">,
+  commands: CommandTable,
+  call: SlottedCall,
+  sight: Sight,
+): string | null {
+  const slot = keyspace.shard === null ? "none" : slotOfCall(commands, call);
+  if (slot !== "several") return slot === "none" ? null : refusalOfSlot(keyspace, slot, sight);
+  if (keyspace.level < crossShardLevel && call.command.usedKeys === undefined) return shardErrors.crossSlot;
+  for (const each of slotsOfCall(commands, call)) {
+    const refusal = refusalOfSlot(keyspace, each, sight);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+/** The same for a call with keys of one slot. */
+export function refusalOfSlot(keyspace: SlotOwners, slot: number, sight: Sight): string | null {
+  const standing = keyspace.shard?.standingOf(slot) ?? "served";
   if (standing === "served") return null;
   return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, sight);
 }
@@ -99,14 +123,22 @@ export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sig
   return errorFor.moved(slot, sight.hidesHost === true ? "" : host, port);
 }
 
-/** Whether a command within another names a key that is not for this shard to touch. */
-export function touchesForeignKeys(shard: Shard, command: DataCommand, args: readonly string[]): boolean {
-  for (const at of keysOf(command, args))
-    if (shard.standingOf(keySlot(args[at] ?? "")) !== "served") return true;
-  return false;
+/** The error reply to a command within another that names a key which is not for this shard to touch; else null. */
+export function refusalOfInnerCall(
+  { level, shard }: Keyspace,
+  command: DataCommand,
+  args: readonly string[],
+): string | null {
+  for (const at of keysOf(command, args)) {
+    const key = args[at] ?? "";
+    if (shard === null || shard.standingOf(keySlot(key)) === "served") continue;
+    return level >= crossShardLevel ? crossShardErrors.keyOfOtherShard(key) : shardErrors.keyOfOtherShard;
+  }
+  return null;
 }
 
-function* keysTouched(
+/** The names of a call's keys, those of a transaction's commands and of what it watches included. */
+export function* keysTouched(
   commands: CommandTable,
   command: DataCommand,
   args: readonly string[],
@@ -119,7 +151,11 @@ function* keysTouched(
   const routing = command.routedBy?.(args);
   if (routing !== undefined) yield routing;
   if (command.internal !== true) return;
-  const transaction = command.runsOthers === true ? transactionOf(args) : null;
+  for (const { key } of command.usedKeys?.(args).keys ?? []) yield key;
+  const transaction =
+    command.runsOthers === true && command.usedKeys === undefined && command.carriesClock !== true
+      ? transactionOf(args)
+      : null;
   for (const { key } of transaction?.watched ?? []) yield key;
   const calls = transaction?.calls.map((call) => call.args) ?? [];
   if (command === giveBackCommand) calls.push(callGivenBack(args));

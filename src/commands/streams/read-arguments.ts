@@ -26,7 +26,11 @@ export interface ReadOptions {
 export function readReadOptions(
   args: readonly string[],
   command: "xread" | "xreadgroup",
-  { keyspace, nowMs, isForScript }: Pick<DataContext, "keyspace" | "nowMs" | "isForScript">,
+  {
+    keyspace,
+    nowMs,
+    isForScript,
+  }: Pick<DataContext, "nowMs" | "isForScript"> & { readonly keyspace: { readonly level: number } },
 ): ReadOptions | string {
   let count: number | bigint = 0;
   let blockMs: number | bigint | null = null;

@@ -150,9 +150,10 @@ export class FollowerReads {
     const { reads, stateMachine } = this.#member.replica;
     if (answer === null || stateMachine.appliedIndex < answer.index || !stateMachine.isLoaded) return;
     const due = new Set(reads.whoReadsDueKeys(this.#asked, answer.wallMs));
-    // A slot that has gone meanwhile: its new owner is asked.
+    // A slot that has gone meanwhile: its new owner is asked. A key that is locked: the leader waits for it.
     if (stateMachine.keyspace.shard !== null)
-      for (const read of this.#asked) if (this.#member.sharding.isElsewhere(read)) due.add(read.requester);
+      for (const read of this.#asked)
+        if (this.#member.sharding.isElsewhere(read) || stateMachine.isLocked(read)) due.add(read.requester);
     if (due.size > 0) this.#takeBack(due);
     const requests = this.#asked;
     this.#asked = [];

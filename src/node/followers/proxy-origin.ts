@@ -39,7 +39,7 @@ export interface ProxyOriginOptions {
   readonly closeClient: (to: NodeId, clientId: number) => void;
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   /** What this node has applied of the log. */
-  readonly state: Pick<StateMachine, "appliedTerm" | "argsOfWaiter" | "isWaiting" | "read">;
+  readonly state: Pick<StateMachine, "appliedTerm" | "argsOfWaiter" | "isLocked" | "isWaiting" | "read">;
   /** Where answers of waiting commands go when this node's own state gives them. */
   readonly waiting: Pick<BlockedRequests, "add" | "release">;
   /** Is told of answers whose clients have gone. */
@@ -270,6 +270,7 @@ export class ProxyOrigin implements PassedWrites {
       if (earlier.requestId === requestId) break;
       // It was sent before the write and must not see it: what is there now is what it may be answered with.
       if (earlier.request.isWrite || earlier.returned || earlier.waiterId !== 0) continue;
+      if (state.isLocked(earlier.request)) continue;
       const waiterId = state.read(earlier.request, this.#ownReply, { nowMs, noTouch: true });
       const reply = this.#ownReply.takeAll();
       if (waiterId === 0) earlier.reply = reply;

@@ -55,6 +55,7 @@ export class Reads {
   /** How long reads may still be answered as they come, until the next turn. */
   #atOnceMs = atOnceMsMax;
   #confirmedRound = 0;
+  #locksRevision = 0;
   /** Time was up before all were answered that could be. */
   isBehind = false;
   /** The oldest cannot be answered until an entry has moved the clock. */
@@ -145,11 +146,15 @@ export class Reads {
   }
 
   #readsExpiredKey(read: Request, nowMs: number): boolean {
+    const { keyspace } = this.#stateMachine;
+    const used = read.command.usedKeys?.(read.args);
+    if (used !== undefined)
+      return used.keys.some(({ dbIndex, key }) => keyspace.isExpiredAt(dbIndex, key, nowMs));
     const keys = keysOf(read.command, read.args);
     // A command without keys (DBSIZE, SCAN, …) sees them all, and SORT_RO may see any.
     if (keys.length === 0 || hasHiddenKeys(read.command)) return true;
     for (const key of keys) {
-      if (this.#stateMachine.keyspace.isExpiredAt(read.dbIndex, read.args[key] as string, nowMs)) return true;
+      if (keyspace.isExpiredAt(read.dbIndex, read.args[key] as string, nowMs)) return true;
     }
     return false;
   }
@@ -158,6 +163,7 @@ export class Reads {
   answer(stillError: () => string): boolean {
     this.isBehind = false;
     this.waitsForClock = false;
+    this.#takeBackLocked();
     if (this.#queue.isEmpty) return false;
     let answered = false;
     const untilMs = this.#clock.monotonicMs() + answerSliceMs;
@@ -181,6 +187,22 @@ export class Reads {
       this.isBehind = true;
       return true;
     }
+  }
+
+  /** Reads whose keys have been locked since they were admitted go back with all others of their requesters, to wait for the lock. */
+  #takeBackLocked(): void {
+    const transactions = this.#stateMachine.keyspace.shard?.transactions;
+    if (transactions === undefined || transactions.revision === this.#locksRevision) return;
+    this.#locksRevision = transactions.revision;
+    const reads = [...this.#queue.requests, ...this.#intake.reads];
+    const locked = new Set(
+      reads.filter((read) => this.#stateMachine.isLocked(read)).map(({ requester }) => requester),
+    );
+    if (locked.size === 0) return;
+    const isKept = ({ requester }: Request): boolean => !locked.has(requester);
+    this.#queue.filter(isKept);
+    this.#intake.filterReads(isKept);
+    takeBack(reads.filter((read) => !isKept(read)));
   }
 
   /**
@@ -231,7 +253,8 @@ export class Reads {
   #cameAfterDeadline({ arrivedMs, requests }: ReadBatch): boolean {
     if (!this.#anyDue(arrivedMs)) return false;
     const { keyspace } = this.#stateMachine;
-    if (keyspace.clockMs >= Math.floor(arrivedMs) && isExpiryPaused(keyspace, keyspace.clockMs)) return false;
+    const isStopped = isExpiryPaused(keyspace, keyspace.clockMs) || keyspace.isExpiryBlocked;
+    if (keyspace.clockMs >= Math.floor(arrivedMs) && isStopped) return false;
     return requests.some((request) => this.#readsExpiredKey(request, arrivedMs));
   }
 

@@ -76,6 +76,7 @@ export class Replica {
   readonly #applier: Applier;
   readonly #receiver: EntryReceiver;
   #turnScheduled = false;
+  #heardMs = 0;
   /** The term that this node leads, 0 while it leads none. */
   #ledTerm: Term = 0;
   /** The one before, until it is certain that nothing of it can follow; else 0. */
@@ -95,7 +96,8 @@ export class Replica {
     this.#config = options.config;
     this.#clock = options.clock;
     // Slots that came from another shard have brought its time along.
-    const lastMs = (): number => Math.max(this.log.lastStampMs, this.stateMachine.keyspace.clockMs);
+    const lastMs = (): number =>
+      Math.max(this.log.lastStampMs, this.stateMachine.keyspace.clockMs, this.#heardMs);
     this.#time = new LogTime(options.clock, lastMs);
     this.#logger = options.logger;
     this.#hardState = options.hardState;
@@ -204,6 +206,11 @@ export class Replica {
     if (!refusesWrites) this.groupCommit.gathered(request.requester);
     this.#schedule();
     return true;
+  }
+
+  /** No entry is stamped earlier than `clockMs` from now on: that is the time of a message from another shard. */
+  passTime(clockMs: number): void {
+    this.#heardMs = Math.max(this.#heardMs, clockMs);
   }
 
   /** Takes a read, on a leader that can serve. */
@@ -348,8 +355,9 @@ export class Replica {
     if (!this.stateMachine.isLoaded || this.guard.halt !== null) return false;
     const { keyspace, nextDeadlineMs } = this.stateMachine;
     const nowMs = this.#time.nowMs();
+    const isStopped = (): boolean => isExpiryPaused(keyspace, nowMs) || keyspace.isExpiryBlocked;
     const isWanted = (): boolean => this.reads.waitsForClock || keyspace.waiters.nextDeadlineMs <= nowMs;
-    const isDue = nextDeadlineMs <= nowMs && (!isExpiryPaused(keyspace, nowMs) || isWanted());
+    const isDue = nextDeadlineMs <= nowMs && (!isStopped() || isWanted());
     if (isDue) this.#intake.requestClock();
     return isDue;
   }

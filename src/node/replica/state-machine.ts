@@ -11,6 +11,8 @@ import {
   noEvents,
   type ReadOptions,
 } from "../../commands/execution.ts";
+import type { Invocation } from "../../commands/call-refusal.ts";
+import { isLocked } from "../../commands/cross-shard/footprint.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
@@ -210,6 +212,11 @@ export class StateMachine {
   /** Runs a read on the applied state. Returns as `run`. */
   read(call: Call, reply: Reply, options: ReadOptions): number {
     return this.#execution.read(call, reply, options);
+  }
+
+  /** Whether a cross-shard transaction has locked a key that the call may use. */
+  isLocked(call: Invocation): boolean {
+    return isLocked(this.#keyspace, this.#commands, call);
   }
 
   /** Whether `waiterId`, a number that the leader has told, still waits here, or will when this node has come as far. */

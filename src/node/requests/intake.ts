@@ -105,6 +105,16 @@ export class Intake {
     return ready;
   }
 
+  /** Those of this turn, oldest first. */
+  get reads(): readonly Request[] {
+    return this.#reads;
+  }
+
+  /** Takes out the reads of this turn that are not to be kept. */
+  filterReads(isKept: (read: Request) => boolean): void {
+    this.#reads = this.#reads.filter(isKept);
+  }
+
   get hasReads(): boolean {
     return this.#reads.length > 0;
   }

@@ -4,7 +4,7 @@
 import type { Request } from "./request.ts";
 
 export interface AdmittingLeader {
-  /** The command's slot is being handed over to another shard. */
+  /** The command's slot is being handed over to another shard, or its keys are locked. */
   holds(request: Request): boolean;
   /** The error reply to a write that must not enter the log; null for others. */
   writeRefusal(request: Request): string | null;
@@ -13,7 +13,7 @@ export interface AdmittingLeader {
   submitWrite(request: Request): boolean;
 }
 
-/** The command has to wait until the handover of its slot has ended. */
+/** The command has to wait until the handover of its slot has ended, or its keys are unlocked. */
 export const slotHandover: unique symbol = Symbol("slot handover");
 
 /** `slotHandover`, the error reply to the request, or null if it may be submitted. */

@@ -40,6 +40,18 @@ export class ReadQueue {
     return this.#batches.length === 0;
   }
 
+  /** Oldest first. */
+  get requests(): readonly Request[] {
+    return this.#batches.flatMap(({ requests }) => requests);
+  }
+
+  /** Takes out the requests that are not to be kept. */
+  filter(isKept: (request: Request) => boolean): void {
+    this.#batches = this.#batches.map(
+      (batch) => new ReadBatch(batch.round, batch.index, batch.requests.filter(isKept), batch),
+    );
+  }
+
   push(batch: ReadBatch): void {
     this.#batches.push(batch);
   }

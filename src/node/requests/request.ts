@@ -64,6 +64,7 @@ export class Request implements Call {
   /** Whether the command goes into the log. */
   readonly isWrite: boolean;
   slot: CallSlot | null = null;
+  slots: readonly number[] | null = null;
   report: CallReport | null = null;
   /** Milliseconds that executing it took; set before it is answered by this node. */
   tookMs = 0;

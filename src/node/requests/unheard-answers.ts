@@ -4,6 +4,7 @@
 // ever given to two.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
+import { popArgsWith } from "../../commands/cross-shard/pops.ts";
 import { giveBackArgs, giveBackCommand } from "../../commands/waiting/give-back.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { OwnCall } from "./own-call.ts";
@@ -44,7 +45,9 @@ export class UnheardAnswers {
   add({ command, args, dbIndex }: Request, encoded: Uint8Array): void {
     if (command.giveBack === undefined || !this.#options.mayGiveBack()) return;
     const taken = textsOf(encoded);
-    if (taken.length > 0) this.#submit({ args: giveBackArgs(args, taken), dbIndex });
+    // The other keys of a pop may be on other shards.
+    const narrowed = popArgsWith({ command, args }, taken.slice(0, 1));
+    if (taken.length > 0) this.#submit({ args: giveBackArgs(narrowed, taken), dbIndex });
   }
 
   /** Tries again what could not go; to be called now and then. */

@@ -6,7 +6,7 @@
 // tells something new.
 
 import { redis8Level } from "../../base/version.ts";
-import { slotOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
@@ -54,6 +54,7 @@ const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
   state: {
     appliedTerm: 0,
     argsOfWaiter: () => [],
+    isLocked: () => false,
     isWaiting: () => false,
     read: () => 0,
   },
@@ -123,13 +124,37 @@ export class RemoteShardProxy {
     return shard === null ? 0 : revisionOf(shard) + this.#hintCount;
   }
 
-  /** The way to the shard that has the slot of a call's keys; null when that is this one, or nobody can be asked. */
+  /** The way to the shard that has the slot of a call's first key; null when that is this one, or nobody can be asked. */
   wayFor(call: SlottedCall): ShardWay | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
     const slot = slotOfCall(this.#options.commands, call);
-    if (typeof slot !== "number" || shard.table.isOwn(slot)) return null;
-    const way = this.#wayTo(shard, slot);
+    const first = slot === "several" ? slotsOfCall(this.#options.commands, call)[0]! : slot;
+    if (first === "none" || shard.table.isOwn(first)) return null;
+    const way = this.#wayTo(shard, first);
+    return way === null || this.links.isTooOld(way.link) ? null : way;
+  }
+
+  /** The owner of a slot as far as this node has heard; "" for none. */
+  shardOfSlot(slot: number): ShardId {
+    const shard = this.#options.shard();
+    if (shard === null) return "";
+    this.#dropOldHints(shard);
+    const hint = shard.table.isOwn(slot) ? undefined : this.#slotHints.get(slot);
+    return hint?.shardId ?? shard.table.ownerOf(slot);
+  }
+
+  /** The way to another shard; null when nobody can be asked. */
+  wayToShard(shardId: ShardId): ShardWay | null {
+    const shard = this.#options.shard();
+    if (shard === null) return null;
+    this.#dropOldHints(shard);
+    const hinted =
+      this.#slotHints.size === 0
+        ? undefined
+        : [...this.#slotHints.values()].findLast((way) => way.shardId === shardId);
+    const node = this.#leaderHints.get(shardId) ?? hinted?.node ?? shard.remoteShards.get(shardId)?.nodes[0];
+    const way = node === undefined ? null : this.#wayBy(shardId, node);
     return way === null || this.links.isTooOld(way.link) ? null : way;
   }
 

@@ -2,7 +2,7 @@
 // fenced, so that nobody is in the middle of a command then.
 
 import { assert } from "../../base/assert.ts";
-import { slotOfCall } from "../../commands/shard-entries/ownership.ts";
+import { slotsOfCall } from "../../commands/shard-entries/ownership.ts";
 import type { Departure } from "../../shard-state/move.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
@@ -30,6 +30,7 @@ export interface ShardMovesOptions extends Pick<
 /** Moves whose keys are copied at the same time. */
 const copyingMax = 2;
 const retryMs = 50;
+const lockLookMs = 2;
 const changesMax = 5000;
 const freeingDelayMsMax = 60_000;
 const freeingLookMs = 200;
@@ -103,12 +104,15 @@ export class ShardMoves {
     return true;
   }
 
-  /** Whether a command has to wait until another shard has decided whose its slot is. */
-  holds(request: Request): boolean {
-    if (this.#closed.size === 0) return false;
-    const slot = slotOfCall(this.#options.commands, request);
-    const departure = typeof slot === "number" ? this.#shard?.departureOf(slot) : undefined;
-    return departure !== undefined && this.#closed.has(departure.id);
+  /** A slot of the command for which it has to wait until another shard has decided whose it is; undefined if there is none. */
+  closedSlotOf(request: Request): number | undefined {
+    if (this.#closed.size === 0) return undefined;
+    const shard = this.#shard;
+    if (request.command.usedKeys?.(request.args).isWhole === true)
+      return [...this.#closed].map((id) => shard?.departures.get(id)?.slots[0]?.first)[0];
+    return slotsOfCall(this.#options.commands, request).find((slot) =>
+      this.#closed.has(shard?.departureOf(slot)?.id ?? ""),
+    );
   }
 
   get #shard(): Shard | null {
@@ -174,11 +178,11 @@ export class ShardMoves {
         this.#closing.add(departure.id);
         const shard = this.#shard;
         if (shard !== null) this.#updateHeldSlots(shard);
-        confirmState(
-          member.replica,
-          commands,
-          later(() => done()),
-        );
+        const whenUnlocked = (): void => {
+          if (this.#shard?.hasLocksIn(departure.slots) === true) clock.after(lockLookMs, later(whenUnlocked));
+          else done();
+        };
+        confirmState(member.replica, commands, later(whenUnlocked));
       },
       awaitTurn: (work, callback) => {
         const sinceMs = clock.monotonicMs();

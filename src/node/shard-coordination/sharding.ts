@@ -1,10 +1,18 @@
 // What a member does for its cluster to be one of several shards; nothing while it is the only one.
 
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { prepareCommand } from "../../commands/cross-shard/prepare.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { Coordinator } from "../cross-shard/coordinator.ts";
+import { LockQueue } from "../cross-shard/lock-queue.ts";
+import { Resolver } from "../cross-shard/resolver.ts";
+import { ShardCalls } from "../cross-shard/shard-calls.ts";
 import { remoteShardLinksLevel } from "../../base/version.ts";
 import {
   refusalByShard,
   type Sight,
   slotOfCall,
+  slotsOfCall,
   type SlottedCall,
 } from "../../commands/shard-entries/ownership.ts";
 import { giveBackCommand } from "../../commands/waiting/give-back.ts";
@@ -26,9 +34,7 @@ import { ShardGossiper, type ShardGossipOptions } from "./shard-gossip.ts";
 
 export interface ShardingOptions
   extends ClusterMemberOptions, Omit<ShardMovesOptions, "isInformed">, ShardGossipOptions {
-  readonly member: ShardMovesOptions["member"] &
-    ShardGossipOptions["member"] &
-    Pick<ClusterMember, "leader" | "level" | "proxyTarget" | "unheard">;
+  readonly member: ClusterMember;
   readonly linkOptions: TransportOptions;
 }
 
@@ -43,6 +49,10 @@ export class Sharding {
   readonly proxy: RemoteShardProxy;
   readonly definitions: DefinitionGossip;
   readonly lostShards: LostShardWatch;
+  readonly calls: ShardCalls;
+  readonly coordinator: Coordinator;
+  readonly locks: LockQueue;
+  readonly #resolver: Resolver;
   readonly #options: ShardingOptions;
   readonly #moves: ShardMoves;
   readonly #gossip: ShardGossiper;
@@ -64,8 +74,24 @@ export class Sharding {
         requests: (session, items) => member.proxyTarget.receive(session, items),
         sessionClosed: (session) => member.proxyTarget.sessionClosed(session),
       },
-      changed: () => events.changed(),
+      changed: () => {
+        this.calls.retry();
+        events.changed();
+      },
       repliesWritten: () => events.repliesWritten(),
+    });
+    const calls = new ShardCalls(options);
+    this.calls = calls;
+    this.coordinator = new Coordinator({ ...options, calls });
+    this.#resolver = new Resolver({ ...options, calls });
+    this.locks = new LockQueue({
+      ...options,
+      transactions: () => member.replica.stateMachine.keyspace.shard?.transactions ?? null,
+      offerHeld: () => {
+        member.proxyTarget.standingChanged();
+        calls.retry();
+        events.changed();
+      },
     });
     this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
     this.#moves = new ShardMoves({ ...options, isInformed: (id) => this.definitions.isInformed(id) });
@@ -78,6 +104,7 @@ export class Sharding {
   stop(): void {
     this.#moves.stop();
     this.#siblings.stop();
+    this.calls.stop();
     this.proxy.stop();
   }
 
@@ -88,6 +115,8 @@ export class Sharding {
     this.#gossip.look();
     this.definitions.look();
     this.proxy.look();
+    this.locks.look();
+    this.#resolver.look();
   }
 
   /** A client of this shard has published a message, in the entry that is being applied. */
@@ -99,27 +128,47 @@ export class Sharding {
   sendOn({ args, dbIndex }: GivenBack, done: (isUndone: boolean) => void): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    const slot = slotOfCall(commands, { command: giveBackCommand, args });
-    if (shard === null || typeof slot !== "number" || shard.standingOf(slot) !== "elsewhere") return false;
-    const owner = shard.table.ownerOf(slot);
+    const slots = shard === null ? [] : slotsOfCall(commands, { command: giveBackCommand, args });
+    if (shard === null || slots.every((slot) => shard.table.isOwn(slot))) return false;
+    const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
+    // An element that was moved to a list of another shard stays there.
+    if (others.length > 0) return true;
     const nodes = shard.remoteShards.get(owner)?.nodes ?? [];
     const call = { shard: owner, nodes, args: [String(dbIndex), ...args], isOnce: true };
     callRemoteShard(this.#options, call, (_answer, isUndone) => done(isUndone));
     return true;
   }
 
-  /** Whether a command has to wait until another shard has decided whose its slot is. */
+  /** Whether a command has to wait: until another shard has decided whose its slot is, or for the locks of a cross-shard transaction. */
   holds(request: Request): boolean {
-    if (this.lostShards.isHolding && slotOfCall(this.#options.commands, request) !== "none") return true;
-    return this.#moves.holds(request);
+    const { commands } = this.#options;
+    const isPrepare = request.command === prepareCommand;
+    if (this.lostShards.isHolding && (isPrepare || slotOfCall(commands, request) !== "none")) return true;
+    // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
+    if (this.#moves.closedSlotOf(request) !== undefined) return !isPrepare;
+    return this.locks.holds(request);
   }
 
-  /** The keys of a call are another shard's. */
+  /** The error reply to a command that `holds` has held for too long. */
+  get holdRefusal(): string {
+    const { shard } = this.#options.member.replica.stateMachine.keyspace;
+    return (shard?.transactions.prepared.size ?? 0) > 0 ? crossShardErrors.keysLocked : shardErrors.slotWaits;
+  }
+
+  /** The error reply to a write that must not enter the log; null for others, which are about to. */
+  admit(request: Request): string | null {
+    const { command, args } = request;
+    if (command.carriesClock === true)
+      this.#options.member.replica.passTime(parseSafeInteger(args[1] ?? "") ?? 0);
+    const closed = command === prepareCommand ? this.#moves.closedSlotOf(request) : undefined;
+    return closed === undefined ? this.refusalOf(request) : shardErrors.slotOnTheWay(closed);
+  }
+
+  /** Some key of a call is another shard's. */
   isElsewhere(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    const slot = shard === null ? "none" : slotOfCall(commands, call);
-    return typeof slot === "number" && shard?.standingOf(slot) === "elsewhere";
+    return shard !== null && slotsOfCall(commands, call).some((slot) => !shard.table.isOwn(slot));
   }
 
   /** As `ProxyTargetOptions.redirection`. */
@@ -129,15 +178,17 @@ export class Sharding {
     const refusal = this.refusalOf(call);
     if (refusal !== null) return refusal.startsWith("MOVED ") ? refusal : null;
     const { leader } = member;
-    const slot = slotOfCall(commands, call);
     const isHere = leader === undefined || member.raft.role === "leader";
-    return isHere || typeof slot !== "number" ? null : shardErrors.slotMoved(slot, formatAddress(leader));
+    const [slot] = isHere ? [] : slotsOfCall(commands, call);
+    return leader === undefined || slot === undefined
+      ? null
+      : shardErrors.slotMoved(slot, formatAddress(leader));
   }
 
   /** The error reply to a command that this shard would refuse once it is applied, by what has been applied so far; else null. */
   refusalOf(call: SlottedCall): string | null {
     const { commands, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
-    return keyspace.shard === null ? null : refusalByShard(keyspace, slotOfCall(commands, call), ownSight);
+    return refusalByShard(keyspace, commands, call, ownSight);
   }
 }

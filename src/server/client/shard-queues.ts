@@ -8,6 +8,8 @@
 // A command that comes back unexecuted, or with MOVED, goes anew when nothing else of the client is under way, before anything newer. Should
 // a later one on its slot have been executed all the same, it is over with that answer. While answers are open, nothing goes by other owners
 // of slots than before: two commands on one key could be in two queues then.
+//
+// A command for several shards goes to the node's coordinator, and is alone: it waits for all before it, and all after it wait for it.
 
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
@@ -15,7 +17,7 @@ import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts"
 import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../node/shard-coordination/remote-shard-proxy.ts";
 import { CallReport } from "../../commands/call-report.ts";
-import type { SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
@@ -27,6 +29,8 @@ export interface ShardQueuesOptions {
   readonly monotonicMs: () => number;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
   readonly patienceMs: () => number;
+  /** The client's commands may use the keys of several shards. */
+  readonly spansShards: () => boolean;
   /** The client must not get MOVED: `follower-mode standalone`. */
   readonly hidesRedirects: () => boolean;
   /** Commands have to go anew: `retry` is to be called, at the end of the turn if it is `soon`, and then now and then. */
@@ -57,6 +61,8 @@ interface Place {
   returnedMs: number;
 }
 
+/** The name of the queue that leads to the coordinator. */
+const allShards = "*";
 const detoursMax = 5;
 /** Their answers, however large, pile up while an earlier one is open. */
 const placesMax = 256;
@@ -132,6 +138,8 @@ export class ShardQueues {
     const { node } = this.#options;
     const [sent] = this.#placeOf.keys();
     if (!(sent?.requester instanceof ShardQueue)) done(false);
+    else if (sent.requester === this.#queues.get(allShards))
+      done(node.crossShard?.unblock(sent.requester, how) === true);
     else if (sent.requester.isHere) node.unblock(sent.requester, how, done);
     else node.remoteShards?.unblock(sent.requester, how, done);
   }
@@ -142,8 +150,9 @@ export class ShardQueues {
     const taking = new Set<Requester>();
     for (const { command, requester } of this.#placeOf.keys())
       if (command.giveBack !== undefined) taking.add(requester);
-    for (const queue of this.#queues.values()) {
-      if (queue.isHere) node.forget(queue);
+    for (const [name, queue] of this.#queues) {
+      if (name === allShards) node.crossShard?.unblock(queue, "timeout");
+      else if (queue.isHere) node.forget(queue);
       else if (taking.has(queue)) node.remoteShards?.unblock(queue, "timeout", () => undefined);
       else node.remoteShards?.forget(queue);
     }
@@ -210,8 +219,15 @@ export class ShardQueues {
   #isOvertaken({ call }: Place): boolean {
     const at = this.#places.findIndex((place) => place.call === call);
     return this.#places.some(
-      (later, index) => index > at && later.answer !== null && later.call.slot === call.slot,
+      (later, index) => index > at && later.answer !== null && this.#shareSlot(later.call, call),
     );
+  }
+
+  #shareSlot(one: SlottedCall, other: SlottedCall): boolean {
+    if (one.slot !== "several" && other.slot !== "several") return one.slot === other.slot;
+    const { commands } = this.client.context;
+    const slots = new Set(slotsOfCall(commands, one));
+    return slotsOfCall(commands, other).some((slot) => slots.has(slot));
   }
 
   #comeBack(place: Place, isWhereKnown: boolean): void {
@@ -230,8 +246,11 @@ export class ShardQueues {
     const { remoteShards } = node;
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
-    const way = remoteShards?.wayFor(place.call) ?? null;
-    const queue = this.#queueTo(way?.shardId ?? "");
+    const coordinator =
+      this.#options.spansShards() && node.crossShard?.spans(place.call) === true ? node.crossShard : null;
+    if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;
+    const way = coordinator === null ? (remoteShards?.wayFor(place.call) ?? null) : null;
+    const queue = this.#queueTo(coordinator === null ? (way?.shardId ?? "") : allShards);
     const sent = new Request(queue, command, args, dbIndex, isWrite);
     sent.caller = caller;
     if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
@@ -239,6 +258,12 @@ export class ShardQueues {
     // The answer may be there before this returns.
     place.sent = sent;
     this.#placeOf.set(sent, place);
+    if (coordinator !== null) {
+      for (const shardId of isWrite ? (node.keyspace?.shard?.remoteShards.keys() ?? []) : [])
+        remoteShards?.writesTo(this.client, shardId);
+      coordinator.submit(sent);
+      return true;
+    }
     if (way !== null && isWrite && !queue.hasWritten) {
       queue.hasWritten = true;
       remoteShards?.writesTo(this.client, way.shardId);
@@ -247,6 +272,12 @@ export class ShardQueues {
     this.#placeOf.delete(sent);
     place.sent = null;
     return false;
+  }
+
+  /** The command that is under way is for several shards. */
+  get #isCoordinated(): boolean {
+    const [sent] = this.#placeOf.keys();
+    return sent !== undefined && sent.requester === this.#queues.get(allShards);
   }
 
   #sendHere(sent: Request): boolean {

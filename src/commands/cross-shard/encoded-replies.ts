@@ -1,0 +1,60 @@
+// Replies as byte strings in RESP, which a coordinator takes apart and joins without decoding their values.
+
+import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
+import { elementsOf } from "../../resp/reply-elements.ts";
+
+export function errorReply(text: string): string {
+  return `-${text}\r\n`;
+}
+
+export function isErrorReply(reply: string): boolean {
+  return reply.startsWith("-");
+}
+
+export function integerReply(value: number): string {
+  return `:${value}\r\n`;
+}
+
+export function integerIn(reply: string): number {
+  return Number.parseInt(reply.slice(1), 10);
+}
+
+export function nilArrayReply(protocol: 2 | 3): string {
+  return protocol === 3 ? "_\r\n" : "*-1\r\n";
+}
+
+export function isNilReply(reply: string): boolean {
+  return reply === "_\r\n" || reply === "*-1\r\n" || reply === "$-1\r\n";
+}
+
+export function arrayReply(elements: readonly string[]): string {
+  return `*${elements.length}\r\n${elements.join("")}`;
+}
+
+/** The encoded elements of an array; none for any other reply. */
+export function elementsIn(reply: string): readonly string[] {
+  return elementsOf(bytesOf(reply))?.map(byteStringOf) ?? [];
+}
+
+/** What follows the first line. */
+export function bodyOf(reply: string): string {
+  return reply.slice(reply.indexOf("\n") + 1);
+}
+
+/** The text of a bulk or simple string. */
+export function textIn(reply: string): string {
+  return (reply.startsWith("$") ? bodyOf(reply) : reply.slice(1)).slice(0, -2);
+}
+
+/** The texts of an array of bulk strings. */
+export function textsIn(reply: string): string[] {
+  const texts: string[] = [];
+  for (let at = reply.indexOf("\n") + 1; at < reply.length;) {
+    const from = reply.indexOf("\n", at) + 1;
+    const to = from + Number(reply.slice(at + 1, from - 2));
+    if (from === 0 || !(to >= from)) break;
+    texts.push(reply.slice(from, to));
+    at = to + 2;
+  }
+  return texts;
+}

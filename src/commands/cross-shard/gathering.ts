@@ -1,0 +1,151 @@
+// The home of a transaction whose data flow between shards runs all of it. The other shards' keys are put into its own databases for
+// that time, and taken out again before anything else can see them.
+
+import type { StoredKey } from "../../keyspace/key-entry.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import type { Footprint } from "../../shard-state/lock-set.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import { type FoundCall, idOfKey, isScript, namedKeysOf, readsByPattern } from "./footprint.ts";
+import type { Ending, Gathered } from "./messages.ts";
+import type { NamedKey } from "./text-lists.ts";
+import {
+  piecesOf,
+  sizeOfKeys,
+  storePieces,
+  travelBytesMax,
+  travelMegabytesMax,
+  unobserved,
+} from "./travelling-values.ts";
+
+/** What the home has done to the keys of one other shard. */
+export type Changes = Pick<Ending, "pieces" | "removed">;
+
+type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
+
+/** Commands whose last or first key gets a value that may be as large as those of their other keys. */
+const copiesValues = /^(rename|renamenx|move|copy|bitop|sort|georadius|georadiusbymember|.*store)$/;
+/** Those of them that change their source too. */
+const movesValue = /^(rename|renamenx|move)$/;
+
+/** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
+export class Gathering {
+  readonly #keyspace: Keyspace;
+  readonly #gathered: readonly Gathered[];
+  readonly #locked: Footprint;
+  readonly #calls: readonly FoundCall[];
+  readonly #ownNames: ReadonlySet<string>;
+  /** The version of each key of the other shards when it was put here, by `idOfKey`. */
+  readonly #versions = new Map<string, number>();
+  /** Keys of the same names that a slot migration has here. */
+  readonly #displaced: Displaced[] = [];
+  /** The sizes of the foreign keys that commands have written, but for the last command's. */
+  readonly #writtenSizes = new Map<string, number>();
+  #writtenBytes = 0;
+  #lastWritten: readonly NamedKey[] = [];
+
+  constructor(
+    keyspace: Keyspace,
+    gathered: readonly Gathered[],
+    locked: Footprint,
+    calls: readonly FoundCall[],
+  ) {
+    this.#keyspace = keyspace;
+    this.#gathered = gathered;
+    this.#locked = locked;
+    this.#calls = calls;
+    this.#ownNames = new Set(locked.keys);
+  }
+
+  begin(): void {
+    const keyspace = this.#keyspace;
+    unobserved(keyspace, () => {
+      for (const { keys, pieces, existing } of this.#gathered) {
+        for (const key of keys) this.#displace(key);
+        storePieces(keyspace, pieces);
+        for (const { dbIndex, key } of existing) keyspace.db(dbIndex).set(key, "");
+        for (const key of keys) this.#versions.set(idOfKey(key), this.#versionOf(key));
+      }
+    });
+  }
+
+  /** The error reply to a command that must not run in this transaction; else null. */
+  readonly refusalOf = (call: FoundCall): string | null => {
+    if (call.command.usesAllKeys === true || (readsByPattern(call) && !this.#locked.isWhole))
+      return crossShardErrors.needsAllKeys;
+    const keys = namedKeysOf(call);
+    const foreign = keys.filter((key) => this.#versions.has(idOfKey(key)));
+    const unknown = keys.find((key) => !this.#ownNames.has(key.key) && !this.#versions.has(idOfKey(key)));
+    if (unknown !== undefined) return crossShardErrors.keyNotDeclared(unknown.key);
+    if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
+    this.#measureWritten();
+    this.#lastWritten = foreign;
+    const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
+    return this.#writtenBytes + copiedBytes > travelBytesMax
+      ? crossShardErrors.valuesTooLarge(travelMegabytesMax)
+      : null;
+  };
+
+  /** By shard. Null if they are too large to be sent, and can be dropped because nothing else has changed. */
+  changes(): ReadonlyMap<ShardId, Changes> | null {
+    const keyspace = this.#keyspace;
+    const changed = this.#gathered.map(({ shardId, keys }) => ({
+      shardId,
+      keys: keys.filter((key) => this.#versionOf(key) !== this.#versions.get(idOfKey(key))),
+    }));
+    const sizeBytes = changed.reduce((sum, { keys }) => sum + sizeOfKeys(keyspace, keys), 0);
+    if (sizeBytes > travelBytesMax && this.#isOneStore) return null;
+    return new Map(
+      changed.map(({ shardId, keys }) => [
+        shardId,
+        { pieces: piecesOf(keyspace, keys), removed: keys.filter((key) => this.#versionOf(key) === 0) },
+      ]),
+    );
+  }
+
+  end(): void {
+    const keyspace = this.#keyspace;
+    unobserved(keyspace, () => {
+      for (const { keys } of this.#gathered)
+        for (const { dbIndex, key } of keys) keyspace.db(dbIndex).remove(key);
+      for (const { dbIndex, key, value, expireAtMs, rawEncoded } of this.#displaced) {
+        const entry = keyspace.db(dbIndex).set(key, value);
+        if (rawEncoded) entry.rawEncoded = true;
+        if (expireAtMs !== 0) keyspace.db(dbIndex).setExpiry(entry, expireAtMs);
+      }
+    });
+  }
+
+  /** The transaction is one command that writes one key, so its result can be measured afterwards. It is often far smaller than its sources. */
+  get #isOneStore(): boolean {
+    const [call, ...others] = this.#calls;
+    if (call === undefined || others.length > 0 || isScript(call)) return false;
+    return copiesValues.test(call.command.name) && !movesValue.test(call.command.name);
+  }
+
+  #isMeasuredBefore({ command }: FoundCall): boolean {
+    return copiesValues.test(command.name) && !this.#isOneStore;
+  }
+
+  #measureWritten(): void {
+    for (const key of this.#lastWritten) {
+      const sizeBytes = sizeOfKeys(this.#keyspace, [key]);
+      this.#writtenBytes += sizeBytes - (this.#writtenSizes.get(idOfKey(key)) ?? 0);
+      this.#writtenSizes.set(idOfKey(key), sizeBytes);
+    }
+  }
+
+  #displace({ dbIndex, key }: NamedKey): void {
+    const database = this.#keyspace.db(dbIndex);
+    const entry = database.find(key);
+    if (entry !== undefined) {
+      const { value, expireAtMs, rawEncoded } = entry;
+      this.#displaced.push({ dbIndex, key, value, expireAtMs, rawEncoded });
+    }
+    database.remove(key);
+  }
+
+  #versionOf({ dbIndex, key }: NamedKey): number {
+    return this.#keyspace.db(dbIndex).peek(key)?.version ?? 0;
+  }
+}

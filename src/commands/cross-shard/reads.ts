@@ -1,0 +1,166 @@
+// What a coordinator reads from a shard without a log entry. Like any command, each of these waits while its keys are locked.
+
+import { keySlot } from "../../base/key-slot.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { RecentRemovals } from "../../shard-state/recent-removals.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { idAfter, idText, minStreamId } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
+import type { DataCommand } from "../command.ts";
+import { oneKey } from "../key-specs.ts";
+import { parseId } from "../streams/ids.ts";
+import { always } from "../waiting/timeout.ts";
+import {
+  type Opening,
+  openingWriter,
+  readOpening,
+  readUsedKeys,
+  requestWriter,
+  type UsedKeys,
+} from "./messages.ts";
+import { answerTexts, denialOf, hasChanged, readFacts, runCalls, usedKeysIn } from "./parts.ts";
+import { type NamedKey, TextReader, TextWriter } from "./text-lists.ts";
+
+/** The reply to the first round of a read. */
+export interface ReadResult {
+  /** Null if a watched key has changed. */
+  readonly replies: readonly string[] | null;
+  /** The state that was read, for `validateArgs`. */
+  readonly position: readonly string[];
+}
+
+export function readArgs(opening: Opening): readonly string[] {
+  return openingWriter(read.name, 0, opening).texts;
+}
+
+export function readResultOf(reader: TextReader): ReadResult {
+  const position = reader.textList();
+  return { position, replies: reader.flag() ? reader.textList() : null };
+}
+
+const read: DataCommand = {
+  ...readFacts,
+  name: "raft.read",
+  summary: "Internal: runs one shard's part of a cross-shard read.",
+  runsOthers: true,
+  usedKeys: usedKeysIn,
+  run(context, args) {
+    const { keyspace, reply } = context;
+    const { shard, revision, clockMs } = keyspace;
+    const reader = new TextReader(args, 2);
+    const { keys, checked, watched, calls, protocol } = readOpening(reader);
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    const refusal = reader.isValid ? denialOf(context, checked) : errors.syntax;
+    if (refusal !== null) return reply.error(refusal);
+    shard.removals ??= new RecentRemovals(revision);
+    const position = [revision, Math.floor(clockMs), epochSumOf(shard, keys)].map(String);
+    const writer = new TextWriter().textList(position);
+    if (hasChanged(context, watched)) writer.flag(false);
+    else writer.flag(true).textList(runCalls(context, calls, protocol));
+    answerTexts(reply, writer.texts);
+  },
+};
+
+/** The reply is 1 if none of the keys has changed since `position`, and else 0. */
+export function validateArgs(used: UsedKeys, position: readonly string[]): readonly string[] {
+  return [...requestWriter(validate.name, 0, used).texts, ...position];
+}
+
+const validate: DataCommand = {
+  ...readFacts,
+  name: "raft.validate",
+  summary: "Internal: tells whether keys have changed since they were read.",
+  complexity: "O(N) where N is the number of keys.",
+  usedKeys: usedKeysIn,
+  run({ keyspace, reply }, args) {
+    const { shard } = keyspace;
+    const reader = new TextReader(args, 2);
+    const { keys } = readUsedKeys(reader);
+    const [revision, clockMs, epochSum] = [reader.number(), reader.number(), reader.number()];
+    const isValid = reader.isValid && shard !== null && epochSumOf(shard, keys) === epochSum;
+    reply.integer(isValid && keys.every((key) => isUnchanged(keyspace, key, revision, clockMs)) ? 1 : 0);
+  },
+};
+
+/** It grows whenever one of the slots migrates. */
+function epochSumOf({ table }: Shard, keys: readonly NamedKey[]): number {
+  return keys.reduce((sum, { key }) => (sum + (table.epochOf(keySlot(key)) % 2 ** 32)) % 2 ** 52, 0);
+}
+
+function isUnchanged(
+  keyspace: Keyspace,
+  { dbIndex, key }: NamedKey,
+  revision: number,
+  clockMs: number,
+): boolean {
+  const stored = keyspace.db(dbIndex).peekStored(key);
+  if (stored === undefined) return keyspace.shard?.removals?.mayBeRemovedAfter(key, revision) === false;
+  const { version, expireAtMs } = stored;
+  return version <= revision && (expireAtMs <= clockMs || expireAtMs > keyspace.clockMs);
+}
+
+/** What a blocking command waits for in one shard. All keys are of the request's database. */
+export interface Awaited {
+  readonly keys: readonly NamedKey[];
+  readonly type: "list" | "zset" | "stream";
+  /** For streams: the consumer group, or else for each key the last ID that was seen. */
+  readonly group: string | null;
+  readonly ids: readonly string[];
+}
+
+export function awaitArgs({ keys, type, group, ids }: Awaited): readonly string[] {
+  const writer = requestWriter(awaitCommand.name, 0, { keys, isWhole: false }).text(type);
+  return writer.textList(group === null ? [] : [group]).textList(ids).texts;
+}
+
+const awaitCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.await",
+  summary: "Internal: waits until a blocking command may find something in one of the keys.",
+  complexity: "O(N) where N is the number of keys.",
+  usedKeys: usedKeysIn,
+  waits: always,
+  run(context, args) {
+    const reader = new TextReader(args, 2);
+    const keys = readUsedKeys(reader).keys.map(({ key }) => key);
+    const type = reader.text();
+    const [group = null] = reader.textList();
+    const ids = reader.textList();
+    if (!reader.isValid || keys.length === 0 || (type !== "list" && type !== "zset" && type !== "stream"))
+      return context.reply.error(errors.syntax);
+    const isReady = keys.some((key, at) => {
+      const entry = context.db.peek(key, true);
+      if (entry?.type !== "stream" || type !== "stream") return entry !== undefined || group !== null;
+      return hasNews(entry.value as StreamValue, group, ids[at] ?? "");
+    });
+    if (isReady || !context.mayWait) context.reply.integer(1);
+    else context.waitFor({ type, keys, deadlineMs: Infinity, args, group });
+  },
+};
+
+function hasNews(stream: StreamValue, group: string | null, seenId: string): boolean {
+  const lastId = group === null ? parseId(seenId) : stream.groups.find({ name: group })?.lastId;
+  if (lastId === undefined || lastId === null) return true;
+  const from = idAfter(lastId);
+  return from !== null && stream.entries(from).next().done !== true;
+}
+
+/** What `$` stands for in XREAD. */
+export const lastIdCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.lastid",
+  summary: "Internal: returns the last ID of a stream, or 0-0.",
+  complexity: "O(1)",
+  arity: 2,
+  keySpecs: [oneKey(1, "RO")],
+  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  run({ db, reply }, args) {
+    const entry = db.peek(args[1]!, true);
+    const value = entry?.type === "stream" ? entry.value : null;
+    reply.simple(idText(value instanceof StreamValue ? value.lastId : minStreamId));
+  },
+};
+
+export const crossShardReadCommands: readonly DataCommand[] = [read, validate, awaitCommand, lastIdCommand];

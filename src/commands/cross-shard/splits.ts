@@ -1,0 +1,148 @@
+// Commands that split by key: each shard runs its own share, and the replies are merged. No values travel.
+
+import { errorFor } from "../../resp/errors.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import { keysOf } from "../keys-of.ts";
+import type { InnerCall } from "../transactions/execute.ts";
+import {
+  arrayReply,
+  bodyOf,
+  elementsIn,
+  errorReply,
+  integerIn,
+  integerReply,
+  isErrorReply,
+  isNilReply,
+} from "./encoded-replies.ts";
+import type { FoundCall } from "./footprint.ts";
+import type { NamedKey } from "./text-lists.ts";
+
+/** Where the keys are, as far as the coordinator knows. */
+export interface Layout {
+  /** "" for a slot without an owner. */
+  shardOf(key: NamedKey): ShardId;
+  /** All shards that own slots. */
+  readonly owners: readonly ShardId[];
+  /** The coordinator's own. */
+  readonly own: ShardId;
+}
+
+/** A command for one shard. */
+export interface Step extends InnerCall {
+  readonly shardId: ShardId;
+}
+
+export interface Split {
+  readonly steps: readonly Step[];
+  /** The command's reply from those of the steps. */
+  merge(replies: readonly string[]): string;
+}
+
+type Splitter = (call: FoundCall, layout: Layout) => Split;
+
+/** The step that runs `args` where `key` is. */
+export function stepAt({ dbIndex }: InnerCall, layout: Layout, key: string, args: readonly string[]): Step {
+  return { shardId: layout.shardOf({ dbIndex, key }), dbIndex, args };
+}
+
+/** For each shard, the positions of its keys among the arguments. */
+export function keysByShard({ command, args, dbIndex }: FoundCall, layout: Layout): Map<ShardId, number[]> {
+  return Map.groupBy(keysOf(command, args), (at) => layout.shardOf({ dbIndex, key: args[at]! }));
+}
+
+/** One step for each shard, with the arguments that `argsOf` makes from the positions of its keys. */
+export function stepsByShard(
+  call: FoundCall,
+  layout: Layout,
+  argsOf: (positions: readonly number[]) => readonly string[],
+): Step[] {
+  const { dbIndex } = call;
+  return Array.from(keysByShard(call, layout), ([shardId, at]) => ({ shardId, dbIndex, args: argsOf(at) }));
+}
+
+export function firstErrorOrFirst(replies: readonly string[]): string {
+  return replies.find(isErrorReply) ?? replies[0]!;
+}
+
+function sum(replies: readonly string[]): string {
+  const total = replies.reduce((count, reply) => count + integerIn(reply), 0);
+  return replies.find(isErrorReply) ?? integerReply(total);
+}
+
+function keySteps(call: FoundCall, layout: Layout): Step[] {
+  const { args } = call;
+  return stepsByShard(call, layout, (positions) => [args[0]!, ...positions.map((at) => args[at]!)]);
+}
+
+const counting: Splitter = (call, layout) => ({ steps: keySteps(call, layout), merge: sum });
+
+const listing: Splitter = (call, layout) => ({
+  steps: keySteps(call, layout),
+  merge(replies) {
+    const elements: string[] = [];
+    for (const [step, positions] of [...keysByShard(call, layout).values()].entries()) {
+      const found = elementsIn(replies[step]!);
+      for (const [at, position] of positions.entries()) elements[position - 1] = found[at] ?? "";
+    }
+    return replies.find(isErrorReply) ?? arrayReply(elements);
+  },
+});
+
+/** MSET, with the pairs of the call. */
+export function settingPairs(call: FoundCall, layout: Layout): Split {
+  const { command, args } = call;
+  if (args.length % 2 === 0) return { steps: [], merge: () => errorReply(errorFor.wrongArity(command.name)) };
+  const steps = stepsByShard(call, layout, (positions) => [
+    "mset",
+    ...positions.flatMap((at) => [args[at]!, args[at + 1]!]),
+  ]);
+  return { steps, merge: firstErrorOrFirst };
+}
+
+/** XREAD and XREADGROUP, one stream at a time. */
+export function readingStreams(call: FoundCall, layout: Layout): Split {
+  const { command, args } = call;
+  const positions = keysOf(command, args);
+  const options = args.slice(0, positions[0]);
+  // An ID is missing, which the first stream's shard says.
+  const isUnbalanced = (args.length - options.length) % 2 !== 0;
+  return {
+    steps: (isUnbalanced ? positions.slice(0, 1) : positions).map((at) => {
+      const ids = isUnbalanced ? [] : [args[at + positions.length]!];
+      return stepAt(call, layout, args[at]!, [...options, args[at]!, ...ids]);
+    }),
+    merge(replies) {
+      const found = replies.filter((reply) => !isNilReply(reply));
+      if (found.length === 0 || found.some(isErrorReply)) return firstErrorOrFirst(replies);
+      return `${found[0]![0]}${found.length}\r\n${found.map(bodyOf).join("")}`;
+    },
+  };
+}
+
+function onEveryShard(merge: Split["merge"]): Splitter {
+  return ({ args, dbIndex }, { owners }) => ({
+    steps: owners.map((shardId) => ({ shardId, dbIndex, args })),
+    merge,
+  });
+}
+
+/** By the command's name. */
+export const splitters: ReadonlyMap<string, Splitter> = new Map([
+  ["del", counting],
+  ["exists", counting],
+  ["touch", counting],
+  ["unlink", counting],
+  ["mget", listing],
+  ["raft.versions", listing],
+  ["mset", settingPairs],
+  ["xread", readingStreams],
+]);
+
+/** The same for commands without keys that cover all shards. */
+export const clusterWideSplitters: ReadonlyMap<string, Splitter> = new Map([
+  ["flushall", onEveryShard(firstErrorOrFirst)],
+  ["flushdb", onEveryShard(firstErrorOrFirst)],
+  ["dbsize", onEveryShard(sum)],
+  ["keys", onEveryShard((replies) => replies.find(isErrorReply) ?? arrayReply(replies.flatMap(elementsIn)))],
+  ["randomkey", onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!)],
+]);

@@ -1,0 +1,59 @@
+// What all ways to run a plan have in common.
+
+import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
+import type { Opening } from "../../commands/cross-shard/messages.ts";
+import type { Plan } from "../../commands/cross-shard/plan.ts";
+import type { Step } from "../../commands/cross-shard/splits.ts";
+import type { InnerCall } from "../../commands/transactions/execute.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { Session } from "./session.ts";
+import { isTransient, type ShardReply } from "./shard-calls.ts";
+
+export interface Attempt {
+  readonly session: Session;
+  readonly plan: Plan;
+  /** The client's commands, as far as permissions depend on them. */
+  readonly checked: readonly InnerCall[];
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+}
+
+/** The reply of EXEC; or nothing has happened, and another attempt can follow at once or after a pause. */
+export type AttemptResult = { readonly reply: string } | "again" | "later";
+
+export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {
+  return steps.filter((step) => step.shardId === shardId);
+}
+
+export function openingOf({ session, plan, checked }: Attempt, shardId: ShardId): Opening {
+  const { keys, isWhole, watched } = plan.shares.get(shardId)!;
+  return {
+    keys: [...keys.values()],
+    isWhole,
+    checked: shardId === plan.home ? checked : [],
+    watched,
+    protocol: session.requester.reply.protocol,
+    calls: stepsOf(plan.steps, shardId),
+  };
+}
+
+/** The replies of `steps`, given those of each shard's steps in their order. */
+export function repliesOf(
+  steps: readonly Step[],
+  byShard: ReadonlyMap<ShardId, readonly string[]>,
+): string[] {
+  const counts = new Map<ShardId, number>();
+  return steps.map(({ shardId }) => {
+    const at = counts.get(shardId) ?? 0;
+    counts.set(shardId, at + 1);
+    return byShard.get(shardId)?.[at] ?? errorReply(crossShardErrors.replyLost);
+  });
+}
+
+/** What follows from a shard's refusal to take part. */
+export function afterRefusal(reply: ShardReply): AttemptResult {
+  if (reply === null || isTransient(reply)) return "later";
+  const isTooOld = /^-ERR (unknown command 'raft\.|.* needs feature level)/i.test(reply);
+  return { reply: isTooOld ? errorReply(crossShardErrors.shardTooOld) : reply };
+}

@@ -1,0 +1,135 @@
+// Takes the commands of this node's clients that use several shards, and answers each of them as one server would.
+
+import { startTask, type Task } from "../../archive/task.ts";
+import { bytesOf } from "../../base/byte-strings.ts";
+import { keySlot } from "../../base/key-slot.ts";
+import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
+import { foundCalls, isTransaction } from "../../commands/cross-shard/footprint.ts";
+import { forgetArgs } from "../../commands/cross-shard/messages.ts";
+import { clusterWideSplitters, type Layout } from "../../commands/cross-shard/splits.ts";
+import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { transactionOf } from "../../commands/transactions/execute.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import type { Request, Requester } from "../requests/request.ts";
+import { type Blocking, runBlocking } from "./blocking.ts";
+import { type CrossShardCounts, patienceEndOf, type Session } from "./session.ts";
+import type { ShardCalls } from "./shard-calls.ts";
+import { runTransaction } from "./transaction.ts";
+
+export interface CoordinatorOptions extends Pick<
+  ClusterMemberOptions,
+  "clock" | "commands" | "config" | "random"
+> {
+  readonly member: Pick<ClusterMember, "replica" | "sharding">;
+  readonly calls: ShardCalls;
+}
+
+/** For so long the ids of finished transactions are collected, so that one entry forgets many. */
+const forgetDelayMs = 50;
+
+export class Coordinator {
+  readonly counts: CrossShardCounts = { reads: 0, commits: 0, retries: 0 };
+  readonly #options: CoordinatorOptions;
+  /** A requester has one command here at a time. */
+  readonly #open = new Map<Requester, Blocking>();
+  readonly #time = { offsetMs: 0 };
+  /** By home. */
+  readonly #finished = new Map<ShardId, { readonly ids: string[]; clockMs: number }>();
+
+  constructor(options: CoordinatorOptions) {
+    this.#options = options;
+  }
+
+  get openCount(): number {
+    return this.#open.size;
+  }
+
+  /** Whether a call needs several shards, as far as this node knows. */
+  spans(call: SlottedCall): boolean {
+    const { commands, member } = this.#options;
+    if (call.command.usesAllKeys === true) return clusterWideSplitters.has(call.command.name);
+    const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
+    if (calls.some(({ command }) => command.usesAllKeys === true && command.name !== "swapdb")) return true;
+    if (slotOfCall(commands, call) !== "several") return false;
+    const [first, ...others] = slotsOfCall(commands, call).map((slot) =>
+      member.sharding.proxy.shardOfSlot(slot),
+    );
+    return others.some((shardId) => shardId !== first);
+  }
+
+  /** The reply comes in a later turn, through `answeredByLeader`. */
+  submit(request: Request): void {
+    const { requester } = request;
+    const blocking: Blocking = { began: () => requester.waits?.(request, -1), interrupt: null };
+    this.#open.set(requester, blocking);
+    this.#options.clock.endOfTurn(() => startTask(this.#answer(request, blocking)));
+  }
+
+  /** Ends the waiting of the requester's command; false if it does not wait just now. */
+  unblock(requester: Requester, how: "timeout" | "error"): boolean {
+    const interrupt = this.#open.get(requester)?.interrupt ?? null;
+    interrupt?.(how);
+    return interrupt !== null;
+  }
+
+  *#answer(request: Request, blocking: Blocking): Task<void> {
+    const { requester } = request;
+    const session: Session = {
+      ...this.#options,
+      requester,
+      counts: this.counts,
+      time: this.#time,
+      layout: () => this.#layout(),
+      finished: (home, id, clockMs) => this.#forgetSoon(home, id, clockMs),
+    };
+    const reply = isTransaction(request)
+      ? yield* execute(session, request)
+      : yield* runBlocking(session, request, blocking);
+    this.#open.delete(requester);
+    requester.answeredByLeader(request, bytesOf(reply));
+  }
+
+  #layout(): Layout {
+    const { replica, sharding } = this.#options.member;
+    const { shard } = replica.stateMachine.keyspace;
+    // A plan stays with one answer for each slot, whatever is heard meanwhile.
+    const known = new Map<number, ShardId>();
+    return {
+      shardOf({ key }) {
+        const slot = keySlot(key);
+        if (!known.has(slot)) known.set(slot, sharding.proxy.shardOfSlot(slot));
+        return known.get(slot)!;
+      },
+      get owners() {
+        return [...new Set(shard?.table.runs().map(({ owner }) => owner))].filter((owner) => owner !== "");
+      },
+      own: shard?.id ?? "",
+    };
+  }
+
+  #forgetSoon(home: ShardId, id: string, clockMs: number): void {
+    const { calls, clock } = this.#options;
+    const finished = this.#finished.get(home) ?? { ids: [], clockMs };
+    this.#finished.set(home, finished);
+    finished.clockMs = Math.max(finished.clockMs, clockMs);
+    if (finished.ids.push(id) > 1) return;
+    clock.after(forgetDelayMs, () => {
+      this.#finished.delete(home);
+      const args = forgetArgs(finished.clockMs, finished.ids);
+      calls.ask({ shardId: home, args, untilMs: patienceEndOf(this.#options) }, () => undefined);
+    });
+  }
+}
+
+function* execute(session: Session, { args }: Request): Task<string> {
+  const transaction = transactionOf(args);
+  if (transaction === null) return errorReply(errors.syntax);
+  const calls = foundCalls(session.commands, transaction.calls);
+  const reply = yield* runTransaction(session, { watched: transaction.watched, calls });
+  return /^-(OOM|NOPERM) /.test(reply)
+    ? errorReply(errorFor.transactionDiscarded(reply.slice(1, -2)))
+    : reply;
+}

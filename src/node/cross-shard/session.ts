@@ -1,0 +1,72 @@
+// What the steps of one client's cross-shard command share: who asks, and the ways to the shards.
+
+import { callback, type Task } from "../../archive/task.ts";
+import { textsIn } from "../../commands/cross-shard/encoded-replies.ts";
+import type { Layout } from "../../commands/cross-shard/splits.ts";
+import { TextReader } from "../../commands/cross-shard/text-lists.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import type { Requester } from "../requests/request.ts";
+import type { ShardCall, ShardCalls, ShardReply } from "./shard-calls.ts";
+
+/** Since the start of the node, for the commands that it has coordinated. */
+export interface CrossShardCounts {
+  /** Answered without locks. */
+  reads: number;
+  commits: number;
+  /** Attempts that were given up and, unless the time was up, repeated. */
+  retries: number;
+}
+
+export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands" | "config" | "random"> {
+  readonly calls: ShardCalls;
+  readonly requester: Requester;
+  readonly counts: CrossShardCounts;
+  /** As this node knows it now. */
+  layout(): Layout;
+  /** The shards' time as far as this node can tell, which new transactions begin at. */
+  readonly time: { offsetMs: number };
+  /** All participants have finished a transaction. */
+  finished(home: ShardId, id: string, clockMs: number): void;
+}
+
+/** Sends a call as the session's client. */
+export function ask({ calls, requester }: Session, call: ShardCall): Task<ShardReply> {
+  const { user, noTouch } = requester;
+  return callback((done) => calls.ask({ user, noTouch, ...call }, done));
+}
+
+/** Sends the calls at once; their replies in the same order. */
+export function askAll(
+  { calls, requester }: Session,
+  all: readonly ShardCall[],
+): Task<readonly ShardReply[]> {
+  const { user, noTouch } = requester;
+  return callback((done) => {
+    const replies: ShardReply[] = [];
+    let openCount = all.length;
+    if (openCount === 0) done(replies);
+    for (const [at, call] of all.entries())
+      calls.ask({ user, noTouch, ...call }, (reply) => {
+        replies[at] = reply;
+        if (--openCount === 0) done(replies);
+      });
+  });
+}
+
+export function pause({ clock }: Session, delayMs: number): Task<null> {
+  return callback((done) => clock.after(delayMs, () => done(null)));
+}
+
+/** When a step that begins now is given up, on the monotonic clock. */
+export function patienceEndOf({ clock, config }: Pick<Session, "clock" | "config">): number {
+  return clock.monotonicMs() + config.get("leader-wait-timeout");
+}
+
+/** What `read` makes of a reply that is an array of texts; null for any other reply. */
+export function decoded<Message>(reply: ShardReply, read: (reader: TextReader) => Message): Message | null {
+  if (reply?.startsWith("*") !== true) return null;
+  const reader = new TextReader(textsIn(reply));
+  const message = read(reader);
+  return reader.isValid ? message : null;
+}

@@ -1,0 +1,201 @@
+// Sends a data command to the leader of any shard, this node's own included, on the links that forward clients' commands. A command that
+// surely was not executed is sent again until its time is up.
+
+import { byteStringOf } from "../../base/byte-strings.ts";
+import type { Timer } from "../../base/clock.ts";
+import { assert } from "../../base/assert.ts";
+import { slotsOfCall } from "../../commands/shard-entries/ownership.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import type { ClusterMemberOptions } from "../member-options.ts";
+import { Request, type Requester } from "../requests/request.ts";
+import { callerOf } from "../requests/write-admission.ts";
+
+export interface ShardCallsOptions extends Pick<ClusterMemberOptions, "clock" | "commands" | "executedFor"> {
+  readonly member: ClusterMember;
+}
+
+export interface ShardCall {
+  readonly shardId: ShardId;
+  readonly args: readonly string[];
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+  readonly dbIndex?: number;
+  /** Whose permissions count; the node's own without one. */
+  readonly user?: string;
+  readonly protocol?: 2 | 3;
+  readonly noTouch?: boolean;
+  /** It may be executed twice, so it is also sent again when its outcome is unknown. */
+  readonly isRepeatable?: boolean;
+}
+
+/** The encoded reply as a byte string. Null if the time is up or the keys are another shard's by now, and nothing was executed. */
+export type ShardReply = string | null;
+
+const retryMs = 10;
+const unknownOutcome = /^-TIMEOUT /;
+const notExecuted = /^-(MOVED|TRYAGAIN|CLUSTERDOWN|LOADING) /;
+
+/** Whether a reply says that the shard could not execute the command for the moment, or that nobody knows whether it has. */
+export function isTransient(reply: string): boolean {
+  return notExecuted.test(reply) || unknownOutcome.test(reply);
+}
+
+export function isUnknownOutcome(reply: string): boolean {
+  return unknownOutcome.test(reply);
+}
+
+/** One for each member. */
+export class ShardCalls {
+  readonly #options: ShardCallsOptions;
+  /** Those that could not be sent, oldest first. */
+  readonly #waiting = new Set<OpenCall>();
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  constructor(options: ShardCallsOptions) {
+    this.#options = options;
+  }
+
+  /** `done` is called once, in a later turn, unless the returned function is called before. */
+  ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
+    const open = new OpenCall(call, done, (request, reply) => this.#heard(open, request, reply));
+    this.#send(open);
+    return () => this.#close(open);
+  }
+
+  /** Something has changed that may have held calls back. */
+  retry(): void {
+    if (this.#waiting.size === 0) return;
+    for (const open of [...this.#waiting]) if (this.#waiting.delete(open)) this.#send(open);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #send(open: OpenCall): void {
+    const { commands, clock, member } = this.#options;
+    const { args, dbIndex = 0, shardId, untilMs } = open.call;
+    if (this.#isStopped) return;
+    member.wake();
+    const found = commands.lookup(args);
+    assert(found.kind === "command" && found.command.scope === "data", "a data command");
+    const request = new Request(open, found.command, args, dbIndex, found.isWrite);
+    if (found.command.runsOthers === true) request.caller = callerOf(open.user, request);
+    const { proxy } = member.sharding;
+    const hasMoved = slotsOfCall(commands, request).some((slot) => proxy.shardOfSlot(slot) !== shardId);
+    if (!hasMoved && this.#submit(open, request)) return;
+    if (hasMoved || clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
+    else this.#wait(open);
+  }
+
+  #submit(open: OpenCall, request: Request): boolean {
+    const { member } = this.#options;
+    const { disposition, replica, sharding } = member;
+    if (open.call.shardId !== replica.stateMachine.keyspace.shard?.id) {
+      const way = sharding.proxy.wayToShard(open.call.shardId);
+      return way !== null && sharding.proxy.submit(request, way);
+    }
+    if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
+    if (sharding.holds(request)) return false;
+    const refusal = request.isWrite ? member.writeRefusal(request) : null;
+    if (refusal !== null) this.#heard(open, null, `-${refusal}\r\n`);
+    else if (request.isWrite) return replica.submitWrite(request);
+    else replica.submitRead(request);
+    return true;
+  }
+
+  /** `executed` is the request if it has run here. `reply` is null if it came back. */
+  #heard(open: OpenCall, executed: Request | null, reply: string | null): void {
+    const { clock, executedFor, member } = this.#options;
+    if (executed !== null) executedFor?.(member.id, executed);
+    if (open.isClosed) return;
+    const { isRepeatable = false, untilMs } = open.call;
+    const [, slot, address] = /^-MOVED (\d+) (\S+)\r\n/.exec(reply?.slice(0, 400) ?? "") ?? [];
+    if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
+    if (reply !== null && isUnknownOutcome(reply)) open.lostReply = reply;
+    const goesAgain = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
+    if (!goesAgain) this.#end(open, reply);
+    else if (clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
+    else {
+      // The other node refuses whatever else comes from a requester once it has sent something back.
+      clock.endOfTurn(() => this.#forget(open));
+      clock.endOfTurn(() => open.isClosed || this.#wait(open));
+    }
+  }
+
+  #wait(open: OpenCall): void {
+    this.#waiting.add(open);
+    this.#timer ??= this.#options.clock.after(retryMs, () => {
+      this.#timer = null;
+      this.retry();
+    });
+  }
+
+  #end(open: OpenCall, reply: ShardReply): void {
+    this.#options.clock.endOfTurn(() => {
+      if (open.isClosed || this.#isStopped) return;
+      this.#close(open);
+      open.done(reply);
+    });
+  }
+
+  #close(open: OpenCall): void {
+    if (open.isClosed) return;
+    open.isClosed = true;
+    this.#waiting.delete(open);
+    this.#forget(open);
+  }
+
+  #forget(open: OpenCall): void {
+    const { proxyOrigin, replica, sharding } = this.#options.member;
+    if (this.#isStopped) return;
+    sharding.proxy.forget(open);
+    proxyOrigin.forget(open);
+    replica.forget(open);
+  }
+}
+
+class OpenCall implements Requester {
+  readonly reply = new ReplyBuffer();
+  readonly call: ShardCall;
+  readonly done: (reply: ShardReply) => void;
+  readonly user: string;
+  readonly noTouch: boolean;
+  isClosed = false;
+  /** The error of an earlier attempt whose outcome is unknown. */
+  lostReply: string | null = null;
+  pendingReads = 0;
+  pendingWrites = 0;
+  batchNumber = 0;
+  pendingProxied = 0;
+  readonly #heard: (executed: Request | null, reply: string | null) => void;
+
+  constructor(
+    call: ShardCall,
+    done: OpenCall["done"],
+    heard: (executed: Request | null, reply: string | null) => void,
+  ) {
+    this.call = call;
+    this.done = done;
+    this.user = call.user ?? "";
+    this.noTouch = call.noTouch ?? false;
+    this.reply.protocol = call.protocol ?? 2;
+    this.#heard = heard;
+  }
+
+  answered(request: Request): void {
+    this.#heard(request, byteStringOf(this.reply.takeAll()));
+  }
+
+  answeredByLeader(_request: Request, encoded: Uint8Array): void {
+    this.#heard(null, byteStringOf(encoded));
+  }
+
+  takeBack(): void {
+    this.#heard(null, null);
+  }
+}

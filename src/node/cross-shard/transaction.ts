@@ -1,0 +1,93 @@
+// Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry.
+
+import type { Task } from "../../archive/task.ts";
+import { elementsIn, errorReply, isErrorReply } from "../../commands/cross-shard/encoded-replies.ts";
+import type { FoundCall } from "../../commands/cross-shard/footprint.ts";
+import { type CrossShardTransaction, type Plan, planOf } from "../../commands/cross-shard/plan.ts";
+import { keysOf } from "../../commands/keys-of.ts";
+import { type InnerCall, transactionArgs } from "../../commands/transactions/execute.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { errorFor } from "../../resp/errors.ts";
+import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
+import { ask, patienceEndOf, pause, type Session } from "./session.ts";
+import { isUnknownOutcome } from "./shard-calls.ts";
+import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
+import { validatedRead } from "./validated-read.ts";
+
+/** After so many reads whose keys changed in between, the keys are locked. */
+const validatedReadsMax = 3;
+/** So many attempts follow each other without a pause. */
+const quickAttemptsMax = 6;
+const pauseMsMax = 20;
+/** Longer arguments that are no keys or channels mean nothing to permissions. */
+const checkedBytesMax = 256;
+const discarded = `-${errorFor.transactionDiscarded("")}`;
+
+/** Returns the encoded reply of EXEC. The user needs the permission for `checked`. */
+export function* runTransaction(
+  session: Session,
+  transaction: CrossShardTransaction,
+  checkedCalls: readonly FoundCall[] = transaction.calls,
+): Task<string> {
+  const untilMs = patienceEndOf(session);
+  const checked = checkedCalls.map(withoutValues);
+  const findings: Findings = { clockMs: 0, home: null, owners: new Set() };
+  const isWrite = transaction.calls.some(
+    ({ command }) => command.flags.includes("write") || command.isLogged === true,
+  );
+  for (let count = 1; ; count++) {
+    const known = session.layout();
+    const layout =
+      findings.owners.size === 0
+        ? known
+        : { ...known, owners: [...findings.owners.union(new Set(known.owners))] };
+    const plan = planOf(session.commands, transaction, layout, findings.home);
+    if (typeof plan === "string") return errorReply(plan);
+    const attempt = { session, plan, checked, untilMs };
+    let result: AttemptResult;
+    if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax) result = yield* validatedRead(attempt);
+    else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide)
+      result = yield* onOneShard(attempt, transaction);
+    else result = yield* new TwoPhaseCommit(attempt, findings).run();
+    if (typeof result !== "string") return result.reply;
+    session.counts.retries++;
+    const isQuick = result === "again" && count < quickAttemptsMax;
+    if (!isQuick && session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
+    if (!isQuick) yield* pause(session, Math.min(count, pauseMsMax));
+  }
+}
+
+/** As `runTransaction` for one command; returns its reply. */
+export function* runCommand(session: Session, call: FoundCall, checked: FoundCall = call): Task<string> {
+  const reply = yield* runTransaction(session, { watched: [], calls: [call] }, [checked]);
+  if (reply.startsWith(discarded)) return `-${reply.slice(discarded.length)}`;
+  return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;
+}
+
+function isPlainRead({ gathering, probes, shares }: Plan): boolean {
+  return gathering === null && probes.length === 0 && ![...shares.values()].some(({ isWhole }) => isWhole);
+}
+
+/** One log entry, which checks the permissions itself. */
+function* onOneShard(
+  { session, plan, untilMs }: Attempt,
+  { watched, calls }: CrossShardTransaction,
+): Task<AttemptResult> {
+  const args = transactionArgs(watched, calls, true);
+  const reply = yield* ask(session, {
+    shardId: plan.home,
+    args,
+    untilMs,
+    protocol: session.requester.reply.protocol,
+  });
+  return reply === null || (isErrorReply(reply) && !isUnknownOutcome(reply))
+    ? afterRefusal(reply)
+    : { reply };
+}
+
+function withoutValues({ command, args, dbIndex }: FoundCall): InnerCall {
+  if (command.group === "pubsub" || args.every(({ length }) => length <= checkedBytesMax))
+    return { args, dbIndex };
+  const keys = new Set(keysOf(command, args));
+  return { dbIndex, args: args.map((arg, at) => (keys.has(at) ? arg : arg.slice(0, checkedBytesMax))) };
+}

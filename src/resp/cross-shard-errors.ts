@@ -1,0 +1,24 @@
+// The error replies of commands that use the keys of several shards.
+
+const waysOut = "give the keys one hash tag, or use a pinned database";
+const shownKeyBytesMax = 200;
+
+export const crossShardErrors = {
+  keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
+  notExecuted: "TRYAGAIN The command was not executed: a shard with some of its keys did not answer in time",
+  replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",
+  shardTooOld: "ERR a shard runs a vlot that has no cross-shard commands: upgrade all shards",
+  needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: ${waysOut}`,
+  scanInTransaction: "ERR SCAN cannot be part of a transaction on several shards",
+  tooManyKeys: (countMax: number): string =>
+    `ERR a command on several shards may have ${countMax} keys at most`,
+  argumentsTooLarge: (megabytes: number): string =>
+    `ERR a command on several shards may have ${megabytes} MB of arguments at most`,
+  valuesTooLarge: (megabytes: number): string =>
+    `ERR the command would send more than ${megabytes} MB of values between shards: ${waysOut}`,
+  /** Scripts can store these two, so they are the same on every node. They begin as in Redis Cluster. */
+  keyOfOtherShard: (key: string): string =>
+    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is on another shard. Declare it as a key of the script, ${waysOut}`,
+  keyNotDeclared: (key: string): string =>
+    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared, and the declared keys are on several shards. Declare it as a key of the script, ${waysOut}`,
+} as const;

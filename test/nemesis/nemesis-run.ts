@@ -7,6 +7,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import type { Place } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
 import { familiesOf } from "../workload/families/chapter-families.ts";
+import { crossShardFamilies } from "../workload/families/cross-shard-families.ts";
 import type { LoadFamily } from "../workload/family.ts";
 import { wallTimesOfThisMachine } from "../workload/wall-times.ts";
 import { Findings } from "./findings.ts";
@@ -25,6 +26,8 @@ export interface NemesisOptions {
   readonly seed: number;
   /** Clients talk to any node, and followers pass commands on. */
   readonly isProxied: boolean;
+  /** `follower-mode standalone`, and commands whose keys are on any shards. */
+  readonly isOneServer?: boolean;
   readonly schedules: readonly Schedule[];
   readonly durationMs: number;
   /** Of the faults of a chapter. */
@@ -76,7 +79,8 @@ export class NemesisRun {
   async run(): Promise<void> {
     const { place, nodes, shards = 1, seed, isProxied, clients, clientPauseMs, durationMs } = this.#options;
     const { findings, statistics } = this;
-    const flags = isProxied ? ["--follower-proxy", "yes"] : [];
+    const proxyFlags = isProxied ? ["--follower-proxy", "yes"] : [];
+    const flags = this.#options.isOneServer === true ? ["--follower-mode", "standalone"] : proxyFlags;
     const fleets = await Promise.all(
       Array.from({ length: shards }, (_, at) =>
         Fleet.form({
@@ -120,7 +124,10 @@ export class NemesisRun {
     const number = this.chapters++;
     const random = new SeededRandom(this.#options.seed * 1000 + number);
     const wallTimes = wallTimesOfThisMachine();
-    const families = familiesOf(number, random, mover === null ? { wallTimes } : { wallTimes, tags });
+    const families =
+      this.#options.isOneServer === true
+        ? crossShardFamilies(number, random, tags)
+        : familiesOf(number, random, mover === null ? { wallTimes } : { wallTimes, tags });
     load.start(families);
     for (const hand of hands) hand.start();
     mover?.start();

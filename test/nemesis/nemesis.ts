@@ -1,6 +1,7 @@
 // `npm run nemesis`: the built executable under faults, with every answer judged.
 //
 //     bun run nemesis -- [--minutes 10] [--nodes 3] [--shards 2] [--seed 7] [--proxy] [--patience 4] [--schedule kill,pause,partition,member]
+//     bun run nemesis -- --shards 3 --cross-shard        transactions over all shards, in follower-mode standalone
 //     bun run nemesis -- --failover 20        how long writes are held up by so many faults of the leader, of each kind
 //     bun run nemesis -- --failover 20 --lease        the same while clients read by lease
 //
@@ -29,6 +30,7 @@ interface Arguments {
   readonly shards: number;
   readonly seed: number;
   readonly isProxied: boolean;
+  readonly isOneServer: boolean;
   readonly chosen: readonly Schedule[];
   /** 0: no measuring. */
   readonly failovers: number;
@@ -55,6 +57,7 @@ function argumentsOf(argv: readonly string[]): Arguments {
       shards: { type: "string", default: "1" },
       seed: { type: "string", default: String(Math.floor(Math.random() * 1e6)) },
       proxy: { type: "boolean", default: false },
+      "cross-shard": { type: "boolean", default: false },
       schedule: { type: "string" },
       failover: { type: "string", default: "0" },
       lease: { type: "boolean", default: false },
@@ -80,6 +83,7 @@ function argumentsOf(argv: readonly string[]): Arguments {
     shards,
     seed,
     isProxied: values.proxy,
+    isOneServer: values["cross-shard"],
     chosen,
     failovers,
     readsByLease: values.lease,
@@ -88,13 +92,14 @@ function argumentsOf(argv: readonly string[]): Arguments {
 
 // ── Faults of all kinds ─────────────────────────────────────────────────────────────────────────────────────────────
 
-async function torment({ minutes, nodes, shards, seed, isProxied, chosen }: Arguments): Promise<boolean> {
-  const proxy = isProxied ? " --proxy" : "";
+async function torment(given: Arguments): Promise<boolean> {
+  const { minutes, nodes, shards, seed, isProxied, isOneServer, chosen } = given;
+  const proxy = `${isProxied ? " --proxy" : ""}${isOneServer ? " --cross-shard" : ""}`;
   const sizes = `--nodes ${nodes}${shards === 1 ? "" : ` --shards ${shards}`}`;
   console.log(`--minutes ${minutes} ${sizes} --seed ${seed}${proxy} --schedule ${chosen.join(",")}`);
   const durationMs = minutes * 60_000;
   const run = new NemesisRun({
-    ...{ place, nodes, shards, seed, isProxied, schedules: chosen, clients, durationMs },
+    ...{ place, nodes, shards, seed, isProxied, isOneServer, schedules: chosen, clients, durationMs },
     pace: shards === 1 ? pace : paceOfShards,
     chapterMs: Math.min(chapterMs, durationMs),
   });

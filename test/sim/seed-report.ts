@@ -77,13 +77,13 @@ export class SeedReport {
   }
 }
 
-/** How one failed, and how to see it again. */
-export function describeSeed({ seed, hash, failure, lines }: SeedResult): string {
+/** How one failed, and how to see it again; `flags` choose the kind of history. */
+export function describeSeed({ seed, hash, failure, lines }: SeedResult, flags = ""): string {
   const trace = lines.length === 0 ? [] : ["last events:", ...lines];
   return [
     `seed ${seed} (trace ${hash}) failed: ${failure}`,
     ...trace,
-    `again: bun run sim -- --seed ${seed}`,
+    `again: bun run sim --${flags} --seed ${seed}`,
     "",
   ].join("\n");
 }

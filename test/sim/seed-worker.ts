@@ -6,17 +6,18 @@ import { messageOf } from "../../src/base/message-of.ts";
 import { runRandomMoves } from "../shard-state/random-moves.ts";
 import { runRandomMerges } from "../shard-state/random-merges.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
-import { runShardedSeed } from "./shards/sharded-history.ts";
+import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 
 /**
  * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/shard-state/random-moves.ts), and how they come
  * together (random-merges.ts there).
  */
-export type HistoryKind = "cluster" | "shards" | "logs" | "shardedClusters";
+export type HistoryKind = "cluster" | "shards" | "crossShard" | "logs" | "shardedClusters";
 
 const runs: Readonly<Record<HistoryKind, typeof runSeed>> = {
   cluster: runSeed,
   shards: runShardedSeed,
+  crossShard: runCrossShardSeed,
   logs: (seed) => runBare(seed, runRandomMoves),
   shardedClusters: (seed) => runBare(seed, runRandomMerges),
 };

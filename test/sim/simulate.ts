@@ -7,7 +7,7 @@
 //   bun run sim -- --mutants               plants known bugs, and tells which seed of up to --seeds finds each
 //   bun run sim -- --mutants --only count-learners
 //
-// `--shards` runs histories of several shards, between which slots move.
+// `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -16,7 +16,7 @@ import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { runSeed } from "./history.ts";
-import { runShardedSeed } from "./shards/sharded-history.ts";
+import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { huntMutants } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
 import { describeSeed, SeedReport } from "./seed-report.ts";
@@ -39,10 +39,13 @@ const { values } = parseArgs({
     lines: { type: "string" },
     beyond: { type: "boolean", default: false },
     shards: { type: "boolean", default: false },
+    "cross-shard": { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
   },
 });
+const histories = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : "cluster";
+const flags = { cluster: "", shards: " --shards", crossShard: " --cross-shard" }[histories];
 const linesMax = numberOf("lines", values.lines) ?? usualLines;
 const seed = numberOf("seed", values.seed);
 const jobs = numberOf("jobs", values.jobs) ?? availableParallelism();
@@ -57,12 +60,12 @@ function hunt(): Promise<number> {
 function simulateOne(only: number): number {
   const started = performance.now();
   const kinds = values.beyond ? [...faultKinds, ...kindsBeyondThePromise] : faultKinds;
-  const run = values.shards ? runShardedSeed : runSeed;
+  const run = { cluster: runSeed, shards: runShardedSeed, crossShard: runCrossShardSeed }[histories];
   const result = run(only, { traceLinesMax: linesMax, kinds });
   const report = new SeedReport();
   report.add(result);
   if (result.failure === null) console.log(result.lines.join("\n"));
-  else console.log(describeSeed(result));
+  else console.log(describeSeed(result, flags));
   console.log(report.summary(performance.now() - started));
   console.log(`seed ${only}: trace ${result.hash}, ${result.failure === null ? "passed" : "failed"}`);
   return result.failure === null ? 0 : 1;
@@ -80,12 +83,12 @@ async function simulateMany(): Promise<number> {
     minutesMax,
     traceLinesMax: linesMax,
     beyond: values.beyond,
-    histories: values.shards ? "shards" : "cluster",
+    histories,
     done: (result) => {
       report.add(result);
       if (result.failure !== null) {
         const isShown = report.failures.length <= tracesMax;
-        console.log(describeSeed(isShown ? result : { ...result, lines: [] }));
+        console.log(describeSeed(isShown ? result : { ...result, lines: [] }, flags));
       }
       const now = performance.now();
       if (now - told < progressEveryMs) return;
@@ -96,7 +99,7 @@ async function simulateMany(): Promise<number> {
   console.log(report.summary(performance.now() - started));
   const { failures } = report;
   const missing =
-    report.seeds < seedsForAllKinds || values.shards
+    report.seeds < seedsForAllKinds || histories !== "cluster"
       ? []
       : report.missing([...faultKinds, ...agedCounters.map((name) => `crossed-${name}`)]);
   if (missing.length > 0) console.log(`never struck: ${missing.join(", ")}`);

@@ -3,6 +3,7 @@
 
 import { archive } from "./archive.ts";
 import { counters } from "./counters.ts";
+import { crossShard } from "./cross-shard.ts";
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
@@ -577,4 +578,5 @@ export const mutants: readonly Mutant[] = [
   ...shardedClusters,
   ...takeovers,
   ...archive,
+  ...crossShard,
 ];

@@ -7,12 +7,13 @@ import { messageOf } from "../../../src/base/message-of.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
 import type { LoadFamily } from "../../workload/family.ts";
 import { counters } from "../../workload/families/counters.ts";
+import { crossShardFamilies } from "../../workload/families/cross-shard-families.ts";
 import { lists } from "../../workload/families/lists.ts";
 import { type QueueKind, queueKinds } from "../../workload/families/queue-kinds.ts";
 import { queues } from "../../workload/families/queues.ts";
 import { registers } from "../../workload/families/registers.ts";
 import { sets } from "../../workload/families/sets.ts";
-import { transactions } from "../../workload/families/transactions.ts";
+import { allKeys, transactions } from "../../workload/families/transactions.ts";
 import { volatileKeys } from "../../workload/families/volatile-keys.ts";
 import type { WallTimes } from "../../workload/wall-times.ts";
 import { age, boundaryOf, crossings } from "../aged-cluster.ts";
@@ -24,13 +25,14 @@ import { type FaultKind, faultKinds, slowKinds } from "../faults/fault-kinds.ts"
 import type { HistoryOptions, SeedResult } from "../history.ts";
 import { Operator } from "../operator.ts";
 import { drawSwarm, type Swarm } from "../swarm.ts";
-import { CheckedLoad } from "../workload/checked-load.ts";
+import { type ChapterMaker, CheckedLoad } from "../workload/checked-load.ts";
 import { Supervisor } from "../world/supervisor.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { DefinitionMaker } from "./definition-maker.ts";
 import { DefinitionWatch } from "./definition-watch.ts";
 import { MoveMaker } from "./move-maker.ts";
 import { OwnershipWatch } from "./ownership-watch.ts";
+import { TransactionWatch } from "./transaction-watch.ts";
 
 /** Keys with one of these are in its slot. */
 const tags = ["a", "b", "c", "d", "e"] as const;
@@ -63,11 +65,17 @@ interface Part {
 }
 
 export function runShardedSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
-  return new ShardedHistory(seed, traceLinesMax).run();
+  return new ShardedHistory(seed, traceLinesMax, false).run();
+}
+
+/** The same in `follower-mode standalone`, with commands whose keys are on any shards. */
+export function runCrossShardSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
+  return new ShardedHistory(seed, traceLinesMax, true).run();
 }
 
 class ShardedHistory {
   readonly #seed: number;
+  readonly #isOneServer: boolean;
   readonly #random: SeededRandom;
   readonly #whole: VirtualWorld;
   readonly #swarm: Swarm;
@@ -75,19 +83,22 @@ class ShardedHistory {
   readonly #mover: MoveMaker;
   readonly #definer: DefinitionMaker;
   readonly #watch: OwnershipWatch;
+  readonly #transactions: TransactionWatch;
   readonly #archive: ArchiveTrial | null;
   #load: CheckedLoad | null = null;
 
-  constructor(seed: number, traceLinesMax: number) {
+  constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
     this.#seed = seed;
+    this.#isOneServer = isOneServer;
     this.#random = new SeededRandom(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
-    this.#archive = ArchiveTrial.of(seed, this.#whole);
+    this.#archive = isOneServer ? null : ArchiveTrial.of(seed, this.#whole);
     this.#watch = new OwnershipWatch(this.#whole.invariants, slots);
-    this.#whole.observers.push(this.#watch, new DefinitionWatch(this.#whole.invariants));
+    this.#transactions = new TransactionWatch(this.#whole.invariants);
+    this.#whole.observers.push(this.#watch, this.#transactions, new DefinitionWatch(this.#whole.invariants));
     this.#swarm = drawSwarm(seed);
     this.#whole.network.character = this.#swarm.network;
-    const count = this.#random.below(4) === 0 ? 3 : 2;
+    const count = this.#random.below(isOneServer ? 2 : 4) === 0 ? 3 : 2;
     this.#parts = Array.from({ length: count }, (_, at) => this.#newPart(at));
     const worlds = this.#parts.map(({ world }) => world);
     this.#mover = new MoveMaker(worlds, new SeededRandom(this.#random.uint32()), slots);
@@ -106,6 +117,7 @@ class ShardedHistory {
     const { time, trace, invariants, machines } = this.#whole;
     const faults: Record<string, number> = {
       handover: this.#watch.handovers,
+      ...this.#transactions.counts,
       ...this.#archive?.counts,
       ...crossings(invariants.committedStates.values(), boundaryOf(this.#seed)),
     };
@@ -135,7 +147,9 @@ class ShardedHistory {
       seed: this.#random.uint32(),
       machines: this.#random.below(5) === 0 ? 1 : 3,
       within: { world: this.#whole, prefix: "abc"[at] ?? "" },
-      settings: { ...swarm.settings, "follower-proxy": this.#random.below(2) === 0 ? "yes" : "no" },
+      settings: this.#isOneServer
+        ? { ...swarm.settings, "follower-mode": "standalone" }
+        : { ...swarm.settings, "follower-proxy": this.#random.below(2) === 0 ? "yes" : "no" },
       tearsSectors: swarm.tearsSectors,
       failed: (machine, error) => supervisors[0]?.failed(machine, error),
     });
@@ -162,7 +176,11 @@ class ShardedHistory {
     else this.#mover.uniteWithFirst();
     for (const { world, context } of this.#parts)
       for (const machine of world.machines) machine.diskSpeed = context.swarm.diskSpeed;
-    const makeChapter = boundary === null ? familiesOf : familiesWithQueues;
+    if (this.#isOneServer) this.#spreadSlots();
+    const usualChapter = boundary === null ? familiesOf : familiesWithQueues;
+    const makeChapter: ChapterMaker = this.#isOneServer
+      ? (chapter, random) => crossShardFamilies(chapter, random, tags)
+      : usualChapter;
     const load = new CheckedLoad(whole, 1 + this.#random.below(clientsMax), makeChapter);
     this.#load = load;
     load.start();
@@ -187,6 +205,17 @@ class ShardedHistory {
       0,
     );
     this.#archive?.check(slots, { "disk-full": fullDisks });
+  }
+
+  /** Gives each shard some of the slots that have keys. */
+  #spreadSlots(): void {
+    for (const [at, slot] of slots.entries()) {
+      const { world } = this.#parts[at % this.#parts.length]!;
+      this.#until(() => this.#mover.isIdle && this.#mover.ownerOf(slot) !== undefined);
+      const owner = this.#mover.ownerOf(slot)!;
+      if (owner !== world) this.#mover.move(owner, world, [slot]);
+      this.#whole.run(lookMs);
+    }
   }
 
   #letFaultsStrike(): void {
@@ -245,6 +274,7 @@ class ShardedHistory {
       this.#mover.isIdle &&
       this.#whole.isAtRest &&
       DefinitionMaker.agree(shards) &&
+      shards.every(({ shard }) => shard?.transactions.isOpen === false && shard.transactions.locks.isEmpty) &&
       // Word of slots that had no owner may have been lost with a link.
       shards.every(({ shard }) => shard?.table.runs().every(({ owner }) => owner !== "") === true)
     );
@@ -285,7 +315,7 @@ function familiesOf(chapter: number, random: Random, wallTimes: WallTimes): Load
     lists(objects, named("list"), random),
     sets(objects, named("set"), random),
     volatileKeys(objects, named("volatile"), { random, wallTimes }),
-    transactions(objects, named("transaction"), random),
+    transactions(objects, (object) => allKeys(named("transaction")(object)), random),
   ];
 }
 

@@ -12,7 +12,7 @@ import { type QueueKind, queueKinds } from "./queue-kinds.ts";
 import { queues } from "./queues.ts";
 import { registers } from "./registers.ts";
 import { sets } from "./sets.ts";
-import { transactions } from "./transactions.ts";
+import { allKeys, transactions } from "./transactions.ts";
 import { volatileKeys } from "./volatile-keys.ts";
 
 const objects = 5;
@@ -36,7 +36,7 @@ export function familiesOf(
     sets(objects, named("set"), random),
     groups(objects, named("group"), random),
     volatileKeys(objects, named("volatile"), { random, wallTimes }),
-    transactions(objects, named("transaction"), random),
+    transactions(objects, (object) => allKeys(named("transaction")(object)), random),
     queues(queueKinds[random.below(queueKinds.length)] as QueueKind, queuesOfChapter, named("queue"), random),
   ];
   // Its commands have keys of any slots.

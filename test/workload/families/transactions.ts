@@ -16,14 +16,14 @@ const exchange =
   "return old";
 const exchangeDigest = new Bun.CryptoHasher("sha1").update(exchange).digest("hex");
 
-/** `keyOf` names an object. */
+/** `keysOf` names the keys of an object. */
 export function transactions(
   objects: number,
-  keyOf: (object: number) => string,
+  keysOf: (object: number) => readonly string[],
   random: Random,
 ): Family<MultiKeyInput> {
   const someKeys = (object: number): readonly string[] => {
-    const all = allKeys(keyOf(object));
+    const all = keysOf(object);
     const some = all.filter(() => random.below(3) > 0);
     return some.length === 0 ? all : some;
   };
@@ -31,7 +31,7 @@ export function transactions(
     name: "transaction",
     judge: judgedBy(multiKeyModel),
     objects,
-    read: (object) => mget(allKeys(keyOf(object))),
+    read: (object) => mget(keysOf(object)),
     plan(object, value) {
       const keys = someKeys(object);
       switch (random.below(4)) {
@@ -57,7 +57,8 @@ export function transactions(
   });
 }
 
-function allKeys(object: string): string[] {
+/** The usual keys of the object with this name. */
+export function allKeys(object: string): string[] {
   return Array.from({ length: keysOfObject }, (_, at) => `${object}:${at}`);
 }
 

@@ -5,7 +5,7 @@
 import type { LogLevel } from "../base/logger.ts";
 import { type Random, SeededRandom } from "../base/random.ts";
 import type { CallWithValue, ValueBytes } from "../base/value-bytes.ts";
-import { countedWaitersLevel, redis8Level } from "../base/version.ts";
+import { countedWaitersLevel, crossShardLevel, redis8Level } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
@@ -523,7 +523,9 @@ export class Execution implements DataContext {
     if (found.kind === "error" || found.command.scope !== "data") return;
     if (this.#endIfDenied(waiter, found)) return;
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
-    if (isLocked(this.keyspace, this.commands, call)) return this.#drop(waiter);
+    // The destination of a move may have been locked, or have migrated, while the command waited for its source.
+    const hasMigrated = this.keyspace.level >= crossShardLevel && this.#shardRefusal(call) !== null;
+    if (hasMigrated || isLocked(this.keyspace, this.commands, call)) return this.#drop(waiter);
     const reply = this.#events.waiting.replyTo(waiter.id);
     this.#retried = waiter;
     if (waiter.isShared) {

@@ -16,13 +16,20 @@ export class StandaloneShards {
   }
 
   /** `sizes` has the number of nodes of each shard. */
-  static async form(place: Place, sizes: readonly number[], options: ClusterOptions = {}): Promise<StandaloneShards> {
+  static async form(
+    place: Place,
+    sizes: readonly number[],
+    options: ClusterOptions = {},
+  ): Promise<StandaloneShards> {
     const flags = ["--follower-mode", "standalone", ...(options.flags ?? [])];
     const formed = new StandaloneShards(
-      await Promise.all(sizes.map((size, at) => Cluster.form(place, size, { ...options, flags, prefix: `s${at}-` }))),
+      await Promise.all(
+        sizes.map((size, at) => Cluster.form(place, size, { ...options, flags, prefix: `s${at}-` })),
+      ),
     );
     const [first, ...others] = await Promise.all(formed.shards.map((shard) => shard.leader()));
-    for (const other of others) await formed.#expectOk(other, "CLUSTER", "MEET", "127.0.0.1", String(first!.port));
+    for (const other of others)
+      await formed.#expectOk(other, "CLUSTER", "MEET", "127.0.0.1", String(first!.port));
     for (let at = 1; at < sizes.length; at++) await formed.migrate(formed.slotsOf(at), 0, at);
     await until("all nodes know the owners and their leaders", async () => {
       const slots = await Promise.all(formed.nodes.map((node) => node.ask("CLUSTER", "SLOTS")));

@@ -229,6 +229,7 @@ export class Reads {
       startMs = endMs;
       if (waiterId !== 0) {
         this.#blocked.add(waiterId, request);
+        if (request.requester.isClosed) this.#stateMachine.endRead(waiterId, "drop");
       } else {
         readEnded(request.requester);
         request.requester.answered(request);

@@ -84,7 +84,7 @@ export class ClientWatch implements ClientTap {
         conversation.takesOldData = /^readonly$/i.test(args[0] ?? "");
       const asked = this.#ask(end.host, args);
       const isFree = conversation.takesOldData && (asked.kind === "read" || this.#callsNoWritesScript(asked));
-      conversation.open.push(isFree || this.#mayBeCoordinated(asked) ? { ...asked, kind: "other" } : asked);
+      conversation.open.push(isFree ? { ...asked, kind: "other" } : asked);
     }
     if (conversation.requests.error !== null) conversation.isFollowed = false;
   }
@@ -166,8 +166,8 @@ export class ClientWatch implements ClientTap {
   }
 
   /** A command for several shards is no one entry or read. The leaders are judged for its parts, and the workload for the whole. */
-  #mayBeCoordinated({ args, node }: Asked): boolean {
-    if (node?.member.replica.stateMachine.keyspace.shard == null) return false;
+  #mayBeCoordinated(node: WatchedNode, args: readonly string[]): boolean {
+    if (node.member.replica.stateMachine.keyspace.shard === null) return false;
     const found = this.#options.commands.lookup(args);
     if (found.kind !== "command" || found.command.scope !== "data") return false;
     return slotOfCall(this.#options.commands, { command: found.command, args }) === "several";
@@ -186,7 +186,7 @@ export class ClientWatch implements ClientTap {
     const { kind, args } = asked;
     if (kind === "other") return;
     const node = this.#options.nodeOn(host);
-    if (node === null) return;
+    if (node === null || this.#mayBeCoordinated(node, args)) return;
     if (kind === "write") {
       this.writes++;
       node.cluster.reference.claim(args, host, this.#options.referencesBeside(node));

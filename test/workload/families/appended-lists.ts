@@ -33,10 +33,16 @@ export function appendedLists(keys: readonly string[], random: Random): Family<A
     plan(object, element) {
       const key = keys[object]!;
       if (random.below(2) === 0)
-        return { ...planned(["RPUSH", key, element], { read: [], appended: [key], element }), kinds: ["number"] };
+        return {
+          ...planned(["RPUSH", key, element], { read: [], appended: [key], element }),
+          kinds: ["number"],
+        };
       const input = { read: someKeys(), appended: someKeys(), element };
       const named = [...input.read, ...input.appended];
-      return planned(["EVAL", script, String(named.length), ...named, String(input.read.length), element], input);
+      return planned(
+        ["EVAL", script, String(named.length), ...named, String(input.read.length), element],
+        input,
+      );
     },
     *converse(_object, element, stepOf) {
       const input = { read: someKeys(), appended: random.below(3) === 0 ? [] : someKeys(), element };

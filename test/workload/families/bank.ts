@@ -32,14 +32,18 @@ export function bank(accounts: readonly string[], random: Random): Family<BankIn
       const queued = isAudit
         ? accounts.map((account) => unjudged("GET", account))
         : [unjudged("DECRBY", anyAccount(), amount), unjudged("INCRBY", anyAccount(), amount)];
-      const execution = isAudit ? { ...audit, args: ["EXEC"] } : writing<BankInput>(["EXEC"], "transfer", "list");
+      const execution = isAudit
+        ? { ...audit, args: ["EXEC"] }
+        : writing<BankInput>(["EXEC"], "transfer", "list");
       yield [unjudged("MULTI"), ...queued, stepOf(execution)];
     },
   });
 }
 
 function judge(operations: readonly Operation<BankInput, Answer>[]): CheckResult {
-  const wrong = operations.find(({ input, output }) => input === "audit" && output !== null && sumOf(output) !== 0);
+  const wrong = operations.find(
+    ({ input, output }) => input === "audit" && output !== null && sumOf(output) !== 0,
+  );
   if (wrong === undefined) return { kind: "linearizable" };
   const explanation = `from ${wrong.calledAt} to ${wrong.returnedAt} the accounts were read as ${describeAnswer(wrong.output)}`;
   return { kind: "violation", partition: "the bank", explanation };

@@ -64,5 +64,9 @@ function withSecondKey(kind: QueueKind, other: string): QueueKind {
     if (name === "LMOVE" || name === "BLMOVE") return [name, key, other, ...rest.slice(1)];
     return name === "BLPOP" || name === "BZPOPMIN" ? [name, other, key, ...rest] : [...args];
   };
-  return { ...kind, take: (key) => widened(kind.take(key)), wait: (key, seconds) => widened(kind.wait(key, seconds)) };
+  return {
+    ...kind,
+    take: (key) => widened(kind.take(key)),
+    wait: (key, seconds) => widened(kind.wait(key, seconds)),
+  };
 }

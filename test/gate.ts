@@ -21,7 +21,10 @@ const timed = "test/integration/timed/*.test.ts";
 const simulated = ["sim", "jepsen", "hostile", "raft"];
 
 /** How many histories the simulator runs. */
-const seeds = sized({ quick: { cluster: "8", shards: "4" }, long: { cluster: "24", shards: "10" } });
+const seeds = sized({
+  quick: { cluster: "8", shards: "4", crossShard: "5" },
+  long: { cluster: "24", shards: "10", crossShard: "30" },
+});
 
 /** The integration tests that take longest start first, so that the stage does not end with one file running and a core idle. */
 const slowFiles = [
@@ -97,6 +100,10 @@ const stages: readonly Stage[] = [
   {
     name: "shards",
     run: () => check(["test/sim/simulate.ts", "--shards", "--seeds", seeds.shards], withinRunner),
+  },
+  {
+    name: "cross-shard",
+    run: () => check(["test/sim/simulate.ts", "--cross-shard", "--seeds", seeds.crossShard], withinRunner),
   },
   { name: "build", run: () => check(["build.ts"]) },
   {

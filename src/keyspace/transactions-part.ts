@@ -5,10 +5,12 @@ import type { Transactions } from "../shard-state/transactions.ts";
 import { more, type PartReader, type PartSteps, type PartWriter } from "./collections/collection.ts";
 import type { Keyspace } from "./keyspace.ts";
 
+/** Whether a snapshot needs this part. */
 export function hasTransactions({ shard }: Keyspace): boolean {
   return shard !== null && (shard.transactions.isOpen || shard.transactions.ended.size > 0);
 }
 
+/** Writes the prepared parts, decisions and ended ids. */
 export function* writeTransactions({ shard }: Keyspace, writer: PartWriter): Generator<void, void, void> {
   const { prepared, decisions, ended } = shard!.transactions;
   writer.number(prepared.size);

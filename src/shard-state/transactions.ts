@@ -26,6 +26,7 @@ export function startMsOf(id: string): number {
   return Number.parseInt(id, 10) || 0;
 }
 
+/** Replicated state, except where a member says otherwise. */
 export class Transactions {
   readonly prepared = new Map<string, PreparedPart>();
   readonly decisions = new Map<string, Decision>();

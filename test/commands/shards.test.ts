@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
+import { crossShardLevel } from "../../src/base/version.ts";
 import { ArrivedKeys, pieceOf } from "../../src/commands/shard-entries/key-copies.ts";
 import { redis8Level } from "../../src/base/version.ts";
 import { needsOneShard } from "../../src/commands/shard-entries/ownership.ts";
@@ -75,18 +76,26 @@ test("keys of all types arrive as they were, with their deadlines and those of t
   expect(target.run("HGETALL hash")).toBe('1) "g"\n2) "2"');
 });
 
-test("a command has keys of one slot, and they have to be here", () => {
+test("the keys of a command have to be here", () => {
   const shard = shardWithout("far");
   const moved = `(error) MOVED ${keySlot("far")} 127.0.0.1:7000`;
   for (const line of ["GET far", "SET far 1", "SPUBLISH far hello"]) expect(shard.run(line)).toBe(moved);
   shard.isEncrypted = true;
   expect(shard.run("GET far")).toBe(`(error) MOVED ${keySlot("far")} 127.0.0.1:7443`);
   shard.isEncrypted = false;
-  expect(shard.run("MSET a 1 b 2")).toBe("(error) CROSSSLOT Keys in request don't hash to the same slot");
+  expect(shard.run("MSET a 1 b 2")).toBe("OK");
+  expect(shard.run("MSET a 1 far 2")).toBe(moved);
   expect(shard.run("MSET {a}1 1 {a}2 2")).toBe("OK");
   expect(shard.run("SWAPDB 0 1")).toBe("(error) ERR SWAPDB is not allowed in cluster mode");
   expect(shard.run("EVAL \"return redis.pcall('GET', 'far').err\" 0")).toContain("non local key");
   expect(shard.runArgs(["RAFT.EXEC", "0", "0", "2", "GET", "far"])).toBe(moved);
+  expect(shard.runArgs(["RAFT.EXEC", "1", "0", "0", "far", "0", "2", "GET", "a"])).toBe(moved);
+});
+
+test("below the feature level of cross-shard commands, they have to be in one slot", () => {
+  const shard = shardWithout("far");
+  shard.keyspace.level = crossShardLevel - 1;
+  expect(shard.run("MSET a 1 b 2")).toBe("(error) CROSSSLOT Keys in request don't hash to the same slot");
   expect(shard.runArgs(["RAFT.EXEC", "1", "0", "0", "far", "0", "2", "GET", "a"])).toContain("CROSSSLOT");
 });
 

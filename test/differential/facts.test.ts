@@ -1,6 +1,8 @@
 // The facts of every data command against those that redis-server tells of itself; of the other commands, their history.
 
 import { expect, test } from "bun:test";
+import { crossShardLevel } from "../../src/base/version.ts";
+import { crossShardReadCommands } from "../../src/commands/cross-shard/reads.ts";
 import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/commands/command.ts";
 import { categoriesOf } from "../../src/commands/introspection/categories.ts";
 import { keysOf } from "../../src/commands/keys-of.ts";
@@ -69,7 +71,9 @@ withRedis(
         const history = theirs.get(fullName);
         if (history === undefined) {
           // Since 0.10.0, the second number of a version is its feature level.
-          const since = (command.level ?? 0) > 10 ? `0.${command.level}.0` : "0.1.0";
+          // Reads are not logged, and so have no level.
+          const level = crossShardReadCommands.includes(command) ? crossShardLevel : (command.level ?? 0);
+          const since = level > 10 ? `0.${level}.0` : "0.1.0";
           expect([fullName, command.group, command.since]).toEqual([fullName, "raft", since]);
           continue;
         }

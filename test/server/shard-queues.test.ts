@@ -52,6 +52,7 @@ class World {
       node: { remoteShards } as ClusterNode,
       monotonicMs: () => this.nowMs,
       patienceMs: () => 1000,
+      spansShards: () => false,
       hidesRedirects: () => false,
       stalled: () => undefined,
     });

@@ -228,7 +228,9 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/snapshots": ["requests", "replica"],
   "node/archiving": ["replica", "snapshots"],
   "node/membership": ["requests", "configured.ts"],
+  "node/cross-shard": ["requests", "cluster-member.ts", "member-options.ts"],
   "node/shard-coordination": [
+    "cross-shard",
     "requests",
     "replica",
     "followers",

@@ -3,30 +3,37 @@
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import { elementsOf } from "../../resp/reply-elements.ts";
 
+/** `text` begins with the error code. */
 export function errorReply(text: string): string {
   return `-${text}\r\n`;
 }
 
+/** Looks at the outermost value only. */
 export function isErrorReply(reply: string): boolean {
   return reply.startsWith("-");
 }
 
+/** The same in both protocols. */
 export function integerReply(value: number): string {
   return `:${value}\r\n`;
 }
 
+/** `reply` is an integer reply. */
 export function integerIn(reply: string): number {
   return Number.parseInt(reply.slice(1), 10);
 }
 
+/** What a timeout or a failed WATCH answers. */
 export function nilArrayReply(protocol: 2 | 3): string {
   return protocol === 3 ? "_\r\n" : "*-1\r\n";
 }
 
+/** Any nil of either protocol. */
 export function isNilReply(reply: string): boolean {
   return reply === "_\r\n" || reply === "*-1\r\n" || reply === "$-1\r\n";
 }
 
+/** `elements` are encoded already. */
 export function arrayReply(elements: readonly string[]): string {
   return `*${elements.length}\r\n${elements.join("")}`;
 }

@@ -23,10 +23,12 @@ export function foundCalls(commands: CommandTable, calls: readonly InnerCall[]):
   });
 }
 
+/** MULTI ... EXEC, as one command. */
 export function isTransaction({ command }: Invocation): boolean {
   return command.name === "raft.exec" || command.name === "raft.exec_ro";
 }
 
+/** EVAL, FCALL and their variants. */
 export function isScript({ command }: Invocation): boolean {
   return command.group === "scripting" && command.runsOthers === true;
 }
@@ -41,6 +43,7 @@ export function usesAnyKey(call: Invocation): boolean {
   return call.command.usesAllKeys === true || isScript(call) || readsByPattern(call);
 }
 
+/** The keys that must not be locked when the call runs. */
 export function footprintOf(commands: CommandTable, call: Invocation): Footprint {
   const { command, args } = call;
   if (command.usedKeys !== undefined) {

@@ -104,10 +104,12 @@ export function requestWriter(name: string, clockMs: number, used?: UsedKeys): T
   return used === undefined ? writer : writer.flag(used.isWhole).keys(used.keys);
 }
 
+/** Reads the keys with which a request begins. */
 export function readUsedKeys(reader: TextReader): UsedKeys {
   return { isWhole: reader.flag(), keys: reader.keys() };
 }
 
+/** Begins a RAFT.PREPARE or RAFT.READ. */
 export function openingWriter(name: string, clockMs: number, opening: Opening): TextWriter {
   const writer = requestWriter(name, clockMs, opening).calls(opening.checked);
   writer.list(opening.watched, ({ dbIndex, key, version }) =>
@@ -116,6 +118,7 @@ export function openingWriter(name: string, clockMs: number, opening: Opening): 
   return writer.number(opening.protocol).calls(opening.calls);
 }
 
+/** Reads what `openingWriter` wrote after the clock. */
 export function readOpening(reader: TextReader): Opening {
   const { isWhole, keys } = readUsedKeys(reader);
   const checked = reader.calls();
@@ -130,6 +133,7 @@ export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[
   return writer.text(prepare.id).texts;
 }
 
+/** Reads a RAFT.PREPARE after its clock. */
 export function readPrepare(reader: TextReader): Prepare {
   return {
     ...readOpening(reader),
@@ -143,12 +147,14 @@ export function readPrepare(reader: TextReader): Prepare {
   };
 }
 
+/** The reply of RAFT.PREPARE. */
 export function preparedTexts(prepared: Prepared): readonly string[] {
   const writer = new TextWriter().text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   return writer.keys(prepared.existing).textList(prepared.owners).texts;
 }
 
+/** The inverse of `preparedTexts`. */
 export function readPrepared(reader: TextReader): Prepared {
   const outcome = reader.text();
   return {
@@ -163,10 +169,12 @@ export function readPrepared(reader: TextReader): Prepared {
   };
 }
 
+/** As a home stores it in a decision, and RAFT.FINISH carries it. */
 export function endingTexts({ atMs, runsPart, calls, pieces, removed }: Ending): readonly string[] {
   return writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed).texts;
 }
 
+/** The inverse of `endingTexts`. */
 export function readEnding(reader: TextReader): Ending {
   return {
     atMs: reader.number(),
@@ -177,6 +185,7 @@ export function readEnding(reader: TextReader): Ending {
   };
 }
 
+/** The RAFT.COMMIT for the home. */
 export function commitArgs(clockMs: number, { id, endings, gathered }: Commit): readonly string[] {
   const writer = requestWriter("raft.commit", clockMs).text(id);
   writer.list([...endings], ([shardId, ending]) => {
@@ -188,6 +197,7 @@ export function commitArgs(clockMs: number, { id, endings, gathered }: Commit): 
   ).texts;
 }
 
+/** Reads a RAFT.COMMIT after its clock. */
 export function readCommit(reader: TextReader): Commit {
   return {
     id: reader.text(),
@@ -201,6 +211,7 @@ export function readCommit(reader: TextReader): Commit {
   };
 }
 
+/** The RAFT.RESOLVE by which a participant asks the home. */
 export function resolveArgs(clockMs: number, id: string, participant: ShardId): readonly string[] {
   return requestWriter("raft.resolve", clockMs).text(id).text(participant).texts;
 }
@@ -215,10 +226,12 @@ export function finishArgs(clockMs: number, id: string, ending: readonly string[
   ];
 }
 
+/** The RAFT.FORGET for the home of `ids`. */
 export function forgetArgs(clockMs: number, ids: readonly string[]): readonly string[] {
   return requestWriter("raft.forget", clockMs).textList(ids).texts;
 }
 
+/** The reply of RAFT.COMMIT, RAFT.RESOLVE and RAFT.FINISH. */
 export function outcomeTexts({ outcome, clockMs, replies, endings }: Outcome): readonly string[] {
   const writer = new TextWriter()
     .text(outcome)
@@ -228,6 +241,7 @@ export function outcomeTexts({ outcome, clockMs, replies, endings }: Outcome): r
   return writer.list([...endings], ([shardId, texts]) => writer.text(shardId).textList(texts)).texts;
 }
 
+/** The inverse of `outcomeTexts`. */
 export function readOutcome(reader: TextReader): Outcome {
   const outcome = reader.text();
   const clockMs = reader.number();

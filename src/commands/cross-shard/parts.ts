@@ -50,6 +50,7 @@ export function openEntry({ keyspace }: DataContext, args: readonly string[]): T
   return reader;
 }
 
+/** Replies with an array of bulk strings. */
 export function answerTexts(reply: Reply, texts: readonly string[]): void {
   reply.array(texts.length);
   for (const text of texts) reply.bulk(text);
@@ -67,6 +68,7 @@ export function denialOf(context: DataContext, calls: readonly InnerCall[]): str
   return null;
 }
 
+/** Whether a watched key has another version by now. */
 export function hasChanged({ keyspace }: DataContext, watched: readonly WatchedKey[]): boolean {
   return watched.some(
     ({ dbIndex, key, version }) => (keyspace.db(dbIndex).peek(key)?.version ?? 0) !== version,

@@ -31,10 +31,12 @@ export interface ReadResult {
   readonly position: readonly string[];
 }
 
+/** The RAFT.READ of the first round. */
 export function readArgs(opening: Opening): readonly string[] {
   return openingWriter(read.name, 0, opening).texts;
 }
 
+/** Reads the reply of RAFT.READ. */
 export function readResultOf(reader: TextReader): ReadResult {
   const position = reader.textList();
   return { position, replies: reader.flag() ? reader.textList() : null };
@@ -110,6 +112,7 @@ export interface Awaited {
   readonly ids: readonly string[];
 }
 
+/** The RAFT.AWAIT for one shard. */
 export function awaitArgs({ keys, type, group, ids }: Awaited): readonly string[] {
   const writer = requestWriter(awaitCommand.name, 0, { keys, isWhole: false }).text(type);
   return writer.textList(group === null ? [] : [group]).textList(ids).texts;

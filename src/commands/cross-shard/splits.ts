@@ -60,6 +60,7 @@ export function stepsByShard(
   return Array.from(keysByShard(call, layout), ([shardId, at]) => ({ shardId, dbIndex, args: argsOf(at) }));
 }
 
+/** Merges replies that are all the same unless one is an error. */
 export function firstErrorOrFirst(replies: readonly string[]): string {
   return replies.find(isErrorReply) ?? replies[0]!;
 }

@@ -22,10 +22,12 @@ export interface Attempt {
 /** The reply of EXEC; or nothing has happened, and another attempt can follow at once or after a pause. */
 export type AttemptResult = { readonly reply: string } | "again" | "later";
 
+/** Those of one shard, in their order. */
 export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {
   return steps.filter((step) => step.shardId === shardId);
 }
 
+/** One shard's share of the plan; only the home checks permissions. */
 export function openingOf({ session, plan, checked }: Attempt, shardId: ShardId): Opening {
   const { keys, isWhole, watched } = plan.shares.get(shardId)!;
   return {

@@ -54,6 +54,7 @@ export function askAll(
   });
 }
 
+/** Waits for `delayMs`. */
 export function pause({ clock }: Session, delayMs: number): Task<null> {
   return callback((done) => clock.after(delayMs, () => done(null)));
 }

@@ -42,6 +42,7 @@ export function isTransient(reply: string): boolean {
   return notExecuted.test(reply) || unknownOutcome.test(reply);
 }
 
+/** Whether a reply says that the command may have been executed. */
 export function isUnknownOutcome(reply: string): boolean {
   return unknownOutcome.test(reply);
 }

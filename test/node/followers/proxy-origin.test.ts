@@ -41,6 +41,7 @@ class Origin {
     /** Whether the state of this node still knows of what waits. */
     waits: false,
     isWaiting: () => this.state.waits,
+    isLocked: () => false,
     argsOfWaiter: (waiterId: number) => (waiterId === 77 ? ["BLPOP", "k", this.restOfTime] : []),
     read: ({ args }: Call, reply: Reply) => {
       reply.bulk(`${args.join(" ")} here`);

@@ -2,6 +2,8 @@
 
 import { decisionCommands } from "./cross-shard/decisions.ts";
 import { prepareCommand } from "./cross-shard/prepare.ts";
+import { keysCommand } from "./cross-shard/key-counts.ts";
+import { scanStepCommand } from "./cross-shard/scan.ts";
 import { crossShardReadCommands } from "./cross-shard/reads.ts";
 import type { Command } from "./command.ts";
 import { aclCommands } from "./acl/container.ts";
@@ -209,6 +211,8 @@ export const allCommands: readonly Command[] = [
   prepareCommand,
   ...decisionCommands,
   ...crossShardReadCommands,
+  keysCommand,
+  scanStepCommand,
   ...shardGroupCommands,
   ...spreadingCommands,
   ...introductionCommands,

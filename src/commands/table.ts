@@ -139,8 +139,11 @@ function commandOf(command: RunnableCommand, fullName: string): FoundCommand {
   const isWrite = command.scope === "data" && (command.flags.includes("write") || command.isLogged === true);
   assert(!(isWrite && command.flags.includes("readonly")), `${fullName} to be a write or a read, not both`);
   assert(command.arity !== 0, `${fullName} to have an arity`);
+  // An internal command may be a step of a cross-shard transaction, which is charged as well.
   assert(
-    command.scope !== "data" || isForScripts(command) === (command.work !== undefined),
+    command.scope !== "data" ||
+      command.internal === true ||
+      isForScripts(command) === (command.work !== undefined),
     `${fullName} to declare its work if scripts can call it, and only then`,
   );
   const beforeLogging = (command.scope === "data" && command.beforeLogging) || null;

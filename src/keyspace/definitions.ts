@@ -19,6 +19,8 @@ export class Definitions {
   };
   readonly #revisions: Record<DefinitionKind, number> = { script: 0, library: 0, user: 0 };
   #dataBytes = 0;
+  /** How often `clear` was called; of this node alone. */
+  clearCount = 0;
   /** Hears of every change. */
   readonly #changed: (kind: DefinitionKind, name: string) => void;
 
@@ -58,6 +60,7 @@ export class Definitions {
     const names = [...this.#texts[kind].keys()];
     for (const name of names) this.#dataBytes -= bytesOf(name, this.get(kind, name));
     this.#texts[kind].clear();
+    this.clearCount++;
     this.#revisions[kind]++;
     for (const name of names) this.#changed(kind, name);
   }

@@ -9,7 +9,8 @@ export const crossShardErrors = {
   replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",
   shardTooOld: "ERR a shard runs a vlot that has no cross-shard commands: upgrade all shards",
   needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: ${waysOut}`,
-  scanInTransaction: "ERR SCAN cannot be part of a transaction on several shards",
+  notOnAllShards:
+    "TIMEOUT A shard did not answer, so the command may have reached only some shards: repeat it",
   tooManyKeys: (countMax: number): string =>
     `ERR a command on several shards may have ${countMax} keys at most`,
   argumentsTooLarge: (megabytes: number): string =>

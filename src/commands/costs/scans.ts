@@ -91,7 +91,7 @@ function slotScanSteps({ args, db, context }: WorkMeter): number {
 }
 
 /** For `count` keys. Their names are looked at only if the cost depends on their lengths. */
-function keySteps(count: number, cost: GlobCost, entries: () => Iterable<KeyEntry>): number {
+export function keySteps(count: number, cost: GlobCost, entries: () => Iterable<KeyEntry>): number {
   const steps = count * (stepsPerName + cost.perName);
   if (cost.perByte === 0) return steps;
   let bytes = 0;

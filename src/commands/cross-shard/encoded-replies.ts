@@ -18,6 +18,11 @@ export function integerReply(value: number): string {
   return `:${value}\r\n`;
 }
 
+/** An encoded bulk string. */
+export function bulkReply(text: string): string {
+  return `$${text.length}\r\n${text}\r\n`;
+}
+
 /** `reply` is an integer reply. */
 export function integerIn(reply: string): number {
   return Number.parseInt(reply.slice(1), 10);

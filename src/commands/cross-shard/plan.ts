@@ -11,7 +11,7 @@ import { keyAccesses } from "../introspection/key-access.ts";
 import type { CommandTable } from "../table.ts";
 import type { WatchedKey } from "../transactions/execute.ts";
 import { type Conditional, conditionals, unconditional } from "./conditions.ts";
-import { arrayReply, errorReply } from "./encoded-replies.ts";
+import { arrayReply } from "./encoded-replies.ts";
 import {
   type FoundCall,
   foundCalls,
@@ -21,7 +21,7 @@ import {
   readsByPattern,
   usesAnyKey,
 } from "./footprint.ts";
-import { clusterWideSplitters, type Layout, type Split, splitters, type Step } from "./splits.ts";
+import { clusterWideSplitterOf, type Layout, type Split, splitters, type Step } from "./splits.ts";
 import type { NamedKey } from "./text-lists.ts";
 
 export const transactionKeysMax = 100_000;
@@ -74,7 +74,7 @@ export function planOf(
   for (const key of keys) shareOf(shares, layout.shardOf(key)).keys.set(idOfKey(key), key);
   for (const key of watched) shareOf(shares, layout.shardOf(key)).watched.push(key);
   if (shares.has("")) return shardErrors.slotNotServed;
-  const isClusterWide = calls.some(({ command }) => clusterWideSplitters.has(command.name));
+  const isClusterWide = calls.some((call) => clusterWideSplitterOf(call) !== undefined);
   const divided = divide(calls, layout, shares.keys().next().value ?? layout.own);
   if (divided === null && isClusterWide) return crossShardErrors.needsAllKeys;
   if (divided === null) return gatheringPlan(calls, layout, shares, wantedHome);
@@ -123,9 +123,7 @@ function divide(calls: readonly FoundCall[], layout: Layout, keyless: ShardId): 
 
 function splitOf(call: FoundCall, layout: Layout, keyless: ShardId): Split | null {
   const { command, args, dbIndex } = call;
-  if (command.name === "scan")
-    return { steps: [], merge: () => errorReply(crossShardErrors.scanInTransaction) };
-  const clusterWide = clusterWideSplitters.get(command.name);
+  const clusterWide = clusterWideSplitterOf(call);
   if (clusterWide !== undefined) return clusterWide(call, layout);
   const [shardId = keyless, ...others] = new Set(namedKeysOf(call).map((key) => layout.shardOf(key)));
   if (others.length > 0) return splitters.get(command.name)?.(call, layout) ?? null;

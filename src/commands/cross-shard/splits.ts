@@ -2,6 +2,7 @@
 
 import { errorFor } from "../../resp/errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { Invocation } from "../call-refusal.ts";
 import { keysOf } from "../keys-of.ts";
 import type { InnerCall } from "../transactions/execute.ts";
 import {
@@ -15,6 +16,7 @@ import {
   isNilReply,
 } from "./encoded-replies.ts";
 import type { FoundCall } from "./footprint.ts";
+import { mergeScans, scanArgs } from "./scan.ts";
 import type { NamedKey } from "./text-lists.ts";
 
 /** Where the keys are, as far as the coordinator knows. */
@@ -139,8 +141,26 @@ export const splitters: ReadonlyMap<string, Splitter> = new Map([
   ["xread", readingStreams],
 ]);
 
-/** The same for commands without keys that cover all shards. */
+/** A script exists if any shard has it. */
+export function mergeScriptExists(replies: readonly string[]): string {
+  const lists = replies.map(elementsIn);
+  const merged = lists[0]!.map((_, at) =>
+    integerReply(lists.some((list) => list[at] === integerReply(1)) ? 1 : 0),
+  );
+  return replies.find(isErrorReply) ?? arrayReply(merged);
+}
+
+/** For a command without keys that covers all shards; undefined for others. */
+export function clusterWideSplitterOf({ command, args }: Invocation): Splitter | undefined {
+  const isOfScript = command.group === "scripting" && args[0]!.toLowerCase() === "script";
+  return clusterWideSplitters.get(isOfScript ? `script|${command.name}` : command.name);
+}
+
+/** By the command's full name. */
 export const clusterWideSplitters: ReadonlyMap<string, Splitter> = new Map([
+  ["script|exists", onEveryShard(mergeScriptExists)],
+  ["script|flush", onEveryShard(firstErrorOrFirst)],
+  ["scan", (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout)],
   ["flushall", onEveryShard(firstErrorOrFirst)],
   ["flushdb", onEveryShard(firstErrorOrFirst)],
   ["dbsize", onEveryShard(sum)],

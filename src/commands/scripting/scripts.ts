@@ -6,6 +6,7 @@ import { valkeyErrors } from "../../resp/valkey-errors.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import type { ArgumentSpec, Command, DataCommand, LocalCommand } from "../command.ts";
 import { helpSubcommand } from "../help.ts";
+import { bodyOf } from "./evaluation.ts";
 import { compiledScript } from "./programs.ts";
 
 /** ASYNC and SYNC, which make no difference here: what is dropped is freed by the runtime anyway. */
@@ -86,7 +87,7 @@ const show: DataCommand = {
   level: redis8Level,
   arguments: [{ name: "sha1", type: "string" }],
   run({ reply, keyspace }, args) {
-    const body = keyspace.definitions.get("script", (args[2] ?? "").toLowerCase());
+    const body = bodyOf(keyspace.definitions, (args[2] ?? "").toLowerCase());
     if (body === undefined) reply.error(valkeyErrors.noSuchScript);
     else reply.bulk(body);
   },
@@ -106,7 +107,7 @@ const flush: DataCommand = {
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, keyspace }, args) {
     if (!isFlush(args)) return reply.error(errors.scriptFlushOption);
-    if (keyspace.definitions.count("script") > 0) keyspace.definitions.clear("script");
+    keyspace.definitions.clear("script");
     reply.ok();
   },
 };

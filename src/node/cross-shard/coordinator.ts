@@ -6,7 +6,7 @@ import { keySlot } from "../../base/key-slot.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction } from "../../commands/cross-shard/footprint.ts";
 import { forgetArgs } from "../../commands/cross-shard/messages.ts";
-import { clusterWideSplitters, type Layout } from "../../commands/cross-shard/splits.ts";
+import { clusterWideSplitterOf, type Layout } from "../../commands/cross-shard/splits.ts";
 import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -14,10 +14,12 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request, Requester } from "../requests/request.ts";
+import { allKeysReaders } from "./all-keys.ts";
+import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
 import { type CrossShardCounts, patienceEndOf, type Session } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
-import { runTransaction } from "./transaction.ts";
+import { runScriptOnOneShard, runTransaction } from "./transaction.ts";
 
 export interface CoordinatorOptions extends Pick<
   ClusterMemberOptions,
@@ -32,6 +34,10 @@ const forgetDelayMs = 50;
 
 export class Coordinator {
   readonly counts: CrossShardCounts = { reads: 0, commits: 0, retries: 0 };
+  readonly scripts = new ScriptPlaces(() => {
+    const { definitions, shard } = this.#options.member.replica.stateMachine.keyspace;
+    return { id: shard?.id ?? "", definitions };
+  });
   readonly #options: CoordinatorOptions;
   /** A requester has one command here at a time. */
   readonly #open = new Map<Requester, Blocking>();
@@ -50,14 +56,32 @@ export class Coordinator {
   /** Whether a call needs several shards, as far as this node knows. */
   spans(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
-    if (call.command.usesAllKeys === true) return clusterWideSplitters.has(call.command.name);
+    if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
+    if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
     if (calls.some(({ command }) => command.usesAllKeys === true && command.name !== "swapdb")) return true;
+    for (const inner of calls)
+      if (
+        inner.command.group === "scripting" &&
+        (clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner))
+      )
+        return true;
     if (slotOfCall(commands, call) !== "several") return false;
     const [first, ...others] = slotsOfCall(commands, call).map((slot) =>
       member.sharding.proxy.shardOfSlot(slot),
     );
     return others.some((shardId) => shardId !== first);
+  }
+
+  /** Whether `inner` is an EVALSHA whose script the shard that gets `call` is not known to have. */
+  #lacksScript(call: SlottedCall, inner: SlottedCall = call): boolean {
+    const { commands, member } = this.#options;
+    const sha = shaOf(inner.args);
+    if (sha === null) return false;
+    const slot = slotOfCall(commands, call);
+    const first = slot === "several" ? slotsOfCall(commands, call)[0]! : slot;
+    const own = member.replica.stateMachine.keyspace.shard?.id ?? "";
+    return !this.scripts.has(first === "none" ? own : member.sharding.proxy.shardOfSlot(first), sha);
   }
 
   /** The reply comes in a later turn, through `answeredByLeader`. */
@@ -83,11 +107,13 @@ export class Coordinator {
       counts: this.counts,
       time: this.#time,
       layout: () => this.#layout(),
+      shards: () => this.#shards(),
+      scripts: this.scripts,
       finished: (home, id, clockMs) => this.#forgetSoon(home, id, clockMs),
     };
     const reply = isTransaction(request)
       ? yield* execute(session, request)
-      : yield* runBlocking(session, request, blocking);
+      : yield* runOne(session, request, blocking);
     this.#open.delete(requester);
     requester.answeredByLeader(request, bytesOf(reply));
   }
@@ -110,6 +136,13 @@ export class Coordinator {
     };
   }
 
+  #shards(): ReturnType<Session["shards"]> {
+    const { shard } = this.#options.member.replica.stateMachine.keyspace;
+    if (shard === null) return { ids: [], ownedSlots: [] };
+    const ownedSlots = shard.table.runs().filter(({ owner }) => owner !== "");
+    return { ids: [shard.id, ...shard.remoteShards.keys()], ownedSlots };
+  }
+
   #forgetSoon(home: ShardId, id: string, clockMs: number): void {
     const { calls, clock } = this.#options;
     const finished = this.#finished.get(home) ?? { ids: [], clockMs };
@@ -122,6 +155,19 @@ export class Coordinator {
       calls.ask({ shardId: home, args, untilMs: patienceEndOf(this.#options) }, () => undefined);
     });
   }
+}
+
+function isScriptCommand({ args }: SlottedCall): boolean {
+  return args[0]!.length === 6 && args[0]!.toLowerCase() === "script";
+}
+
+function* runOne(session: Session, request: Request, blocking: Blocking): Task<string> {
+  const { args, command } = request;
+  if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
+  const reader = allKeysReaders.get(command.name);
+  if (reader !== undefined) return yield* reader(session, request);
+  const reply = shaOf(args) === null ? null : yield* runScriptOnOneShard(session, request);
+  return reply ?? (yield* runBlocking(session, request, blocking));
 }
 
 function* execute(session: Session, { args }: Request): Task<string> {

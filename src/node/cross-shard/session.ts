@@ -5,8 +5,10 @@ import { textsIn } from "../../commands/cross-shard/encoded-replies.ts";
 import type { Layout } from "../../commands/cross-shard/splits.ts";
 import { TextReader } from "../../commands/cross-shard/text-lists.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { SlotRange } from "../../shard-state/slots.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Requester } from "../requests/request.ts";
+import type { ScriptPlaces } from "./scripts.ts";
 import type { ShardCall, ShardCalls, ShardReply } from "./shard-calls.ts";
 
 /** Since the start of the node, for the commands that it has coordinated. */
@@ -24,11 +26,16 @@ export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands"
   readonly counts: CrossShardCounts;
   /** As this node knows it now. */
   layout(): Layout;
+  /** All shards that this node knows, its own first, and the slots that have an owner. */
+  shards(): { readonly ids: readonly ShardId[]; readonly ownedSlots: readonly SlotRange[] };
+  readonly scripts: ScriptPlaces;
   /** The shards' time as far as this node can tell, which new transactions begin at. */
   readonly time: { offsetMs: number };
   /** All participants have finished a transaction. */
   finished(home: ShardId, id: string, clockMs: number): void;
 }
+
+const electionsAwaited = 2;
 
 /** Sends a call as the session's client. */
 export function ask({ calls, requester }: Session, call: ShardCall): Task<ShardReply> {
@@ -52,6 +59,18 @@ export function askAll(
         if (--openCount === 0) done(replies);
       });
   });
+}
+
+/** Sends a repeatable call to all shards, for an answer that can do without some: they get the time that an election takes. */
+export function askEveryShard(
+  session: Session,
+  { args, user = session.requester.user }: Pick<ShardCall, "args" | "user">,
+): Task<readonly ShardReply[]> {
+  const untilMs = session.clock.monotonicMs() + electionsAwaited * session.config.get("election-timeout");
+  return askAll(
+    session,
+    session.shards().ids.map((shardId) => ({ args, user, shardId, untilMs, isRepeatable: true })),
+  );
 }
 
 /** Waits for `delayMs`. */

@@ -2,13 +2,15 @@
 
 import type { Task } from "../../archive/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../commands/cross-shard/encoded-replies.ts";
-import type { FoundCall } from "../../commands/cross-shard/footprint.ts";
+import { type FoundCall, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
 import { type CrossShardTransaction, type Plan, planOf } from "../../commands/cross-shard/plan.ts";
 import { keysOf } from "../../commands/keys-of.ts";
 import { type InnerCall, transactionArgs } from "../../commands/transactions/execute.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
+import { provideScripts } from "./scripts.ts";
 import { ask, patienceEndOf, pause, type Session } from "./session.ts";
 import { isUnknownOutcome } from "./shard-calls.ts";
 import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
@@ -45,7 +47,9 @@ export function* runTransaction(
     if (typeof plan === "string") return errorReply(plan);
     const attempt = { session, plan, checked, untilMs };
     let result: AttemptResult;
-    if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax) result = yield* validatedRead(attempt);
+    if (!(yield* provideScripts(session, plan.steps))) result = "later";
+    else if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax)
+      result = yield* validatedRead(attempt);
     else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide)
       result = yield* onOneShard(attempt, transaction);
     else result = yield* new TwoPhaseCommit(attempt, findings).run();
@@ -62,6 +66,28 @@ export function* runCommand(session: Session, call: FoundCall, checked: FoundCal
   const reply = yield* runTransaction(session, { watched: [], calls: [call] }, [checked]);
   if (reply.startsWith(discarded)) return `-${reply.slice(discarded.length)}`;
   return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;
+}
+
+/** Runs an EVALSHA whose keys are on one shard, once that shard has the script. Null if the keys are on several. */
+export function* runScriptOnOneShard(session: Session, call: FoundCall): Task<string | null> {
+  const { args, dbIndex } = call;
+  const { protocol } = session.requester.reply;
+  const untilMs = patienceEndOf(session);
+  while (session.clock.monotonicMs() < untilMs) {
+    const layout = session.layout();
+    const [shardId = layout.own, ...others] = new Set(namedKeysOf(call).map((key) => layout.shardOf(key)));
+    if (others.length > 0 || shardId === "") return null;
+    const isProvided = yield* provideScripts(session, [{ shardId, args, dbIndex }]);
+    const reply = isProvided ? yield* ask(session, { shardId, args, dbIndex, untilMs, protocol }) : null;
+    if (reply !== null && !isSlotOnTheWay(reply)) return reply;
+    yield* pause(session, pauseMsMax);
+  }
+  return errorReply(crossShardErrors.notExecuted);
+}
+
+/** Other errors that begin with TRYAGAIN may be the reply of a script that has run. */
+function isSlotOnTheWay(reply: string): boolean {
+  return reply.startsWith(`-${shardErrors.slotOnTheWay(0).split("0")[0]}`);
 }
 
 function isPlainRead({ gathering, probes, shares }: Plan): boolean {

@@ -12,6 +12,7 @@
 // A command for several shards goes to the node's coordinator, and is alone: it waits for all before it, and all after it wait for it.
 
 import type { ClusterNode } from "../../node/cluster-node.ts";
+import { shaOf } from "../../node/cross-shard/scripts.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
@@ -173,7 +174,7 @@ export class ShardQueues {
     }
     const isLast = encoded[0] !== errorMark || place.detours >= detoursMax || remoteShards === null;
     const moved = isLast ? null : movedTo(encoded);
-    const instead = isLast ? null : remoteShards.insteadOf(place.call, encoded);
+    const instead = isLast ? null : this.#insteadOf(place, sent, encoded);
     if (!isLast && instead === null && this.#waitsForScript(place, sent, encoded)) return;
     if (moved === null && instead === null && (isLast || !isOnTheWay(encoded))) {
       this.#placeOf.delete(sent);
@@ -207,9 +208,21 @@ export class ShardQueues {
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
+  /** What to ask after the answer NOSCRIPT; null if the answer stands. */
+  #insteadOf(place: Place, sent: Request, encoded: Uint8Array): SlottedCall | null {
+    const { crossShard, remoteShards } = this.#options.node;
+    if (!isNoScript(encoded)) return null;
+    if (!this.#options.spansShards()) return remoteShards?.insteadOf(place.call, encoded) ?? null;
+    if (shaOf(sent.args) === null || sent.requester === this.#queues.get(allShards)) return null;
+    // The shard has dropped the script. Sent again, the command goes to the coordinator, which looks on all shards.
+    crossShard?.scripts.clear();
+    return place.call;
+  }
+
   /** A follower may not have applied the SCRIPT LOAD yet: true if it first catches up, and then handles the reply again. */
   #waitsForScript(place: Place, sent: Request, encoded: Uint8Array): boolean {
     if (place.hasCaughtUp || this.#queues.get("") === sent.requester || !isNoScript(encoded)) return false;
+    if (this.#options.spansShards()) return false;
     place.hasCaughtUp = true;
     const copy = new Uint8Array(encoded);
     return this.#options.node.catchUp(() => this.answered(sent, copy));

@@ -7,6 +7,9 @@ export interface Random {
   below(bound: number): number;
 }
 
+/** All that a {@link SeededRandom} is. */
+export type RandomState = readonly [number, number, number, number];
+
 /** sfc32 (Chris Doty-Humphrey, PractRand): 128 bits of state, passes BigCrush, a handful of integer operations a step. */
 export class SeededRandom implements Random {
   #a = 0;
@@ -26,6 +29,14 @@ export class SeededRandom implements Random {
     this.#c = 0x9e37_79b9 ^ stream;
     this.#counter = 1;
     for (let round = 0; round < 12; round++) this.uint32();
+  }
+
+  get state(): RandomState {
+    return [this.#a, this.#b, this.#c, this.#counter];
+  }
+
+  set state(state: RandomState) {
+    [this.#a, this.#b, this.#c, this.#counter] = state;
   }
 
   /** An integer in `[0, 2^32)`. */

@@ -3,7 +3,7 @@
 // same entries in the same order do the same on every replica. Commands may run others (transactions, scripts).
 
 import type { LogLevel } from "../base/logger.ts";
-import { type Random, SeededRandom } from "../base/random.ts";
+import { SeededRandom } from "../base/random.ts";
 import type { CallWithValue, ValueBytes } from "../base/value-bytes.ts";
 import { countedWaitersLevel, crossShardLevel, redis8Level } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
@@ -35,6 +35,7 @@ import type { PartScope } from "./cross-shard/part-scope.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
+import { runWatched } from "./shard-entries/departure-watcher.ts";
 import { refusalByShard, refusalOfInnerCall, type SlottedCall } from "./shard-entries/ownership.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import type { CommandTable, FoundCommand } from "./table.ts";
@@ -160,7 +161,7 @@ export class Execution implements DataContext {
     this.db = keyspace.db(0);
   }
 
-  get random(): Random {
+  get random(): SeededRandom {
     if (!this.#seeded) {
       // Reads have the negative seeds.
       if (this.#isRead) this.#random.reseed(-this.#index, this.#reads);
@@ -415,7 +416,8 @@ export class Execution implements DataContext {
     if (someCollectionsAreLarge() && !hasRoomForArguments(this.db, command, args))
       return this.reply.error(errors.collectionTooLarge);
     try {
-      command.run(this, args);
+      if (this.keyspace.watchers.size === 0) command.run(this, args);
+      else runWatched(this, command, args);
     } catch (error) {
       if (!(error instanceof CollectionFullError)) throw error;
       this.reply.error(errors.collectionTooLarge);

@@ -10,7 +10,7 @@
 import { Heap } from "../base/heap.ts";
 import type { Random } from "../base/random.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
-import type { FieldDeadlines } from "../values/hash/field-deadlines.ts";
+import { type FieldDeadlines, fieldsExpireBefore } from "../values/hash/field-deadlines.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import { FrozenKeys, type Moment } from "./frozen-keys.ts";
 import { KeyEntry, type StoredKey } from "./key-entry.ts";
@@ -299,13 +299,13 @@ export class Database {
     for (let tries = 0; tries < randomTriesMax; tries++) {
       row = order.random(random);
       if (row === 0) return undefined;
-      if (!this.#isExpired(row)) return this.#entryOf(row);
+      if (this.#isListed(row)) return this.#entryOf(row);
     }
     // Nearly all stored keys wait to be freed: take the next live one.
     for (const older of order.descendingFrom(rows.sequenceOf(row)))
-      if (!this.#isExpired(older)) return this.#entryOf(older);
+      if (this.#isListed(older)) return this.#entryOf(older);
     for (const any of order.descendingFrom(this.#lastSequence))
-      if (!this.#isExpired(any)) return this.#entryOf(any);
+      if (this.#isListed(any)) return this.#entryOf(any);
     return undefined;
   }
 
@@ -322,14 +322,14 @@ export class Database {
     for (const row of order.descendingFrom(cursor === 0 ? this.#lastSequence : cursor)) {
       if (visited === count) return { cursor: rows.sequenceOf(row), entries };
       visited += 1;
-      if (!this.#isExpired(row)) entries.push(this.#entryOf(row));
+      if (this.#isListed(row)) entries.push(this.#entryOf(row));
     }
     return { cursor: 0, entries };
   }
 
   /** The live keys, oldest first. The database must not change meanwhile. */
   *entries(): Generator<KeyEntry, void, undefined> {
-    for (const row of this.#keys.order.ascending()) if (!this.#isExpired(row)) yield this.#entryOf(row);
+    for (const row of this.#keys.order.ascending()) if (this.#isListed(row)) yield this.#entryOf(row);
   }
 
   /** All stored keys, oldest first, those that wait to be freed included: what a digest or a snapshot must cover. */
@@ -531,6 +531,11 @@ export class Database {
     return this.#keys.rows.placeOf(row) >= 0;
   }
 
+  /** Neither expired nor staged by a slot migration. */
+  #isListed(row: number): boolean {
+    return !this.#isExpired(row) && !this.#timeline.isStaged(this.index, this.#keys, row);
+  }
+
   #isExpired(row: number): boolean {
     return this.#isVolatile(row) && this.#keys.deadlines.deadlineOf(row) <= this.#timeline.dueMs;
   }
@@ -569,8 +574,7 @@ export class Database {
   }
 
   #renew(row: number): void {
-    this.#timeline.revision += 1;
-    this.#keys.rows.setVersion(row, this.#timeline.revision);
+    this.#keys.rows.setVersion(row, this.#timeline.nextRevision(this.#keys.rows, row));
   }
 
   /** What happened to a key whose deadline has come is that, whoever comes upon it. */
@@ -579,8 +583,8 @@ export class Database {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     if (this.#fieldDeadlines.size > 0) this.release(entry);
     this.#dropDeadline(entry);
+    this.#timeline.nextRevision(this.#keys.rows, entry.row);
     this.#keys.delete(entry.row, entry.key);
-    this.#timeline.revision += 1;
     if (isExpired) this.#timeline.note("expired", this.index, entry.key);
     else this.#timeline.note(change, this.index, entry.key, event);
   }
@@ -589,10 +593,4 @@ export class Database {
   #dropDeadline({ row }: KeyEntry): void {
     if (this.#isVolatile(row)) this.#keys.deadlines.delete(row);
   }
-}
-
-function fieldsExpireBefore(a: FieldDeadlines, b: FieldDeadlines): boolean {
-  return (
-    a.rankMs < b.rankMs || (a.rankMs === b.rankMs && (a.entry?.sequence ?? 0) < (b.entry?.sequence ?? 0))
-  );
 }

@@ -27,7 +27,8 @@ export function digestOf(keyspace: Keyspace): string {
   for (const part of stateParts) {
     if (!part.isPresent(keyspace)) continue;
     writer.raw(`${part.kind} `);
-    for (const _ of part.write(keyspace, writer));
+    if (part.digest !== undefined) part.digest(keyspace, writer);
+    else for (const _ of part.write(keyspace, writer));
   }
   return writer.end();
 }

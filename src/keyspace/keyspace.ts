@@ -24,6 +24,9 @@ import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shard-state/shard.ts";
+import type { ChangeWatcher } from "./change-watcher.ts";
+import type { Staging } from "./staging.ts";
+import { purgeStagings } from "./staging-upkeep.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
@@ -131,6 +134,16 @@ export class Keyspace {
     return this.databases.reduce((bytes, { storedBytes }) => bytes + storedBytes, 0);
   }
 
+  /** Replicated; what the incoming stepwise slot migrations have brought, by their ids. */
+  get stagings(): Map<string, Staging> {
+    return this.#timeline.stagings;
+  }
+
+  /** Of the outgoing stepwise slot migrations that this node drives, by their ids. */
+  get watchers(): Map<string, ChangeWatcher> {
+    return this.#timeline.watchers;
+  }
+
   /** Commands that wait for keys. */
   get waiters(): Waiters {
     return this.#timeline.waiters;
@@ -189,6 +202,7 @@ export class Keyspace {
     timeline.accessMs = timeline.clockMs;
     timeline.isRead = false;
     this.restCrowded();
+    if (timeline.stagings.size > 0) purgeStagings(this);
     this.#isBehind = this.#freeDueKeys(freedKeysPerEntryMax);
   }
 

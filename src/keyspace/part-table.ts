@@ -24,6 +24,7 @@ import {
   writeWaiterCount,
   writeWaiters,
 } from "./shared-parts.ts";
+import { digestStagings, readStagings, writeStagings } from "./staging-part.ts";
 import {
   claimingWaiters,
   readClaims,
@@ -36,8 +37,12 @@ import { hasTransactions, readTransactions, writeTransactions } from "./transact
 export interface StatePart {
   /** The kind of its chunks in a snapshot. */
   readonly kind: string;
+  /** Its `write` pauses before it writes anything, and the state may change from then on. Other parts are written at once. */
+  readonly freezes?: true;
   isPresent(keyspace: Keyspace): boolean;
   write(keyspace: Keyspace, writer: PartWriter): Generator<void, void, void>;
+  /** What a digest covers in the place of `write`, which may be at work for a snapshot. */
+  digest?(keyspace: Keyspace, writer: PartWriter): void;
   read(reader: PartReader, keyspace: Keyspace): PartSteps<void>;
 }
 
@@ -110,4 +115,12 @@ export const stateParts: readonly StatePart[] = [
     read: (reader, { subscribers }) => subscribers.read(reader),
   },
   { kind: "transactions", isPresent: hasTransactions, write: writeTransactions, read: readTransactions },
+  {
+    kind: "stagings",
+    freezes: true,
+    isPresent: ({ stagings }) => stagings.size > 0,
+    write: writeStagings,
+    read: readStagings,
+    digest: digestStagings,
+  },
 ];

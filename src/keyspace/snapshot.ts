@@ -26,7 +26,7 @@ import { recordOf, typeRecords } from "../values/table.ts";
 import type { SnapshotCodec } from "../values/value-type.ts";
 import type { Collection, PartSteps } from "./collections/collection.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
-import type { Keyspace } from "./keyspace.ts";
+import { databaseCount, Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
 import { type StatePart, stateParts } from "./part-table.ts";
 import { isString, type Value } from "./value.ts";
@@ -94,7 +94,7 @@ export function* keyspaceChunks(keyspace: Keyspace): Generator<Uint8Array, void,
 
 /** Keys of a keyspace as if there were no others, and nothing beside them. It must not change meanwhile. */
 export function* chunksOfKeys(
-  keyspace: Keyspace,
+  keyspace: Pick<Keyspace, "clockMs" | "revision">,
   databases: readonly KeySource[],
   writer: ChunkWriter,
 ): Generator<Uint8Array, void, undefined> {
@@ -111,7 +111,7 @@ export function* chunksOfKeys(
 }
 
 function headChunks(
-  { clockMs, revision }: Keyspace,
+  { clockMs, revision }: Pick<Keyspace, "clockMs" | "revision">,
   databases: readonly KeySource[],
   writer: ChunkWriter,
 ): Generator<Uint8Array, void, undefined> {
@@ -129,14 +129,23 @@ function* contentChunks(
 ): Generator<Uint8Array, void, undefined> {
   const first = [...headChunks(keyspace, databases, writer)];
   // These go last, but they are not kept when they change.
-  const last: Uint8Array[] = [];
-  for (const part of stateParts) {
-    if (!part.isPresent(keyspace)) continue;
-    for (const chunk of partChunks(part.kind, part.write(keyspace, writer), writer)) last.push(chunk);
+  const last: Iterable<Uint8Array>[] = [];
+  const begun: Generator<void, void, void>[] = [];
+  try {
+    for (const part of stateParts) {
+      if (!part.isPresent(keyspace)) continue;
+      const steps = part.write(keyspace, writer);
+      begun.push(steps);
+      if (part.freezes === true) steps.next();
+      const chunks = partChunks(part.kind, steps, writer);
+      last.push(part.freezes === true ? chunks : [...chunks]);
+    }
+    yield* first;
+    for (const database of databases) yield* keyChunks(database, writer);
+    for (const chunks of last) yield* chunks;
+  } finally {
+    for (const steps of begun) steps.return();
   }
-  yield* first;
-  for (const database of databases) yield* keyChunks(database, writer);
-  yield* last;
 }
 
 /** What `steps` write, in chunks of `kind`. */
@@ -323,6 +332,20 @@ export class KeyspaceLoader {
     this.#partial = null;
     return true;
   }
+}
+
+/** Reads what `chunksOfKeys` has written, and hands each key to `receive`. */
+export function keyLoader(receive: (dbIndex: number, stored: StoredKey) => void): KeyspaceLoader {
+  const receivers = Array.from({ length: databaseCount }, (_, index) => ({
+    index,
+    lastSequence: 0,
+    restore(stored: StoredKey): boolean {
+      this.lastSequence = stored.sequence;
+      receive(index, stored);
+      return true;
+    },
+  }));
+  return new KeyspaceLoader(new Keyspace(0), receivers);
 }
 
 interface LoadingKey {

@@ -1,9 +1,14 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
 import type { AccessFrequency } from "./access-frequency.ts";
+import type { ChangeWatcher, WatchedChange } from "./change-watcher.ts";
 import type { Following } from "./following.ts";
 import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../shard-state/shard.ts";
+import type { KeyRows } from "./key-rows.ts";
+import type { KeyStore } from "./key-store.ts";
+import type { Staging } from "./staging.ts";
+import { restartStagings } from "./staging-upkeep.ts";
 import { Waiters } from "./waiters.ts";
 
 /**
@@ -38,6 +43,30 @@ export class Timeline {
   observer: KeyspaceObserver | null = null;
   /** Judges how often keys are used; null while no policy goes by it, and only the time of the last access is noted. */
   frequency: AccessFrequency | null = null;
+  /** Of the incoming stepwise slot migrations, by their ids. */
+  readonly stagings = new Map<string, Staging>();
+  /** Of the outgoing ones that this node drives. */
+  readonly watchers = new Map<string, ChangeWatcher>();
+  readonly #change: WatchedChange = { change: "changed", event: undefined, oldVersion: 0, sequence: 0 };
+
+  /** Takes the revision for a change or removal of the key in `row`, which is noted next. */
+  nextRevision(rows: KeyRows, row: number): number {
+    if (this.watchers.size > 0) {
+      this.#change.oldVersion = rows.versionOf(row);
+      this.#change.sequence = rows.sequenceOf(row);
+    }
+    return ++this.revision;
+  }
+
+  /** Whether the key belongs to a slot migration that this shard has not accepted. */
+  isStaged(dbIndex: number, keys: KeyStore, row: number): boolean {
+    return this.stagings.size > 0 && this.#isStaged(dbIndex, keys.records.nameOf(row));
+  }
+
+  #isStaged(dbIndex: number, key: string): boolean {
+    for (const staging of this.stagings.values()) if (staging.versionOf(dbIndex, key) !== 0) return true;
+    return false;
+  }
 
   moveClock(clockMs: number): void {
     this.clockMs = clockMs;
@@ -47,7 +76,14 @@ export class Timeline {
   /** Tells whom it concerns what has happened to a key. Costs three looks while nobody waits or listens. */
   note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
     if (this.shard !== null) {
-      this.shard.keyChanged(dbIndex, key, this.revision);
+      const departure = this.shard.keyChanged(dbIndex, key, this.revision);
+      if (departure !== undefined) {
+        this.#change.change = change;
+        this.#change.event = event;
+        this.watchers.get(departure.id)?.keyChanged(dbIndex, key, this.#change);
+      }
+      // The source tells its clients when a staged key ends.
+      if (this.stagings.size > 0 && isAutomatic(change, event) && this.#isStaged(dbIndex, key)) return;
       if (this.shard.removals !== null && isRemoval(change)) this.shard.removals.note(key, this.revision);
     }
     if (this.waiters.count > 0) this.waiters.signal(dbIndex, key);
@@ -57,9 +93,15 @@ export class Timeline {
   /** As {@link note} for all keys of a database. */
   noteAll(dbIndex: number): void {
     if (this.shard !== null) this.shard.databaseEmptied(dbIndex, this.revision);
+    for (const watcher of this.watchers.values()) watcher.databaseEmptied();
+    restartStagings(this, dbIndex);
     if (this.waiters.count > 0) this.waiters.signalAll(dbIndex);
     if (this.observer !== null) this.observer.databaseChanged(dbIndex);
   }
+}
+
+function isAutomatic(change: KeyChange, event: string | undefined): boolean {
+  return change === "expired" || change === "evicted" || event === "hexpired";
 }
 
 function isRemoval(change: KeyChange): boolean {

@@ -26,6 +26,7 @@ export interface Siblings {
   /** Where those nodes are that run now, as seen from this one's address: whoever else has their ports is none of them. */
   readonly running: (own: Address) => readonly Address[];
 }
+import type { MigrationLimits } from "./shard-coordination/stepwise-copy.ts";
 
 export interface ClusterMemberOptions {
   readonly config: Config;
@@ -50,6 +51,8 @@ export interface ClusterMemberOptions {
   readonly featureLevel: number;
   /** Left out where nobody has started nodes of other shards beside this one. */
   readonly siblings?: Siblings | undefined;
+  /** The simulator makes them tiny. */
+  readonly migrationLimits?: MigrationLimits | undefined;
   /** Left out without `archive-url`. */
   readonly archive?: Archive | undefined;
   /** Told of requests that were executed here for clients of other nodes. */

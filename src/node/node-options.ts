@@ -15,7 +15,7 @@ import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 export interface ClusterNodeOptions extends Pick<
   ClusterMemberOptions,
-  "applyMarker" | "archive" | "executedFor" | "siblings"
+  "applyMarker" | "archive" | "executedFor" | "migrationLimits" | "siblings"
 > {
   readonly config: Config;
   readonly clock: Clock;

@@ -10,7 +10,7 @@ import { ChangeRecord } from "./change-record.ts";
 import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
 import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
-import { hasSlot, slotCount, type SlotRange, slotsOf } from "./slots.ts";
+import { hasSlot, overlap, slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./sharded-cluster.ts";
 import type { LostShard } from "./lost-shard.ts";
 import type { RecentRemovals } from "./recent-removals.ts";
@@ -198,11 +198,7 @@ export class Shard {
   /** Moves hither of some of these slots that are not decided. */
   #openArrivalsOf(slots: readonly SlotRange[]): readonly Arrival[] {
     return [...this.arrivals.values()].filter(
-      (arrival) =>
-        arrival.stage === "staging" &&
-        arrival.slots.some((range) =>
-          slots.some((other) => range.first <= other.last && other.first <= range.last),
-        ),
+      (arrival) => arrival.stage === "staging" && overlap(arrival.slots, slots),
     );
   }
 
@@ -305,11 +301,13 @@ export class Shard {
 
   // ── Keys ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** A key has changed, with `revision`. */
-  keyChanged(dbIndex: number, key: string, revision: number): void {
-    if (this.#departing.size === 0) return;
+  /** A key has changed, with `revision`. Returns the migration that has to send it. */
+  keyChanged(dbIndex: number, key: string, revision: number): Departure | undefined {
+    if (this.#departing.size === 0) return undefined;
     const departure = this.#departing.get(keySlot(key));
-    if (departure !== undefined && isSending(departure)) departure.changes.note(dbIndex, key, revision);
+    if (departure === undefined || !isSending(departure)) return undefined;
+    departure.changes.note(dbIndex, key, revision);
+    return departure;
   }
 
   /** All keys of a database were removed. */

@@ -63,3 +63,8 @@ export function rangesOf(has: (slot: number) => boolean): readonly SlotRange[] {
   }
   return ranges;
 }
+
+/** Whether some slot is in both. */
+export function overlap(one: readonly SlotRange[], other: readonly SlotRange[]): boolean {
+  return one.some((a) => other.some((b) => a.first <= b.last && b.first <= a.last));
+}

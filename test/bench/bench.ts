@@ -9,6 +9,7 @@ import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
 import { millions } from "./parts/millions.ts";
 import { fourShards } from "./parts/four-shards.ts";
+import { largeMoves } from "./parts/large-moves.ts";
 import { moves } from "./parts/moves.ts";
 import { failover, restart } from "./parts/recovery.ts";
 import { replicated } from "./parts/replicated.ts";
@@ -25,6 +26,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   keys,
   millions,
   moves,
+  "large-moves": largeMoves,
   shards: fourShards,
   nodes,
   failover,

@@ -2,7 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { ArrivedKeys, KeyDigest, pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
+import { ArrivedKeys, pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
+import { KeyDigest } from "../../src/keyspace/key-digest.ts";
 import { AccessFrequency } from "../../src/keyspace/access-frequency.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";

@@ -12,8 +12,13 @@ import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
 import { MigrationDriver } from "../../src/node/shard-coordination/migration-driver.ts";
+import {
+  defaultMigrationLimits,
+  type MigrationLimits,
+} from "../../src/node/shard-coordination/stepwise-copy.ts";
 import { formatSlots, rangesOf } from "../../src/shard-state/slots.ts";
 import { type RecordedReply, ReplyRecorder } from "../commands/reply-recorder.ts";
+import { tinyMigrationLimits } from "../support/migration-limits.ts";
 
 const table = new CommandTable(allCommands);
 const tags = ["a", "b", "c"];
@@ -22,7 +27,7 @@ const startMs = 1_700_000_000_000;
 const ids = ["one", "two", "three"];
 
 /** The log of one shard, as its newest leader has applied it. */
-class Log {
+export class Log {
   readonly id: string;
   keyspace = new Keyspace(databaseCount);
   #execution = new Execution(this.keyspace, table);
@@ -93,10 +98,12 @@ class RandomMoves {
   #isCalm = false;
 
   readonly #hasSilence: boolean;
+  readonly #limits: MigrationLimits;
 
   constructor(seed: number) {
     this.#random = new SeededRandom(seed);
     this.#hasSilence = seed % 3 === 0;
+    this.#limits = seed % 4 === 1 ? tinyMigrationLimits : defaultMigrationLimits;
   }
 
   run(): MoveCounts {
@@ -202,6 +209,7 @@ class RandomMoves {
     return new MigrationDriver(id, {
       keyspace: () => keyspace,
       changesMax: 1,
+      limits: this.#limits,
       write: (args, done) =>
         later(() => {
           // Proposed in time or never.

@@ -5,6 +5,7 @@
 
 import { matchesGlob } from "../../base/glob.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
+import { stagedCount } from "../../keyspace/staging-upkeep.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -114,7 +115,7 @@ const dbsize = {
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   run(context) {
-    context.reply.integer(context.db.size);
+    context.reply.integer(context.db.size - stagedCount(context.keyspace, context.db));
   },
 } as const satisfies DataCommand;
 

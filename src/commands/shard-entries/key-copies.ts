@@ -12,12 +12,14 @@
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { TextOutput } from "../../keyspace/collections/listpack-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { KeyEntry, StoredKey, WrittenKey } from "../../keyspace/key-entry.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
 import { ChunkWriter } from "../../keyspace/snapshot-chunk.ts";
-import { chunksOfKeys, type KeyReceiver, KeyspaceLoader, type KeySource } from "../../keyspace/snapshot.ts";
-import type { Value } from "../../keyspace/value.ts";
+import { chunksOfKeys, keyLoader, type KeySource } from "../../keyspace/snapshot.ts";
+import { storeKey } from "../../keyspace/staging.ts";
+import { copyOf, type Value } from "../../keyspace/value.ts";
 import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../../shard-state/change-record.ts";
 
@@ -53,6 +55,19 @@ export function pieceWith(keyspace: Keyspace, dbIndex: number, keys: readonly Ke
     if (piece.isFull) break;
   }
   return piece.made();
+}
+
+/** The chunks of one key as it is now, to be read while it changes. Copies the value at once, which mostly copies whole blocks of memory. */
+export function chunksOfCopy(dbIndex: number, entry: KeyEntry): Iterator<Uint8Array, void> {
+  const { key, version, expireAtMs, rawEncoded } = entry;
+  const value = copyOf(entry.value);
+  const databases = Array.from({ length: databaseCount }, (_, index) => new CopiedKeys(index));
+  databases[dbIndex]?.add({
+    ...{ key, version, expireAtMs, rawEncoded, value, sequence: 1, isText: typeof value === "string" },
+    writeName: (output) => output.bulk(key),
+    writeString: (output) => output.bulk(String(value)),
+  });
+  return chunksOfKeys({ clockMs: 0, revision: version }, databases, new ChunkWriter());
 }
 
 /** Most changes in a row are of one database. */
@@ -125,7 +140,7 @@ class CopiedKeys implements KeySource {
     return this.#keys.map(({ version }) => version).join(" ");
   }
 
-  add(entry: KeyEntry): void {
+  add(entry: WrittenKey): void {
     this.#keys.push(new CopiedKey(entry, this.#keys.length + 1));
   }
 
@@ -138,9 +153,9 @@ class CopiedKeys implements KeySource {
 
 class CopiedKey implements WrittenKey {
   readonly sequence: number;
-  readonly #entry: KeyEntry;
+  readonly #entry: WrittenKey;
 
-  constructor(entry: KeyEntry, sequence: number) {
+  constructor(entry: WrittenKey, sequence: number) {
     this.#entry = entry;
     this.sequence = sequence;
   }
@@ -208,40 +223,22 @@ export class ArrivedKeys {
   moveTo(keyspace: Keyspace): void {
     for (const [dbIndex, copies] of this.#databases.entries()) {
       const database = keyspace.db(dbIndex);
-      for (const { stored } of copies.values()) {
-        const { key, value, rawEncoded, expireAtMs } = stored;
-        const entry = database.set(key, value);
-        if (rawEncoded) entry.rawEncoded = true;
-        if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);
-      }
+      for (const { stored } of copies.values()) storeKey(database, stored);
     }
   }
 
-  #add([emptied = "", goneCount = "0", ...rest]: readonly string[]): void {
-    const goneEnd = 2 * Number(goneCount);
-    for (const dbIndex of numbersOf(emptied))
-      for (const key of [...(this.#databases[dbIndex]?.keys() ?? [])]) this.#delete(dbIndex, key);
-    for (let at = 0; at < goneEnd; at += 2) this.#delete(Number(rest[at]), rest[at + 1] ?? "");
-    const versions = numbersOf(rest[goneEnd] ?? "");
-    let at = 0;
-    const receivers = this.#databases.map((_, index): KeyReceiver & { lastSequence: number } => ({
-      index,
-      lastSequence: 0,
-      restore(stored) {
-        this.lastSequence = stored.sequence;
-        put(index, { stored, version: versions[at++] ?? 0 });
-        return true;
+  #add(piece: readonly string[]): void {
+    readPiece(piece, {
+      emptied: (dbIndex) => {
+        for (const key of [...(this.#databases[dbIndex]?.keys() ?? [])]) this.#delete(dbIndex, key);
       },
-    }));
-    const put = (dbIndex: number, arrived: ArrivedKey): void => {
-      const { key } = arrived.stored;
-      this.#delete(dbIndex, key);
-      this.#databases[dbIndex]?.set(key, arrived);
-      this.#digest.add(dbIndex, key, arrived.version);
-    };
-    const loader = new KeyspaceLoader(new Keyspace(0), receivers);
-    for (const chunk of rest.slice(goneEnd + 1)) loader.load(bytesOf(chunk));
-    loader.finish();
+      gone: (dbIndex, key) => this.#delete(dbIndex, key),
+      put: (dbIndex, stored, version) => {
+        this.#delete(dbIndex, stored.key);
+        this.#databases[dbIndex]?.set(stored.key, { stored, version });
+        this.#digest.add(dbIndex, stored.key, version);
+      },
+    });
   }
 
   #delete(dbIndex: number, key: string): void {
@@ -253,30 +250,25 @@ export class ArrivedKeys {
   }
 }
 
-const sumMax = 2 ** 48;
-
-/** Tells whether two sides have the same versions of the same keys, in whatever order. */
-export class KeyDigest {
-  #count = 0;
-  #sum = 0;
-
-  add(dbIndex: number, key: string, version: number): void {
-    this.#count++;
-    this.#sum = (this.#sum + hashOf(dbIndex, key, version)) % sumMax;
-  }
-
-  remove(dbIndex: number, key: string, version: number): void {
-    this.#count--;
-    this.#sum = (this.#sum + sumMax - hashOf(dbIndex, key, version)) % sumMax;
-  }
-
-  get text(): string {
-    return `${this.#count} ${this.#sum}`;
-  }
+/** Who is told what a piece holds. */
+export interface PieceReceiver {
+  emptied(dbIndex: number): void;
+  gone(dbIndex: number, key: string): void;
+  /** `version` is the key's at its source. */
+  put(dbIndex: number, stored: StoredKey, version: number): void;
 }
 
-function hashOf(dbIndex: number, key: string, version: number): number {
-  return Bun.hash.xxHash32(`${dbIndex} ${version} ${key}`);
+/** Throws a SnapshotFormatError when the piece is none that `pieceOf` has made. */
+export function readPiece(piece: readonly string[], receiver: PieceReceiver): void {
+  const [emptied = "", goneCount = "0", ...rest] = piece;
+  const goneEnd = 2 * Number(goneCount);
+  for (const dbIndex of numbersOf(emptied)) receiver.emptied(dbIndex);
+  for (let at = 0; at < goneEnd; at += 2) receiver.gone(Number(rest[at]), rest[at + 1] ?? "");
+  const versions = numbersOf(rest[goneEnd] ?? "");
+  let at = 0;
+  const loader = keyLoader((dbIndex, stored) => receiver.put(dbIndex, stored, versions[at++] ?? 0));
+  for (const chunk of rest.slice(goneEnd + 1)) loader.load(bytesOf(chunk));
+  loader.finish();
 }
 
 function numbersOf(text: string): readonly number[] {

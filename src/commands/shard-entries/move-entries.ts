@@ -3,27 +3,30 @@
 //   source   RAFT.MOVE begin { id target slots } … , all or none · fence id · release id · lift id · cancel id · end id     answer 1, or 0 when void
 //            RAFT.MOVE free id database key …        keys that are the target's now
 //            RAFT.MOVE copied id revision            the target knows all changes up to that one
-//   target   RAFT.MOVE prepare id source slots epoch cluster · piece id count progress text … · accept id count digest clock
+//   target   RAFT.MOVE prepare id source slots epoch cluster [stepwise] · piece id count progress text … · accept id count digest clock
 //            RAFT.MOVE refuse id source slots epoch · forget id     answer how the move stands: stage, count of pieces, progress
 //
 // Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { keySlot } from "../../base/key-slot.ts";
-import { piecePartsLevel } from "../../base/version.ts";
+import { crossShardLevel, piecePartsLevel } from "../../base/version.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
-import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Arrival, ArrivalStatus } from "../../shard-state/move.ts";
+import { stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
-import { hasSlot, parseSlots } from "../../shard-state/slots.ts";
+import { hasSlot, overlap, parseSlots } from "../../shard-state/slots.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { unobserved } from "../cross-shard/travelling-values.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
 import { isPart } from "./piece-parts.ts";
+import { applyPiece } from "./staged-pieces.ts";
 
 /** Words of the source's log. */
 export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "end" | "free" | "copied";
@@ -48,7 +51,7 @@ export const moveCommand: DataCommand = {
       const entry = sourceEntries[word as SourceWord];
       return reply.integer(entry(context, shard, id, args.slice(3)) ? 1 : 0);
     }
-    if (!isTargetWord(word) || !targetEntries[word](keyspace, shard, id, args.slice(3)))
+    if (!isTargetWord(word) || !targetEntries[word](context, shard, id, args.slice(3)))
       return reply.error(errors.syntax);
     const status = shard.statusOf(id);
     // That it is not known says only after `refuse` and `forget` that it never will be.
@@ -60,7 +63,7 @@ export const moveCommand: DataCommand = {
 /** How an entry is applied, given what follows the move's id; false when it is void. */
 type SourceEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;
 /** The same; false when it is no such entry. */
-type TargetEntry = (keyspace: Keyspace, shard: Shard, id: string, rest: readonly string[]) => boolean;
+type TargetEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;
 
 const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
   begin(_context, shard, first, rest) {
@@ -103,47 +106,67 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
 };
 
 const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
-  prepare(keyspace, shard, id, [source = "", text = "", epochText = "", shardedClusterId = ""]) {
+  prepare({ keyspace }, shard, id, [source = "", text = "", epochText = "", shardedClusterId = "", way]) {
     const slots = parseSlots(text);
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
-    if (keyspace.following === null) shard.prepare({ id, source, slots, epoch });
+    if (keyspace.following !== null || shard.arrivals.has(id)) return true;
+    const isStepwise = way === stepwise && keyspace.level >= crossShardLevel;
+    if (!shard.prepare({ id, source, slots, epoch })) return true;
+    // An earlier migration of these slots has left keys, which are being removed.
+    if ([...keyspace.stagings.values()].some((other) => overlap(other.slots, slots)))
+      shard.arrivals.delete(id);
+    else if (isStepwise) {
+      keyspace.stagings.set(id, new Staging(slots));
+      (shard.arrivals.get(id) as Arrival).progress = stepwise;
+    }
     return true;
   },
-  piece(_keyspace, shard, id, [countText = "", progress = "", ...texts]) {
+  piece(context, shard, id, [countText = "", progress = "", ...texts]) {
     const count = parseSafeInteger(countText);
     if (count === null || progress === "" || texts.length === 0) return false;
-    shard.stage(id, count, { progress, texts });
     const arrival = shard.arrivals.get(id);
+    const staging = context.keyspace.stagings.get(id);
+    if (staging !== undefined) {
+      if (arrival?.stage !== "staging" || arrival.pieces.length !== count) return true;
+      unobserved(context.keyspace, () => {
+        // The piece is only counted.
+        if (applyPiece(context, staging, texts)) shard.stage(id, count, { progress, texts: [""] });
+      });
+      return true;
+    }
+    shard.stage(id, count, { progress, texts });
     // Here and not with `accept`, which holds up everybody.
     if (arrival?.stage === "staging") arrivedKeys(arrival);
     return true;
   },
-  accept(keyspace, shard, id, [countText = "", digest = "", clockText = ""]) {
+  accept({ keyspace }, shard, id, [countText = "", digest = "", clockText = ""]) {
     const clockMs = parseSafeInteger(clockText);
     const arrival = shard.arrivals.get(id);
     if (clockMs === null) return false;
     if (arrival?.stage !== "staging" || String(arrival.pieces.length) !== countText) return true;
     const isReadable = keyspace.level >= piecePartsLevel || !arrival.pieces.some(isPart);
-    const keys = isReadable ? arrivedKeys(arrival) : null;
+    const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(arrival) : null);
     // What is not as the source has it must never be served.
     if (keys?.digest !== digest) shard.refuse(arrival);
     else {
       // What was seen expired there is gone here.
       if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
       shard.accept(id);
-      moveIn(keys, keyspace);
+      keyspace.stagings.delete(id);
+      // Nobody has heard of these keys here, so nobody is told of them.
+      unobserved(keyspace, () => keys.moveTo(keyspace));
     }
     return true;
   },
-  refuse(_keyspace, shard, id, [source = "", text = "", epochText = ""]) {
+  refuse(_context, shard, id, [source = "", text = "", epochText = ""]) {
     const slots = parseSlots(text);
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null) return false;
     shard.refuse({ id, source, slots, epoch });
     return true;
   },
-  forget(_keyspace, shard, id) {
+  forget(_context, shard, id) {
     shard.forget(id);
     return true;
   },
@@ -168,14 +191,6 @@ function arrivedKeys(arrival: Arrival): ArrivedKeys | null {
     if (!(error instanceof SnapshotFormatError)) throw error;
     return null;
   }
-}
-
-/** Nobody has heard of these keys here, so nobody is told of them. */
-function moveIn(keys: ArrivedKeys, keyspace: Keyspace): void {
-  const { observer } = keyspace;
-  keyspace.observer = null;
-  keys.moveTo(keyspace);
-  keyspace.observer = observer;
 }
 
 /** How a move stands at its target, as that answers. */

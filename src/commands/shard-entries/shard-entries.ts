@@ -71,6 +71,9 @@ export function leaveOthers(keyspace: Keyspace): void {
 /** Makes of the data those of `shard`: what is not in its slots goes. */
 export function keepSlots(keyspace: Keyspace, shard: Shard): void {
   keyspace.shard = null;
+  for (const staging of keyspace.stagings.values())
+    for (const database of keyspace.databases) staging.removeSome(database, Infinity);
+  keyspace.stagings.clear();
   for (const database of keyspace.databases) {
     const foreign: string[] = [];
     for (const { key } of database.storedEntries()) if (!shard.table.isOwn(keySlot(key))) foreign.push(key);

@@ -18,6 +18,7 @@ import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unbloc
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { abandonedStaging } from "../../keyspace/staging-upkeep.ts";
 import { argsForTheRest } from "../../keyspace/waiters.ts";
 import {
   type CommandPosition,
@@ -119,8 +120,9 @@ export class StateMachine {
     return this.#keyspace.waiters.term;
   }
 
-  /** The earliest time at which something is to happen without a command: a key expires, or nobody waits any longer. */
+  /** The earliest time at which something is to happen without a command: a key expires, nobody waits any longer, or staged keys are removed. */
   get nextDeadlineMs(): number {
+    if (this.#keyspace.stagings.size > 0 && abandonedStaging(this.#keyspace) !== undefined) return 0;
     return Math.min(this.#keyspace.nextDeadlineMs, this.#keyspace.waiters.nextDeadlineMs);
   }
 

@@ -1,8 +1,9 @@
 // The keys of departing slots, as their source sends them: all of them once, a little at a time while everybody changes them, then
 // what has changed since, in the order of the changes. What the target has in the end is the state at FENCE, whatever it was sent before.
 
+import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { KeyDigest, pieceKeysMax, pieceOf, pieceWith } from "../../commands/shard-entries/key-copies.ts";
+import { pieceKeysMax, pieceOf, pieceWith } from "../../commands/shard-entries/key-copies.ts";
 import { type SlotWalk, walkStart } from "../../commands/shard-entries/slot-keys.ts";
 import type { Departure } from "../../shard-state/move.ts";
 import type { Work } from "../../shard-state/next-step.ts";

@@ -13,17 +13,19 @@ import { SlotWalk, type WalkPlace, walkStart } from "../../commands/shard-entrie
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ArrivalStatus, Departure } from "../../shard-state/move.ts";
 import { nextStep, type Step } from "../../shard-state/next-step.ts";
-import { formatProgress, parseProgress, type Progress } from "../../shard-state/progress.ts";
+import { formatProgress, parseProgress, type Progress, stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { formatSlots } from "../../shard-state/slots.ts";
 import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./departing-keys.ts";
 import type { MoveWork } from "./move-pace.ts";
+import { isLarge, type MigrationLimits, StepwiseCopy } from "./stepwise-copy.ts";
 
 /** What the driver needs of the node. */
 export interface DriverOptions {
   readonly keyspace: () => Keyspace;
   /** With more changes the log is told from time to time which of them the target knows. */
   readonly changesMax: number;
+  readonly limits: MigrationLimits;
   /** Writes an entry; `done` is told once it has been applied, or cannot be. */
   readonly write: (args: readonly string[], done: () => void) => void;
   /** Has the target write one; `done` gets its answer, null without one. */
@@ -65,6 +67,9 @@ export class MigrationDriver {
   /** Over the keys as they were when this leader began to copy them, or later. */
   #copying: SlotWalk | null = null;
   #split: SplitPiece | null = null;
+  /** Null unless the target has agreed to a stepwise migration; it then takes the place of the three above. */
+  #stepwise: StepwiseCopy | null = null;
+  #isLarge: boolean | undefined;
   #freeing: SlotWalk | null = null;
   #freePlace: WalkPlace | null = walkStart;
   #isBusy = false;
@@ -80,19 +85,34 @@ export class MigrationDriver {
     this.#options = options;
   }
 
+  /** To be called when the driver is dropped. */
+  close(): void {
+    this.#stepwise?.close();
+    this.#stepwise = null;
+  }
+
   /** Does the next step, if none is under way. */
   go(): void {
     const { shard } = this.#options.keyspace();
     const departure = shard?.departures.get(this.id);
     if (this.#isBusy || shard === null || departure === undefined) return;
     this.#isBusy = true;
-    const left = leftToCopy(departure, this.#progress);
+    this.#followStepwise(departure);
+    const left = this.#stepwise?.left ?? leftToCopy(departure, this.#progress);
     const work = { left, isFreed: this.#freePlace === null, isTargetSilent: this.#silences >= silencesMax };
     const step = nextStep(departure, this.#told, work);
     const isCopying = step.kind === "tell" && step.word === "piece" && left === "all";
     if ((isCopying || step.kind === "free") && !this.#hasTurn)
       this.#options.awaitTurn(isCopying ? "copying" : "freeing", this.#takeTurn);
     else this.#do(step, shard, departure);
+  }
+
+  #followStepwise(departure: Departure): void {
+    const told = this.#told;
+    if (departure.stage !== "copying" && departure.stage !== "fenced") return this.close();
+    if (told?.stage !== "staging" || !told.progress.startsWith(stepwise)) return;
+    this.#stepwise ??= new StepwiseCopy(this.#options.keyspace(), departure, this.#options.limits);
+    this.#stepwise.hear(told);
   }
 
   /** Looks again, as much may have happened meanwhile. */
@@ -162,6 +182,7 @@ export class MigrationDriver {
    * has none to accept yet. Another piece in its place it would have to refuse.
    */
   #acceptWithPiece(shard: Shard, departure: Departure): readonly string[] | null {
+    if (this.#stepwise !== null) return null;
     const pieceCount = this.#told?.pieceCount ?? 0;
     const isLast = departure.stage === "fenced" && leftToCopy(departure, this.#progress) === "nothing";
     if (!isLast || pieceCount <= this.#doubtfulCount || this.#options.keyspace().isBehind) return null;
@@ -175,7 +196,10 @@ export class MigrationDriver {
     const keyspace = this.#options.keyspace();
     switch (word) {
       case "prepare":
-        return [shard.id, formatSlots(slots), String(epoch), shard.shardedClusterId];
+        this.#isLarge ??= isLarge(keyspace, departure, this.#options.limits);
+        return [shard.id, formatSlots(slots), String(epoch), shard.shardedClusterId].concat(
+          this.#isLarge ? stepwise : [],
+        );
       case "refuse":
         return [shard.id, formatSlots(slots), String(epoch)];
       case "forget":
@@ -183,7 +207,11 @@ export class MigrationDriver {
       case "piece":
         return this.#pieceArgs(keyspace, departure);
       case "accept":
-        return [String(this.#told?.pieceCount), digestOfSlots(keyspace, departure), String(keyspace.clockMs)];
+        return [
+          String(this.#told?.pieceCount),
+          this.#stepwise?.digest ?? digestOfSlots(keyspace, departure),
+          String(keyspace.clockMs),
+        ];
     }
   }
 
@@ -195,6 +223,7 @@ export class MigrationDriver {
       const revision = String(known.revision);
       this.#options.write([moveCommand.name, "copied", this.id, revision], () => undefined);
     }
+    if (this.#stepwise !== null) return this.#stepwise.nextPiece();
     const part = this.#partArgs();
     if (part !== null) return part;
     // A walk that has begun earlier would miss keys that were created since.

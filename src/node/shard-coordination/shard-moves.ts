@@ -15,10 +15,11 @@ import { MigrationDriver } from "./migration-driver.ts";
 import { IdleLines } from "./idle-lines.ts";
 import { type MoveWork, restMsAfter } from "./move-pace.ts";
 import { callRemoteShard } from "./remote-shard-calls.ts";
+import { defaultMigrationLimits } from "./stepwise-copy.ts";
 
 export interface ShardMovesOptions extends Pick<
   ClusterMemberOptions,
-  "clock" | "commands" | "config" | "logger" | "network" | "siblings"
+  "clock" | "commands" | "config" | "logger" | "migrationLimits" | "network" | "siblings"
 > {
   readonly member: LeadingMember & Pick<ClusterMember, "raft" | "replica">;
   /** A shard has what it needs for its first slots: users and functions. */
@@ -82,13 +83,13 @@ export class ShardMoves {
 
   #chooseDrivers(shard: Shard): void {
     const { departures } = shard;
-    for (const id of this.#drivers.keys()) if (!departures.has(id)) this.#drivers.delete(id);
+    for (const id of this.#drivers.keys()) if (!departures.has(id)) this.#drop(id);
     if (departures.size === 0) this.#lines.close();
     let copying = 0;
     for (const { id, stage, target } of departures.values()) {
       // The takeover decides about these slots.
       if (stage === "fenced" && shard.lost.has(target)) {
-        this.#drivers.delete(id);
+        this.#drop(id);
         continue;
       }
       if (stage === "copying" && this.#waitsForNews(shard, target)) continue;
@@ -150,8 +151,13 @@ export class ShardMoves {
     if (this.#term === 0) return;
     this.#term = 0;
     this.#seenRevision = -1;
-    this.#drivers.clear();
+    for (const id of this.#drivers.keys()) this.#drop(id);
     this.#closing.clear();
+  }
+
+  #drop(id: string): void {
+    this.#drivers.get(id)?.close();
+    this.#drivers.delete(id);
   }
 
   #newDriver(id: string): void {
@@ -165,6 +171,7 @@ export class ShardMoves {
     const driver = new MigrationDriver(id, {
       keyspace: () => member.replica.stateMachine.keyspace,
       changesMax,
+      limits: this.#options.migrationLimits ?? defaultMigrationLimits,
       write: (args, done) => {
         logger.verbose(`Slots: ${args.slice(1, 3).join(" ")}`);
         askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, (answer) => {

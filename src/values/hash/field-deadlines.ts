@@ -22,6 +22,7 @@ class FieldDeadline implements HeapItem {
 
 const none = new FieldDeadline("", 0);
 
+/** The expiry times of one hash's fields. */
 export class FieldDeadlines implements HeapItem {
   /** Place in the database's heap; -1 while it is in none. */
   heapIndex = -1;
@@ -98,4 +99,11 @@ export class FieldDeadlines implements HeapItem {
 
 function isEarlier(a: FieldDeadline, b: FieldDeadline): boolean {
   return a.deadlineMs < b.deadlineMs || (a.deadlineMs === b.deadlineMs && a.field < b.field);
+}
+
+/** The order in which a database expires the fields of its hashes. */
+export function fieldsExpireBefore(a: FieldDeadlines, b: FieldDeadlines): boolean {
+  return (
+    a.rankMs < b.rankMs || (a.rankMs === b.rankMs && (a.entry?.sequence ?? 0) < (b.entry?.sequence ?? 0))
+  );
 }

@@ -20,6 +20,8 @@ export const sections = {
   keys: "throughput and memory as keys grow from ten thousand to ten million",
   millions:
     "memory a key, processor time and standstills with one to twenty million keys; status 1 when a limit is missed",
+  "large-moves":
+    "one slot with a million elements moves while clients write to it; status 1 when a client waits over 200 ms",
   moves:
     "half of the slots of a shard move to another one, with a million keys that clients use; status 1 when a limit is missed",
   shards: "processor time of a command on four shards beside one; status 1 when it is a tenth more",
@@ -78,7 +80,7 @@ ${Object.entries(sections)
   --svg FILE          draws the result of the section applications, or else grid, there
   --redis PATH        the redis-server or valkey-server of the section replicated.
                       ${howToGetRedis}
-  --keys N            the most keys of the sections millions, moves and restoring; 20000000
+  --keys N            the most keys of the sections millions, moves, large-moves and restoring; 20000000
   --lock FILE         measures only while it has this lock (flock), for a machine on which others measure too
   --help
 

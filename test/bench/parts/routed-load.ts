@@ -16,6 +16,8 @@ export interface RoutedLoadOptions {
   /** Names that they draw from; all exist. */
   readonly keys: readonly string[];
   readonly valueBytes: number;
+  /** In the place of GET and SET. */
+  readonly requestFor?: (key: string, random: Random) => readonly string[];
 }
 
 /** What clients have seen since they were asked last. */
@@ -85,10 +87,12 @@ export class RoutedLoad {
   }
 
   async #labour(connections: ReadonlyMap<number, RespClient>, random: Random): Promise<void> {
-    const { keys } = this.#options;
+    const { keys, requestFor } = this.#options;
     while (!this.#isStopping) {
       const key = keys[random.below(keys.length)] ?? "";
-      const request = random.below(10) < writesInTen ? ["SET", key, this.#value] : ["GET", key];
+      const request =
+        requestFor?.(key, random) ??
+        (random.below(10) < writesInTen ? ["SET", key, this.#value] : ["GET", key]);
       const sentMs = performance.now();
       await this.#ask(connections, keySlot(key), encodeRequest(request));
       this.#longestMs = Math.max(this.#longestMs, performance.now() - sentMs);

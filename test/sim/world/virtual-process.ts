@@ -29,6 +29,7 @@ import { type MachineClocks, VirtualClock, type VirtualTime } from "./virtual-ti
 
 /** Names and texts of options. */
 export type Settings = Readonly<Record<string, string>>;
+import { tinyMigrationLimits } from "../../support/migration-limits.ts";
 
 export const virtualPort = 6379;
 /** Where each machine has its data. */
@@ -133,6 +134,7 @@ export class VirtualProcess implements Station {
       applyMarker: options.applyMarker,
       commands,
       featureLevel: options.featureLevel,
+      migrationLimits: options.seed % 3 === 0 ? undefined : tinyMigrationLimits,
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
       snapshotWorker: this.snapshotWorker,

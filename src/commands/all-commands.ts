@@ -1,5 +1,6 @@
 // The list of all commands. Each family's file exports its own.
 
+import { pinCheckCommand } from "./cluster/pinning.ts";
 import { decisionCommands } from "./cross-shard/decisions.ts";
 import { prepareCommand } from "./cross-shard/prepare.ts";
 import { keysCommand } from "./cross-shard/key-counts.ts";
@@ -209,6 +210,7 @@ export const allCommands: readonly Command[] = [
   ...takeoverEntryCommands,
   ...relayCommands,
   prepareCommand,
+  pinCheckCommand,
   ...decisionCommands,
   ...crossShardReadCommands,
   keysCommand,

@@ -437,8 +437,8 @@ export class Execution implements DataContext {
   }
 
   #innerRefusal(command: DataCommand, args: readonly string[]): string | null {
-    if (this.#refusalInPart === null) return refusalOfInnerCall(this.keyspace, command, args);
-    return this.#refusalInPart({ command, args, dbIndex: this.dbIndex });
+    const call = { command, args, dbIndex: this.dbIndex };
+    return this.#refusalInPart === null ? refusalOfInnerCall(this.keyspace, call) : this.#refusalInPart(call);
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */

@@ -18,6 +18,7 @@ import { KeyStore } from "./key-store.ts";
 import type { KeyChange } from "./keyspace-observer.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
+import { SlotIndex } from "./slot-index.ts";
 import type { Timeline } from "./timeline.ts";
 import type { StoredString } from "./string-value.ts";
 import { type NewValue, valueType } from "./value.ts";
@@ -432,29 +433,31 @@ export class Database {
     fields.entry = null;
   }
 
+  get pinnedSlot(): number | null {
+    return this.#slots().pinnedSlot;
+  }
+
   /** Count of stored keys in a slot of Redis Cluster. 10 us, however many there are. */
   countInSlot(slot: number): number {
-    return this.#keys.table.countIn(slot);
+    return this.#slots().countIn(slot);
   }
 
   /** Adds to `counts`, by slot, the stored keys of slots in a row. */
-  countInSlots({ first, last }: SlotRange, counts: Float64Array): void {
-    this.#keys.table.countEachIn(first, last, counts);
+  countInSlots(range: SlotRange, counts: Float64Array, pins = this.#timeline.pins): void {
+    this.#slots(pins).countEachIn(range, counts);
   }
 
   /** The live keys of slots in a row, in an order of this process. The database must not change meanwhile. */
-  *entriesInSlots({ first, last }: SlotRange): Generator<KeyEntry, void, undefined> {
-    for (const row of this.#keys.table.rowsIn(first, last))
-      if (!this.#isExpired(row)) yield this.#entryOf(row);
+  *entriesInSlots(range: SlotRange, pins = this.#timeline.pins): Generator<KeyEntry, void, undefined> {
+    for (const row of this.#slots(pins).rowsIn(range)) if (!this.#isExpired(row)) yield this.#entryOf(row);
   }
 
   /** The first `countMax` of these keys, to be found again by {@link seen}. Half as long as with an entry for each. */
-  sightsInSlots({ first, last }: SlotRange, countMax: number): KeySight[] {
+  sightsInSlots(range: SlotRange, countMax: number): KeySight[] {
     const sights: KeySight[] = [];
-    const { rows, table } = this.#keys;
-    for (const row of table.rowsIn(first, last)) {
+    for (const row of this.#slots().rowsIn(range)) {
       if (sights.length >= countMax) break;
-      if (!this.#isExpired(row)) sights.push({ sequence: rows.sequenceOf(row), row });
+      if (!this.#isExpired(row)) sights.push({ sequence: this.#keys.rows.sequenceOf(row), row });
     }
     return sights;
   }
@@ -485,23 +488,19 @@ export class Database {
 
   /** Swaps everything but the numbers of the two. */
   swapWith(other: Database): void {
-    const keys = this.#keys;
-    const fieldDeadlines = this.#fieldDeadlines;
-    const lastSequence = this.#lastSequence;
-    const frozen = this.#frozen;
-    this.#keys = other.#keys;
-    this.#fieldDeadlines = other.#fieldDeadlines;
-    this.#lastSequence = other.#lastSequence;
-    this.#frozen = other.#frozen;
-    other.#keys = keys;
-    other.#fieldDeadlines = fieldDeadlines;
-    other.#lastSequence = lastSequence;
-    other.#frozen = frozen;
+    [this.#keys, other.#keys] = [other.#keys, this.#keys];
+    [this.#fieldDeadlines, other.#fieldDeadlines] = [other.#fieldDeadlines, this.#fieldDeadlines];
+    [this.#lastSequence, other.#lastSequence] = [other.#lastSequence, this.#lastSequence];
+    [this.#frozen, other.#frozen] = [other.#frozen, this.#frozen];
     this.#markUsed();
     other.#markUsed();
     this.#timeline.revision += 1;
     this.#timeline.noteAll(this.index);
     this.#timeline.noteAll(other.index);
+  }
+
+  #slots(pins = this.#timeline.pins): SlotIndex {
+    return new SlotIndex(this.#keys, pins, this.index);
   }
 
   #markUsed(): void {

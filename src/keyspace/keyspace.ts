@@ -10,6 +10,7 @@
 
 import { assert } from "../base/assert.ts";
 import { featureLevel } from "../base/version.ts";
+import type { Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { someBlocksAreScarce } from "./blocks.ts";
 import { defaultStreamSettings, type StreamSettings } from "../values/stream/stream-settings.ts";
@@ -111,6 +112,17 @@ export class Keyspace {
     // Others have other definitions.
     if (shard?.shardedClusterId !== this.shard?.shardedClusterId) this.editions = null;
     this.#timeline.shard = shard;
+  }
+
+  /** Replicated; which databases are pinned. */
+  get pins(): Pins {
+    return this.#timeline.pins;
+  }
+
+  set pins(pins: Pins) {
+    this.#timeline.pins = pins;
+    // Other shards are told of the pins together with the definitions.
+    if (this.editions !== null) this.editions.revision++;
   }
 
   /** Count of changes so far; the version of a key is the revision of its last change. */

@@ -5,6 +5,7 @@ import type { PartReader, PartSteps, PartWriter } from "./collections/collection
 import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/stream-settings.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
+import { readPins, writePins } from "./pins-part.ts";
 import { readShard, writeShard } from "./shard-part.ts";
 import {
   readDefinitions,
@@ -115,6 +116,7 @@ export const stateParts: readonly StatePart[] = [
     read: (reader, { subscribers }) => subscribers.read(reader),
   },
   { kind: "transactions", isPresent: hasTransactions, write: writeTransactions, read: readTransactions },
+  { kind: "pins", isPresent: ({ pins }) => pins.epoch > 0, write: writePins, read: readPins },
   {
     kind: "stagings",
     freezes: true,

@@ -1,5 +1,6 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
+import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import type { ChangeWatcher, WatchedChange } from "./change-watcher.ts";
 import type { Following } from "./following.ts";
@@ -26,6 +27,7 @@ export class Timeline {
   following: Following | null = null;
   /** Null while the data are all of the cluster's. */
   shard: Shard | null = null;
+  pins: Pins = noPins;
   /** No database from this number on has ever had a key, so `Keyspace.dataBytes` need not ask them: 16 take 60 ns. */
   usedDatabases = 0;
   /** Counts changes; each key remembers the revision of its last one. */
@@ -76,7 +78,7 @@ export class Timeline {
   /** Tells whom it concerns what has happened to a key. Costs three looks while nobody waits or listens. */
   note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
     if (this.shard !== null) {
-      const departure = this.shard.keyChanged(dbIndex, key, this.revision);
+      const departure = this.shard.keyChanged(dbIndex, key, this.revision, this.pins);
       if (departure !== undefined) {
         this.#change.change = change;
         this.#change.event = event;

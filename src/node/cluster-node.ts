@@ -4,7 +4,6 @@
 import { assert } from "../base/assert.ts";
 import { crossShardLevel, sharedSettingsLevel } from "../base/version.ts";
 import { viewFor } from "../commands/cluster/members.ts";
-import type { DataCommand } from "../commands/command.ts";
 import type {
   ClusterNodeView,
   ClusterPort,
@@ -20,6 +19,7 @@ import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
 import { addressFor, announcedIn, type ClientLink } from "../shard-state/client-address.ts";
+import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { ShardGossip } from "../shard-state/remote-shard.ts";
 import { Shard } from "../shard-state/shard.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
@@ -181,12 +181,12 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   /** The error reply to a data command while `disposition` is `redirect` or `refuse`. */
-  refusal(command: DataCommand, args: readonly string[], link: ClientLink): string {
+  refusal(call: SlottedCall, link: ClientLink): string {
     const leader = this.#member?.whereToGo ?? this.#life.replacingLeader;
     if (leader === null) return this.#noClusterError() ?? errors.clusterDown;
-    const elsewhere = this.shardRefusal({ command, args }, link);
+    const elsewhere = this.shardRefusal(call, link);
     if (elsewhere !== null) return elsewhere;
-    return redirection(command, args, this.#seenFrom(leader, link), this.#options.config);
+    return redirection(call, this.pins, this.#seenFrom(leader, link), this.#options.config);
   }
 
   /** Only when `disposition` is `serve`. The error reply to a write that must not enter the log; null for others. */
@@ -198,6 +198,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
   shardRefusal(request: SlottedCall, link: ClientLink): string | null {
     const { keyspace } = this;
     return keyspace === null ? null : slotRefusal(keyspace, request, this.#options, link);
+  }
+
+  get pins(): Pins {
+    return this.keyspace?.pins ?? noPins;
   }
 
   /** Passes commands on to other shards; null while there are none. */

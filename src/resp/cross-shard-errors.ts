@@ -11,6 +11,15 @@ export const crossShardErrors = {
   needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: ${waysOut}`,
   notOnAllShards:
     "TIMEOUT A shard did not answer, so the command may have reached only some shards: repeat it",
+  pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",
+  pinsWhileShardsChange:
+    "TRYAGAIN Databases cannot be pinned or unpinned while slots migrate or a shard joins",
+  pinsWithUnownedSlots: "ERR databases cannot be pinned or unpinned while a slot has no owner",
+  pinsChanged: "TRYAGAIN The command was not executed: its database is no longer pinned",
+  importIntoPins:
+    "ERR a live import into several shards needs a cluster without pinned databases: see CLUSTER UNPINDB",
+  pinOfUsedDatabase: (dbIndex: number): string =>
+    `ERR database ${dbIndex} has keys: with several shards only an empty database can be pinned or unpinned`,
   tooManyKeys: (countMax: number): string =>
     `ERR a command on several shards may have ${countMax} keys at most`,
   argumentsTooLarge: (megabytes: number): string =>

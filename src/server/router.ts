@@ -6,6 +6,7 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
+import { changesPins } from "../commands/cluster/pinning.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
@@ -139,7 +140,7 @@ export class Router {
       const isRefused =
         disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
       if (isRefused && !takesOldData(client, command))
-        return isIdle && this.#sendAway(client, args, this.#node.refusal(command, args, client.link));
+        return isIdle && this.#sendAway(client, args, this.#node.refusal(request, client.link));
       const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
       if (disposition === "serve" && !isElsewhere) {
         const foreign = this.#shardRefusal(client, request);
@@ -239,16 +240,14 @@ export class Router {
     }
     if (disposition === "refuse" && command.withoutCluster === "founds" && node.foundWithoutSlots())
       return this.#route(client, requester, request);
-    return this.#sendAway(
-      client,
-      sentArgs(requester, request),
-      node.refusal(command, request.args, client.link),
-    );
+    return this.#sendAway(client, sentArgs(requester, request), node.refusal(request, client.link));
   }
 
   /** With several shards: the client may not use the keys of several slots in one command, and does. */
   #isCrossSlot(client: Client, request: Request): boolean {
-    return slotOfCall(this.#commands, request) === "several" && !this.#routing.spansShards(client);
+    return (
+      slotOfCall(this.#commands, request, this.#node.pins) === "several" && !this.#routing.spansShards(client)
+    );
   }
 
   #shardRefusal(client: Client, request: Request): string | null {
@@ -258,6 +257,7 @@ export class Router {
 
   /** With several shards: the command is sent to another one, or to several. */
   #isForOtherShards(client: Client, request: Request): boolean {
+    if (changesPins(request.command)) return this.#node.crossShard !== null;
     if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
     if (this.#routing.spansShards(client) && this.#node.crossShard?.spans(request) === true) return true;
     return this.#node.remoteShards?.wayFor(request) != null;
@@ -266,7 +266,8 @@ export class Router {
   /** Whether a follower that redirects has this command executed all the same. */
   #isForAnyNode(client: Client, request: Request): boolean {
     const { command, args, isWrite } = request;
-    if (command.isForAnyNode === true || slotOfCall(this.#commands, request) === "none") return true;
+    if (command.isForAnyNode === true || slotOfCall(this.#commands, request, this.#node.pins) === "none")
+      return true;
     if (!client.readOnly || this.#node.shardRefusal(request, client.link) !== null) return false;
     // Redirected, its transaction would run on a connection that watches nothing.
     if (command === versionsCommand || client.transaction.isWatching) return true;

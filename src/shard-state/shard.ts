@@ -8,6 +8,7 @@ import { assert } from "../base/assert.ts";
 import { keySlot } from "../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
 import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
+import { type Pins, slotOfKey } from "./pins.ts";
 import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
 import { hasSlot, overlap, slotCount, type SlotRange, slotsOf } from "./slots.ts";
@@ -302,9 +303,9 @@ export class Shard {
   // ── Keys ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** A key has changed, with `revision`. Returns the migration that has to send it. */
-  keyChanged(dbIndex: number, key: string, revision: number): Departure | undefined {
+  keyChanged(dbIndex: number, key: string, revision: number, pins: Pins): Departure | undefined {
     if (this.#departing.size === 0) return undefined;
-    const departure = this.#departing.get(keySlot(key));
+    const departure = this.#departing.get(slotOfKey(pins, dbIndex, key));
     if (departure === undefined || !isSending(departure)) return undefined;
     departure.changes.note(dbIndex, key, revision);
     return departure;

@@ -120,6 +120,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/sockets/keep-alive.ts",
       "peer/sockets/tcp-option.ts",
       "shard-state/client-address.ts",
+      "shard-state/pins.ts",
       "tls",
     ],
     // Only `bun:jsc` collects garbage without throwing away compiled code.

@@ -1,12 +1,12 @@
 // Copies the keys of some slots from a snapshot file into a keyspace.
 
-import { keySlot } from "../../base/key-slot.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { Progress } from "../progress.ts";
-import { chunksOf, withFormatFaults } from "./shard-of-file.ts";
+import { chunksOf, pinsOfFile, withFormatFaults } from "./shard-of-file.ts";
 
 /** Returns what the file has beside its keys, and the time of its last entry. Throws StorageError. */
 export function addKeys(
@@ -15,12 +15,13 @@ export function addKeys(
   isWanted: (slot: number) => boolean,
   progress: Progress,
 ): { readonly rest: Keyspace; readonly stampMs: number } {
+  const pins = pinsOfFile(path);
   const receivers = keyspace.databases.map((database): KeyReceiver & { lastSequence: number } => ({
     index: database.index,
     lastSequence: 0,
     restore({ key, value, rawEncoded, expireAtMs, sequence }) {
       this.lastSequence = sequence;
-      if (!isWanted(keySlot(key))) return true;
+      if (!isWanted(slotOfKey(pins, database.index, key))) return true;
       const entry = database.set(key, value);
       if (rawEncoded) entry.rawEncoded = true;
       if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);

@@ -2,6 +2,7 @@
 
 import { featureLevel, takeoverLevel } from "../../base/version.ts";
 import { adoptDefinitions } from "../../commands/shard-entries/definition-entries.ts";
+import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { linkEncryptionOf } from "../../config/link-encryption.ts";
@@ -67,6 +68,7 @@ export async function rejoin(
     console.log(consequences(takeover, sizeOf(keyspace), point.stampMs).join("\n"));
     if (flags.has("dry-run")) return 0;
     if (!flags.has("yes") && !isConfirmed("restore", "Replace the lost shard?")) return startExitStatus;
+    const { pins } = keyspace;
     for (const words of await currentDefinitions(ask, takeover)) adoptDefinitions(keyspace, words);
     const node = {
       id: identity.nodeId,
@@ -74,6 +76,8 @@ export async function rejoin(
       tlsPort: config.get("tls-port"),
     };
     keyspace.shard = await takeOver(ask, takeover, identity.clusterId, node);
+    // A database was pinned or unpinned after the backup, which may have put some of its keys into other shards' slots.
+    if (keyspace.pins !== pins) keepSlots(keyspace, keyspace.shard);
     directory.create(
       identity,
       Math.max(takeoverLevel, bootstrapLevel({ config, featureLevel })),

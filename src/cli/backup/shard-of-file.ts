@@ -1,17 +1,27 @@
 // Which slots the snapshot in a file has.
 
-import { shardIn } from "../../keyspace/shard-in-snapshot.ts";
+import { pinsIn, shardIn } from "../../keyspace/shard-in-snapshot.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { storageErrorOf } from "../../node/replica/state-loader.ts";
+import type { Pins } from "../../shard-state/pins.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 
 /** Of a cluster that is not of several shards: one that owns all slots. Throws StorageError. */
 export function shardOfFile(path: string): Shard {
+  return readFile(path, shardIn) ?? Shard.first(path);
+}
+
+/** A snapshot has them behind its keys, whose slots depend on them. Throws StorageError. */
+export function pinsOfFile(path: string): Pins {
+  return readFile(path, pinsIn);
+}
+
+function readFile<Result>(path: string, read: (chunks: Iterable<Uint8Array>) => Result): Result {
   const reader = new SnapshotReader(new ReadOnlyDisk(), path);
   try {
-    return withFormatFaults(path, () => shardIn(chunksOf(reader)) ?? Shard.first(path));
+    return withFormatFaults(path, () => read(chunksOf(reader)));
   } finally {
     reader.close();
   }

@@ -1,15 +1,15 @@
 // Reads the keys of a backup's snapshots one after the other, without building a keyspace.
 
-import { keySlot } from "../../base/key-slot.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { slotCount } from "../../shard-state/slots.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";
-import { chunksOf, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
+import { chunksOf, pinsOfFile, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
 import { slotSources } from "./slot-sources.ts";
 
 export interface SnapshotKey extends Pick<StoredKey, "key" | "value" | "expireAtMs"> {
@@ -52,7 +52,9 @@ export class SnapshotKeys {
     let doneBytes = 0;
     for (const [at, path] of this.#files.entries()) {
       const found: SnapshotKey[] = [];
-      const isTaken = (key: string): boolean => isWanted(key) && this.#sources[keySlot(key)] === at;
+      const pins = pinsOfFile(path);
+      const isTaken = (dbIndex: number, key: string): boolean =>
+        isWanted(key) && this.#sources[slotOfKey(pins, dbIndex, key)] === at;
       const loader = new KeyspaceLoader(new Keyspace(0), receivers(isTaken, found));
       const reader = new SnapshotReader(new ReadOnlyDisk(), path);
       try {
@@ -71,13 +73,16 @@ export class SnapshotKeys {
   }
 }
 
-function receivers(isTaken: (key: string) => boolean, found: SnapshotKey[]): readonly KeyReceiver[] {
+function receivers(
+  isTaken: (dbIndex: number, key: string) => boolean,
+  found: SnapshotKey[],
+): readonly KeyReceiver[] {
   return Array.from({ length: databaseCount }, (_, index): KeyReceiver & { lastSequence: number } => ({
     index,
     lastSequence: 0,
     restore({ key, value, expireAtMs, sequence }) {
       this.lastSequence = sequence;
-      if (isTaken(key)) found.push({ dbIndex: index, key, value, expireAtMs });
+      if (isTaken(index, key)) found.push({ dbIndex: index, key, value, expireAtMs });
       return true;
     },
   }));

@@ -1,5 +1,6 @@
 // The data of a whole cluster out of the snapshots of its shards.
 
+import { adoptPins } from "../../commands/shard-entries/definition-entries.ts";
 import { definitionKinds } from "../../keyspace/definitions.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { StorageError } from "../../storage/errors.ts";
@@ -24,6 +25,7 @@ export function unitedData(files: readonly string[], progress: Progress): Omit<F
     const { rest, stampMs } = addKeys(keyspace, path, (slot) => sources[slot] === at, progress);
     clockMs = Math.max(clockMs, rest.clockMs, stampMs);
     adoptRest(keyspace, rest);
+    adoptPins(keyspace, rest.pins);
   }
   progress.clear();
   keyspace.beginEntry(clockMs);

@@ -7,6 +7,7 @@ import { helpSubcommand } from "../help.ts";
 import { clusterAdministrationCommands } from "./administration.ts";
 import { leavingCommands } from "./leaving.ts";
 import { meetingCommands } from "./meeting.ts";
+import { pinningCommands } from "./pinning.ts";
 import { slotClaimCommands } from "./slot-claims.ts";
 import { slotMoveCommands } from "./slot-moves.ts";
 import { slotStatsCommands } from "./slot-stats.ts";
@@ -60,6 +61,10 @@ const help = helpSubcommand({
     "NODES",
     "    Return cluster configuration seen by node. Output format:",
     "    <id> <ip:port> <flags> <master> <pings> <pongs> <epoch> <link> <slot> ...",
+    "PINDB <index>",
+    "    Put all keys of a database into one slot, and so on one shard.",
+    "PINNEDDBS",
+    "    Return the number and the slot of each pinned database.",
     "REPLICAS <node-id>",
     "    Return the replicas of the master <node-id>.",
     "REPLICATE <node-id>",
@@ -79,6 +84,8 @@ const help = helpSubcommand({
     "    start, end, master and replicas IP addresses, ports and ids",
     "SHARDS",
     "    Return information about slot range mappings and the nodes associated with them.",
+    "UNPINDB <index>",
+    "    Let the keys of a pinned database spread over all slots again.",
     "BUMPEPOCH, DELSLOTS, DELSLOTSRANGE, FLUSHSLOTS",
     "    Not supported: slots change owner only by migration.",
   ],
@@ -108,20 +115,23 @@ export const clusterCommands: readonly Command[] = [
     arguments: [],
     scope: "container",
     subcommands: [
-      ...clusterAdministrationCommands,
-      help,
-      ...leavingCommands,
-      ...meetingCommands,
-      ...migrationCommands,
-      ...nodeCommands,
-      ...refusedClusterCommands,
-      ...slotClaimCommands,
-      ...slotKeyCommands,
-      ...slotMoveCommands,
-      ...slotStatsCommands,
-      ...stateCommands,
-      ...topologyCommands,
-    ].map(whereEnabled),
+      ...[
+        ...clusterAdministrationCommands,
+        help,
+        ...leavingCommands,
+        ...meetingCommands,
+        ...migrationCommands,
+        ...nodeCommands,
+        ...refusedClusterCommands,
+        ...slotClaimCommands,
+        ...slotKeyCommands,
+        ...slotMoveCommands,
+        ...slotStatsCommands,
+        ...stateCommands,
+        ...topologyCommands,
+      ].map(whereEnabled),
+      ...pinningCommands,
+    ],
   },
   ...connectionModeCommands.map(whereEnabled),
 ];

@@ -30,6 +30,7 @@ export interface ScanWalk {
   readonly kind: "walk";
   readonly options: ScanOptions;
   readonly run: SlotRange;
+  readonly pinnedAt: number | null;
   readonly fingerprint: string;
   readonly position: number;
   /** Where the scan continues behind the run; `slotCount` when it ends there. */
@@ -39,11 +40,11 @@ export interface ScanWalk {
 /** An error to answer, a cursor to answer without any keys, or keys to walk. */
 export type ScanPlan = { readonly kind: "error" | "cursor"; readonly text: string } | ScanWalk;
 
-/** What a call with these arguments does on a shard. */
-export function planScan(args: readonly string[], shard: Shard | null): ScanPlan {
+/** What a call with these arguments does on a shard. `pinnedAt` is the slot of a pinned database. */
+export function planScan(args: readonly string[], shard: Shard | null, pinnedAt: number | null): ScanPlan {
   const options = readOptions(args);
   if (typeof options === "string") return { kind: "error", text: options };
-  const matchedSlot = options.pattern === null ? null : slotOfPattern(options.pattern);
+  const matchedSlot = pinnedAt ?? (options.pattern === null ? null : slotOfPattern(options.pattern));
   const onlySlot = options.slot ?? matchedSlot;
   const cursor = parseClusterCursor(args[1]!);
   if (cursor === null && args[1] !== "0") return { kind: "error", text: valkeyErrors.clusterCursorInvalid };
@@ -64,6 +65,7 @@ export function planScan(args: readonly string[], shard: Shard | null): ScanPlan
     kind: "walk",
     options,
     run,
+    pinnedAt,
     fingerprint,
     position,
     nextSlot: onlySlot === null ? run.last + 1 : slotCount,
@@ -100,12 +102,12 @@ export function listedCount(db: Database, { run }: ScanWalk): number | null {
 
 /** The next keys of the run, newest first, and the position behind them: 0 at the end. */
 export function stepOf(db: Database, walk: ScanWalk): ScanStep {
-  const { run, position, options } = walk;
+  const { run, pinnedAt, position, options } = walk;
   const listed = listedCount(db, walk);
   if (listed === null) {
     const { cursor, entries } = db.scan(position, options.count);
     const isInRun = (slot: number): boolean => slot >= run.first && slot <= run.last;
-    return { cursor, entries: entries.filter(({ key }) => isInRun(keySlot(key))) };
+    return { cursor, entries: entries.filter(({ key }) => isInRun(pinnedAt ?? keySlot(key))) };
   }
   const left = [...db.entriesInSlots(run)].filter(({ sequence }) => position === 0 || sequence <= position);
   left.sort((a, b) => b.sequence - a.sequence);

@@ -77,7 +77,7 @@ function scanSteps({ args, db, context }: WorkMeter): number {
 
 function slotScanSteps({ args, db, context }: WorkMeter): number {
   const { shard } = context.keyspace;
-  const plan = planScan(args, shard);
+  const plan = planScan(args, shard, db.pinnedSlot);
   if (plan.kind !== "walk") return 0;
   const { run, position, options } = plan;
   const { perName, perByte } = options.pattern === null ? noPattern : globCost(options.pattern);

@@ -2,6 +2,7 @@
 // their keys, and the coordinator decides from those what each of them runs.
 
 import { errors } from "../../resp/errors.ts";
+import { pinCheckCommand } from "../cluster/pinning.ts";
 import { keysOf } from "../keys-of.ts";
 import { parseId } from "../streams/ids.ts";
 import { deadlineIn, parseSetOptions } from "../strings/set-options.ts";
@@ -172,12 +173,30 @@ function readingAsConsumer(call: FoundCall, layout: Layout): Conditional {
   };
 }
 
+/** CLUSTER PINDB and UNPINDB run on all shards, unless one objects. */
+function changingPins({ command, args }: FoundCall, { owners }: Layout): Conditional {
+  const onAll = (each: readonly string[]): Step[] =>
+    owners.map((shardId) => ({ shardId, dbIndex: 0, args: each }));
+  return {
+    probes: onAll([pinCheckCommand.name, command.name, args[2]!]),
+    steps: onAll(args),
+    decide(probes) {
+      const objection = probes.find(isErrorReply);
+      return objection === undefined
+        ? { runsSteps: true, late: [], merge: firstErrorOrFirst }
+        : answering(objection);
+    },
+  };
+}
+
 type Planner = (call: FoundCall, layout: Layout) => Conditional;
 
 /** By the command's name. */
 export const conditionals: ReadonlyMap<string, Planner> = new Map<string, Planner>([
   ["msetnx", settingIfNew],
   ["msetex", settingWithOptions],
+  ["pindb", changingPins],
+  ["unpindb", changingPins],
   ["smove", movingMember],
   ["xreadgroup", readingAsConsumer],
   ...["lmove", "blmove", "rpoplpush", "brpoplpush"].map((name) => [name, movingElement] as const),

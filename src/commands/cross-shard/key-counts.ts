@@ -2,10 +2,10 @@
 // slot once while slots migrate. Keys that have migrated away and are not freed yet are left out.
 
 import { matchesGlob } from "../../base/glob.ts";
-import { keySlot } from "../../base/key-slot.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -55,7 +55,8 @@ export const keysCommand: DataCommand = {
     for (const { first, last } of wanted) isWanted.fill(1, first, last + 1);
     const covers = (slot: number): boolean => isWanted[slot] === 1 && shard.standingOf(slot) === "served";
     const count = countInSlots(db, covers);
-    const names = count === 0 ? [] : namesFor(context, args, (key) => covers(keySlot(key)));
+    const names =
+      count === 0 ? [] : namesFor(context, args, (key) => covers(slotOfKey(keyspace.pins, dbIndex, key)));
     answerTexts(reply, [formatSlots(rangesOf(covers)), String(count), ...names]);
   },
 };

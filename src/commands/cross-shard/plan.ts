@@ -6,7 +6,9 @@
 
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { isPinned, type Pins } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
+import { changesPins } from "../cluster/pinning.ts";
 import { keyAccesses } from "../introspection/key-access.ts";
 import type { CommandTable } from "../table.ts";
 import type { WatchedKey } from "../transactions/execute.ts";
@@ -21,6 +23,7 @@ import {
   readsByPattern,
   usesAnyKey,
 } from "./footprint.ts";
+import { routingKeysOf } from "./named-keys.ts";
 import { clusterWideSplitterOf, type Layout, type Split, splitters, type Step } from "./splits.ts";
 import type { NamedKey } from "./text-lists.ts";
 
@@ -67,14 +70,17 @@ export function planOf(
   wantedHome: ShardId | null,
 ): Plan | string {
   const { calls, watched } = transaction;
-  const keys = [...calls.flatMap(namedKeysOf), ...watched];
+  const keys = [...calls.flatMap((call) => routingKeysOf(call, layout.pins)), ...watched];
   const refusal = refusalBySize(calls, keys.length);
   if (refusal !== null) return refusal;
   const shares = new Map<ShardId, Share>();
   for (const key of keys) shareOf(shares, layout.shardOf(key)).keys.set(idOfKey(key), key);
   for (const key of watched) shareOf(shares, layout.shardOf(key)).watched.push(key);
   if (shares.has("")) return shardErrors.slotNotServed;
-  const isClusterWide = calls.some((call) => clusterWideSplitterOf(call) !== undefined);
+  const isClusterWide = calls.some(
+    (call) => clusterWideSplitterOf(call) !== undefined || changesPins(call.command),
+  );
+  if (isClusterWide && layout.owners.length === 0) return shardErrors.slotNotServed;
   const divided = divide(calls, layout, shares.keys().next().value ?? layout.own);
   if (divided === null && isClusterWide) return crossShardErrors.needsAllKeys;
   if (divided === null) return gatheringPlan(calls, layout, shares, wantedHome);
@@ -85,6 +91,20 @@ export function planOf(
   const sorted = sortedShares(shares);
   return { ...divided, shares: sorted, home: sorted.keys().next().value!, isClusterWide, gathering: null };
 }
+
+/** The pinned database that a transaction keeps to, if it has a command on all keys of that database; else null. */
+export function pinnedDatabaseOf({ calls, watched }: CrossShardTransaction, pins: Pins): number | null {
+  const onAllKeys = calls.filter(
+    (call) => call.command.usesAllKeys === true || clusterWideSplitterOf(call) !== undefined,
+  );
+  const dbIndex = onAllKeys[0]?.dbIndex ?? 0;
+  if (!isPinned(pins, dbIndex) || !onAllKeys.every(({ command }) => onOneDatabase.has(command.name)))
+    return null;
+  const used = [...calls, ...calls.flatMap(namedKeysOf), ...watched];
+  return used.every((each) => each.dbIndex === dbIndex) ? dbIndex : null;
+}
+
+const onOneDatabase: ReadonlySet<string> = new Set(["dbsize", "flushdb", "keys", "randomkey"]);
 
 function refusalBySize(calls: readonly FoundCall[], keyCount: number): string | null {
   if (keyCount > transactionKeysMax) return crossShardErrors.tooManyKeys(transactionKeysMax);
@@ -123,9 +143,12 @@ function divide(calls: readonly FoundCall[], layout: Layout, keyless: ShardId): 
 
 function splitOf(call: FoundCall, layout: Layout, keyless: ShardId): Split | null {
   const { command, args, dbIndex } = call;
+  if (changesPins(command)) return null;
   const clusterWide = clusterWideSplitterOf(call);
   if (clusterWide !== undefined) return clusterWide(call, layout);
-  const [shardId = keyless, ...others] = new Set(namedKeysOf(call).map((key) => layout.shardOf(key)));
+  const [shardId = keyless, ...others] = new Set(
+    routingKeysOf(call, layout.pins).map((key) => layout.shardOf(key)),
+  );
   if (others.length > 0) return splitters.get(command.name)?.(call, layout) ?? null;
   return { steps: [{ shardId, dbIndex, args }], merge: ([reply]) => reply! };
 }

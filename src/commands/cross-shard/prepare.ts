@@ -6,6 +6,7 @@ import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { isPinned, pinName } from "../../shard-state/pins.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
@@ -68,7 +69,12 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const probes = runCalls(context, prepare.probes, 2);
   const part = new TextWriter().text(caller.user).flag(caller.noMemory).number(prepare.protocol);
   const { texts } = part.calls(prepare.calls);
-  shard.transactions.prepare(id, { home, isWhole, keys: keys.map(({ key }) => key), texts });
+  // Locks go by name. One more on a name in the slot of a pinned database makes a migration of that slot wait.
+  const pinned = new Set(
+    keys.map(({ dbIndex }) => dbIndex).filter((dbIndex) => isPinned(keyspace.pins, dbIndex)),
+  );
+  const names = [...keys.map(({ key }) => key), ...Array.from(pinned, pinName)];
+  shard.transactions.prepare(id, { home, isWhole, keys: names, texts });
   if (context.reply === noReply) return nothingFound;
   const probed = foundCalls(commands, prepare.probes).flatMap(namedKeysOf);
   const sentBytes = sizeOfKeys(keyspace, sent);

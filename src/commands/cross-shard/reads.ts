@@ -1,9 +1,9 @@
 // What a coordinator reads from a shard without a log entry. Like any command, each of these waits while its keys are locked.
 
-import { keySlot } from "../../base/key-slot.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
 import { RecentRemovals } from "../../shard-state/recent-removals.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { idAfter, idText, minStreamId } from "../../values/stream/stream-id.ts";
@@ -57,7 +57,7 @@ const read: DataCommand = {
     const refusal = reader.isValid ? denialOf(context, checked) : errors.syntax;
     if (refusal !== null) return reply.error(refusal);
     shard.removals ??= new RecentRemovals(revision);
-    const position = [revision, Math.floor(clockMs), epochSumOf(shard, keys)].map(String);
+    const position = [revision, Math.floor(clockMs), epochSumOf(shard, keyspace.pins, keys)].map(String);
     const writer = new TextWriter().textList(position);
     if (hasChanged(context, watched)) writer.flag(false);
     else writer.flag(true).textList(runCalls(context, calls, protocol));
@@ -81,14 +81,15 @@ const validate: DataCommand = {
     const reader = new TextReader(args, 2);
     const { keys } = readUsedKeys(reader);
     const [revision, clockMs, epochSum] = [reader.number(), reader.number(), reader.number()];
-    const isValid = reader.isValid && shard !== null && epochSumOf(shard, keys) === epochSum;
+    const isValid = reader.isValid && shard !== null && epochSumOf(shard, keyspace.pins, keys) === epochSum;
     reply.integer(isValid && keys.every((key) => isUnchanged(keyspace, key, revision, clockMs)) ? 1 : 0);
   },
 };
 
-/** It grows whenever one of the slots migrates. */
-function epochSumOf({ table }: Shard, keys: readonly NamedKey[]): number {
-  return keys.reduce((sum, { key }) => (sum + (table.epochOf(keySlot(key)) % 2 ** 32)) % 2 ** 52, 0);
+/** It grows whenever one of the slots migrates, and changes with the pins. */
+function epochSumOf({ table }: Shard, pins: Pins, keys: readonly NamedKey[]): number {
+  const epochs = keys.map(({ dbIndex, key }) => table.epochOf(slotOfKey(pins, dbIndex, key)) % 2 ** 32);
+  return epochs.reduce((sum, epoch) => (sum + epoch) % 2 ** 52, (pins.epoch % 2 ** 12) * 2 ** 40);
 }
 
 function isUnchanged(

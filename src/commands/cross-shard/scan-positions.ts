@@ -2,11 +2,13 @@
 //
 //   position = slot: 14 bits | hash of the name: 32 bits
 //
-// A step returns the keys in `[from, to)`, and `to` is the next cursor. So a scan returns no key twice.
+// A step returns the keys in `[from, to)`, and `to` is the next cursor. So a scan returns no key twice. The slot is that of the
+// name also in a pinned database, whose steps then list no more keys than those of any other.
 
 import { keySlot } from "../../base/key-slot.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
+import { noPins } from "../../shard-state/pins.ts";
 import { slotCount } from "../../shard-state/slots.ts";
 
 export const positionsPerSlot = 2 ** 32;
@@ -48,7 +50,7 @@ export function stepAtPosition(
     if (passedCount >= count || !isServed(slot)) break;
     if (slot >= countedEnd) {
       countedEnd = Math.min(slotCount, slot + width);
-      db.countInSlots({ first: slot, last: countedEnd - 1 }, counts.fill(0, slot, countedEnd));
+      db.countInSlots({ first: slot, last: countedEnd - 1 }, counts.fill(0, slot, countedEnd), noPins);
       width *= 2;
     }
     const size = counts[slot]!;
@@ -70,7 +72,7 @@ export function* entriesOfStep(
   { from, to }: PositionStep,
 ): Generator<KeyEntry, void, undefined> {
   if (to === from) return;
-  for (const entry of db.entriesInSlots({ first: slotAt(from), last: slotAt(to - 1) })) {
+  for (const entry of db.entriesInSlots({ first: slotAt(from), last: slotAt(to - 1) }, noPins)) {
     const position = keySlot(entry.key) * positionsPerSlot + Bun.hash.xxHash32(entry.key);
     if (position >= from && position < to) yield entry;
   }

@@ -99,7 +99,13 @@ function stepOf(
   { from, count }: ScanRequest,
 ): PositionStep {
   const { shard } = keyspace;
-  return stepAtPosition(db, (slot) => shard === null || shard.standingOf(slot) === "served", from, count);
+  const { pinnedSlot } = db;
+  return stepAtPosition(
+    db,
+    (slot) => shard === null || shard.standingOf(pinnedSlot ?? slot) === "served",
+    from,
+    count,
+  );
 }
 
 function scanSteps({ args, context, db }: WorkMeter): number {

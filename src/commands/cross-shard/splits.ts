@@ -1,6 +1,7 @@
 // Commands that split by key: each shard runs its own share, and the replies are merged. No values travel.
 
 import { errorFor } from "../../resp/errors.ts";
+import type { Pins } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { Invocation } from "../call-refusal.ts";
 import { keysOf } from "../keys-of.ts";
@@ -23,6 +24,7 @@ import type { NamedKey } from "./text-lists.ts";
 export interface Layout {
   /** "" for a slot without an owner. */
   shardOf(key: NamedKey): ShardId;
+  readonly pins: Pins;
   /** All shards that own slots. */
   readonly owners: readonly ShardId[];
   /** The coordinator's own. */

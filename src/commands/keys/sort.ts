@@ -1,6 +1,7 @@
 // SORT and SORT_RO: the elements of a list, a set or a sorted set in order, or what other keys hold for them.
 
 import { collectionsLevel, redis8Level } from "../../base/version.ts";
+import { isPinned } from "../../shard-state/pins.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
@@ -117,7 +118,8 @@ const sortRo = {
 export const sortCommands: readonly Command[] = [sort, sortRo];
 
 /** Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
-function isSharded({ keyspace, isLogged }: DataContext): boolean {
+function isSharded({ dbIndex, keyspace, isLogged }: DataContext): boolean {
+  if (isPinned(keyspace.pins, dbIndex)) return false;
   return keyspace.shard !== null && (!isLogged || keyspace.level >= redis8Level);
 }
 

@@ -12,6 +12,7 @@
 
 import { redis8Level, sharedSettingsLevel } from "../../base/version.ts";
 import type { Following } from "../../keyspace/following.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
@@ -104,6 +105,9 @@ function begin(context: DataContext, name: string): void {
   const { shard } = keyspace;
   if (shard !== null && keyspace.level < redis8Level) return reply.error(shardErrors.importIntoShard);
   if (shard !== null && isMigrating(shard)) return reply.error(shardErrors.importDuringMigration);
+  // The importer chooses the shard of a key by its name.
+  if (keyspace.pins.mask !== 0 && (shard?.remoteShards.size ?? 0) > 0)
+    return reply.error(crossShardErrors.importIntoPins);
   if (keyspace.following === null && keyspace.databases.some(({ size }) => size > 0))
     return reply.error(errors.followingNeedsRoom);
   // They would take what the other server has given to its own clients.

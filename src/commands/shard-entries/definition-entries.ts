@@ -2,13 +2,16 @@
 //
 //   RAFT.DEFINE begin                                                   from here on this shard notes which changes are the newest
 //   RAFT.DEFINE hear { kind name time shard present text } …            what another shard has; older than what is here, it is void
+//
+// Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { sharedDefinitionsLevel } from "../../base/version.ts";
+import { crossShardLevel, sharedDefinitionsLevel } from "../../base/version.ts";
 import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { formatPins, noPins, parsePins, type Pins } from "../../shard-state/pins.ts";
 import { isFounder } from "../../shard-state/sharded-cluster.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { compiledLibrary } from "../scripting/programs.ts";
@@ -23,6 +26,7 @@ interface ToldDefinition extends Edition {
 }
 
 const wordsEach = 6;
+const pinsWord = "pins";
 
 export const defineCommand: DataCommand = {
   ...shardEntryFacts,
@@ -39,22 +43,26 @@ export const defineCommand: DataCommand = {
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (word === "begin") keyspace.editions ??= firstEditions(keyspace);
     else {
-      const told = word === "hear" ? toldIn(rest) : null;
+      const { pins, rows } =
+        keyspace.level < crossShardLevel ? { pins: noPins, rows: rest } : splitPins(rest);
+      const told = word === "hear" ? toldIn(rows) : null;
       const { editions } = keyspace;
       if (told === null) return reply.error(errors.syntax);
       if (editions === null) return reply.error(shardErrors.notListening);
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);
       for (const definition of told) hear(keyspace, editions, definition);
+      adoptPins(keyspace, pins);
     }
     reply.ok();
   },
 };
 
 /** What was there before counts as old, but where the sharded cluster began: a cluster that joins takes over what has the same name there. */
-function firstEditions({ clockMs, definitions, shard }: Keyspace): Editions {
+function firstEditions({ clockMs, definitions, pins, shard }: Keyspace): Editions {
   const editions = new Editions();
   if (shard === null) return editions;
+  if (pins.epoch > 0) editions.revision++;
   const atMs = isFounder(shard) ? clockMs : 1;
   for (const kind of sharedKinds)
     for (const [name] of definitions.entries(kind)) editions.take(kind, name, { atMs, shardId: shard.id });
@@ -76,21 +84,22 @@ function isUnreadable({ kind, text }: ToldDefinition, level: number): boolean {
 
 /** The arguments behind `hear` for what has changed behind `revision`, as much as one entry takes; and how far that goes. */
 export function changesAfter(
-  { definitions, editions }: Pick<Keyspace, "definitions" | "editions">,
+  { definitions, editions, pins }: Pick<Keyspace, "definitions" | "editions" | "pins">,
   revision: number,
 ): { readonly words: readonly string[]; readonly revision: number } {
-  const words: string[] = [];
+  const newest = editions?.revision ?? 0;
+  const words = pins.epoch > 0 && revision < newest ? [pinsWord, formatPins(pins)] : [];
   let reached = revision;
   let size = 0;
   for (const edition of editions?.after(revision) ?? []) {
-    if (size >= entryBytes) break;
+    if (size >= entryBytes) return { words, revision: reached };
     const { kind, name, atMs, shardId } = edition;
     const text = definitions.get(kind, name);
     words.push(kind, name, String(atMs), shardId, text === undefined ? "0" : "1", text ?? "");
     reached = edition.revision;
     size += name.length + (text?.length ?? 0);
   }
-  return { words, revision: reached };
+  return { words, revision: newest };
 }
 
 const entryBytes = 1024 * 1024;
@@ -103,24 +112,39 @@ export function allDefinitionWords(keyspace: Keyspace): readonly string[] {
     next.words.length > 0;
     next = changesAfter(keyspace, next.revision)
   )
-    parts.push(next.words);
+    parts.push(parts.length === 0 ? next.words : splitPins(next.words).rows);
   return parts.flat();
 }
 
 /** Brings the users and functions of a restored shard up to date with `allDefinitionWords` of another shard. */
 export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): void {
   const editions = (keyspace.editions ??= firstEditions(keyspace));
-  for (const definition of toldIn(words) ?? []) hear(keyspace, editions, definition);
+  const { pins, rows } = splitPins(words);
+  for (const definition of toldIn(rows) ?? []) hear(keyspace, editions, definition);
+  adoptPins(keyspace, pins);
 }
 
 /** Whether the words of an entry tell anything new. */
-export function hasNewDefinitions({ editions }: Keyspace, [, , ...rest]: readonly string[]): boolean {
-  const told = toldIn(rest);
+export function hasNewDefinitions(keyspace: Keyspace, [, , ...rest]: readonly string[]): boolean {
+  const { editions } = keyspace;
+  const { pins, rows } = splitPins(rest);
+  const told = toldIn(rows);
   return (
+    pins.epoch > keyspace.pins.epoch ||
     editions === null ||
     told === null ||
     told.some((definition) => editions.isNewer(definition.kind, definition.name, definition))
   );
+}
+
+/** Takes over the pins of another shard if they are newer. */
+export function adoptPins(keyspace: Keyspace, pins: Pins): void {
+  if (pins.epoch > keyspace.pins.epoch) keyspace.pins = pins;
+}
+
+function splitPins(words: readonly string[]): { readonly pins: Pins; readonly rows: readonly string[] } {
+  const pins = words[0] === pinsWord ? parsePins(words[1] ?? "") : null;
+  return pins === null ? { pins: noPins, rows: words } : { pins, rows: words.slice(2) };
 }
 
 /** Null when the words are others. */

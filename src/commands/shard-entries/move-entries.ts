@@ -9,7 +9,6 @@
 // Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { keySlot } from "../../base/key-slot.ts";
 import { crossShardLevel, piecePartsLevel } from "../../base/version.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
@@ -17,6 +16,7 @@ import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Arrival, ArrivalStatus } from "../../shard-state/move.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { hasSlot, overlap, parseSlots } from "../../shard-state/slots.ts";
@@ -82,7 +82,10 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
     const slots = shard.departures.get(id)?.slots ?? [];
     // Who waits for one of their keys asks anew, and is sent to the new owner then.
     for (const waiter of context.keyspace.waiters.all())
-      if (waiter.wait.keys.some((key) => hasSlot(slots, keySlot(key)))) context.end(waiter.id, null);
+      if (
+        waiter.wait.keys.some((key) => hasSlot(slots, slotOfKey(context.keyspace.pins, waiter.dbIndex, key)))
+      )
+        context.end(waiter.id, null);
     return true;
   },
   release: (_context, shard, id) => shard.release(id),
@@ -95,7 +98,9 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
     for (let from = 0; from < keys.length; from += lookAheadMax) {
       const some = keys.slice(from, from + lookAheadMax);
       database.lookAhead(some, some.length);
-      for (const key of some) if (shard.standingOf(keySlot(key)) === "elsewhere") database.remove(key, "");
+      for (const key of some)
+        if (shard.standingOf(slotOfKey(keyspace.pins, database.index, key)) === "elsewhere")
+          database.remove(key, "");
     }
     return true;
   },

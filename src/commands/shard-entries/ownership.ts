@@ -8,9 +8,13 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
+import { isPinned, noPins, type Pins, slotOfKey } from "../../shard-state/pins.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
 import { isRetired } from "../../shard-state/takeover.ts";
+import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
+import { foundCalls, namedKeysOf, routingKeysOf, usesTwoDatabases } from "../cross-shard/named-keys.ts";
+import type { NamedKey } from "../cross-shard/text-lists.ts";
 import { keysOf } from "../keys-of.ts";
 import { evictCommand } from "../server/eviction.ts";
 import type { CommandTable } from "../table.ts";
@@ -24,25 +28,70 @@ export type CallSlot = number | "none" | "several";
 export interface SlottedCall {
   readonly command: DataCommand;
   readonly args: readonly string[];
+  readonly dbIndex: number;
   /** As it was found last; null for one that will be asked again. */
   slot?: CallSlot | null;
   /** Kept by `slotsOfCall` when there are several. */
   slots?: readonly number[] | null;
+  /** The pins by which these two were found. */
+  slotPins?: Pins;
 }
 
 /** The slot of a call's keys, those of a transaction's commands and of what it watches included. */
-export function slotOfCall(commands: CommandTable, call: SlottedCall): CallSlot {
-  if (call.slot != null) return call.slot;
-  const slot = findSlot(commands, call);
-  if (call.slot === null) call.slot = slot;
+export function slotOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
+  if (call.slot != null && call.slotPins === pins) return call.slot;
+  const slot = mayUsePins(call, pins) ? findSlotWithPins(commands, call, pins) : findSlot(commands, call);
+  if (call.slot !== undefined) {
+    call.slot = slot;
+    call.slots = null;
+    call.slotPins = pins;
+  }
   return slot;
 }
 
 /** All slots of those keys, each once. */
-export function slotsOfCall(commands: CommandTable, call: SlottedCall): readonly number[] {
-  const slot = slotOfCall(commands, call);
+export function slotsOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): readonly number[] {
+  const slot = slotOfCall(commands, call, pins);
   if (slot !== "several") return slot === "none" ? [] : [slot];
-  return (call.slots ??= [...new Set(Array.from(keysTouched(commands, call.command, call.args), keySlot))]);
+  if (call.slots != null) return call.slots;
+  const each = mayUsePins(call, pins)
+    ? slotsWithPins(commands, call, pins)
+    : Array.from(keysTouched(commands, call.command, call.args), keySlot);
+  const slots = [...new Set(each)];
+  if (call.slot !== undefined) call.slots = slots;
+  return slots;
+}
+
+/** False if the names of the call's keys alone decide their slots. */
+function mayUsePins({ command, dbIndex }: SlottedCall, pins: Pins): boolean {
+  if (pins.mask === 0) return false;
+  return isPinned(pins, dbIndex) || command.internal === true || usesTwoDatabases(command);
+}
+
+function findSlotWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
+  let slot: CallSlot = "none";
+  for (const next of slotsWithPins(commands, call, pins)) {
+    if (slot !== "none" && slot !== next) return "several";
+    slot = next;
+  }
+  return slot;
+}
+
+/** The slot of each of `keysTouched` in its database. */
+function slotsWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): number[] {
+  const { command, args, dbIndex } = call;
+  if (command === evictCommand) return [];
+  const slotOf = (named: NamedKey): number => slotOfKey(pins, named.dbIndex, named.key);
+  const slots = routingKeysOf(call, pins).map(slotOf);
+  const routing = command.routedBy?.(args);
+  if (routing !== undefined) slots.push(keySlot(routing));
+  if (command.internal !== true) return slots;
+  const transaction = innerTransactionOf(command, args);
+  for (const key of command.usedKeys?.(args).keys ?? transaction?.watched ?? []) slots.push(slotOf(key));
+  const calls = command === giveBackCommand ? [{ dbIndex, args: callGivenBack(args) }] : transaction?.calls;
+  for (const inner of foundCalls(commands, calls ?? []))
+    for (const slot of slotsWithPins(commands, inner, pins)) slots.push(slot);
+  return slots;
 }
 
 function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallSlot {
@@ -67,17 +116,17 @@ function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallS
 }
 
 /** Whether a call that a cluster of one shard has carried out would be refused by one of several, wherever its keys are. */
-export function needsOneShard(commands: CommandTable, call: SlottedCall): boolean {
+export function needsOneShard(commands: CommandTable, call: Invocation): boolean {
   const { command, args } = call;
   return (
     command.isForOneShard === true ||
     command.needsOneShard?.(args) === true ||
-    slotOfCall(commands, call) === "several"
+    slotOfCall(commands, { command, args, dbIndex: 0 }, noPins) === "several"
   );
 }
 
 /** The state that tells who owns a slot, and where clients reach it. */
-export type SlotOwners = Pick<Keyspace, "settings" | "shard">;
+export type SlotOwners = Pick<Keyspace, "pins" | "settings" | "shard">;
 
 /** How a client is told of other nodes. */
 export interface Sight extends ClientLink {
@@ -92,10 +141,10 @@ export function refusalByShard(
   call: SlottedCall,
   sight: Sight,
 ): string | null {
-  const slot = keyspace.shard === null ? "none" : slotOfCall(commands, call);
+  const slot = keyspace.shard === null ? "none" : slotOfCall(commands, call, keyspace.pins);
   if (slot !== "several") return slot === "none" ? null : refusalOfSlot(keyspace, slot, sight);
   if (keyspace.level < crossShardLevel && call.command.usedKeys === undefined) return shardErrors.crossSlot;
-  for (const each of slotsOfCall(commands, call)) {
+  for (const each of slotsOfCall(commands, call, keyspace.pins)) {
     const refusal = refusalOfSlot(keyspace, each, sight);
     if (refusal !== null) return refusal;
   }
@@ -124,11 +173,14 @@ export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sig
 }
 
 /** The error reply to a command within another that names a key which is not for this shard to touch; else null. */
-export function refusalOfInnerCall(
-  { level, shard }: Keyspace,
-  command: DataCommand,
-  args: readonly string[],
-): string | null {
+export function refusalOfInnerCall({ level, pins, shard }: Keyspace, call: SlottedCall): string | null {
+  const { command, args } = call;
+  if (mayUsePins(call, pins)) {
+    const foreign = namedKeysOf(call).find(
+      ({ dbIndex, key }) => shard !== null && shard.standingOf(slotOfKey(pins, dbIndex, key)) !== "served",
+    );
+    return foreign === undefined ? null : crossShardErrors.keyOfOtherShard(foreign.key);
+  }
   for (const at of keysOf(command, args)) {
     const key = args[at] ?? "";
     if (shard === null || shard.standingOf(keySlot(key)) === "served") continue;
@@ -152,10 +204,7 @@ export function* keysTouched(
   if (routing !== undefined) yield routing;
   if (command.internal !== true) return;
   for (const { key } of command.usedKeys?.(args).keys ?? []) yield key;
-  const transaction =
-    command.runsOthers === true && command.usedKeys === undefined && command.carriesClock !== true
-      ? transactionOf(args)
-      : null;
+  const transaction = innerTransactionOf(command, args);
   for (const { key } of transaction?.watched ?? []) yield key;
   const calls = transaction?.calls.map((call) => call.args) ?? [];
   if (command === giveBackCommand) calls.push(callGivenBack(args));
@@ -164,4 +213,10 @@ export function* keysTouched(
     if (found?.kind === "command" && found.command.scope === "data")
       yield* keysTouched(commands, found.command, call);
   }
+}
+
+function innerTransactionOf(command: DataCommand, args: readonly string[]): ReturnType<typeof transactionOf> {
+  return command.runsOthers === true && command.usedKeys === undefined && command.carriesClock !== true
+    ? transactionOf(args)
+    : null;
 }

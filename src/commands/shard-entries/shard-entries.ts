@@ -4,12 +4,12 @@
 //   RAFT.SHARD join id cluster [gossip]        it is a further one, and owns none: only a cluster without keys can be that
 //   RAFT.SHARD hear gossip                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
 
-import { keySlot } from "../../base/key-slot.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { takeoverLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { noPins, slotOfKey } from "../../shard-state/pins.ts";
 import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/remote-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
@@ -35,8 +35,10 @@ export const shardCommand: DataCommand = {
     if (word === "found") keyspace.shard ??= Shard.first(id);
     else if (word === "join") {
       if (!mayJoin(keyspace, shardedClusterId)) return reply.error(shardErrors.shardNotEmpty);
-      if (keyspace.shard?.shardedClusterId !== shardedClusterId)
+      if (keyspace.shard?.shardedClusterId !== shardedClusterId) {
         keyspace.shard = new Shard(id, shardedClusterId);
+        keyspace.pins = noPins;
+      }
     } else if (word !== "hear") return reply.error(errors.syntax);
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
     const mayRetire = isGossip && keyspace.level >= takeoverLevel && !isPledged(keyspace.shard);
@@ -70,16 +72,19 @@ export function leaveOthers(keyspace: Keyspace): void {
 
 /** Makes of the data those of `shard`: what is not in its slots goes. */
 export function keepSlots(keyspace: Keyspace, shard: Shard): void {
+  const editions = keyspace.shard === shard ? keyspace.editions : null;
   keyspace.shard = null;
   for (const staging of keyspace.stagings.values())
     for (const database of keyspace.databases) staging.removeSome(database, Infinity);
   keyspace.stagings.clear();
   for (const database of keyspace.databases) {
     const foreign: string[] = [];
-    for (const { key } of database.storedEntries()) if (!shard.table.isOwn(keySlot(key))) foreign.push(key);
+    for (const { key } of database.storedEntries())
+      if (!shard.table.isOwn(slotOfKey(keyspace.pins, database.index, key))) foreign.push(key);
     for (const key of foreign) database.remove(key);
   }
   keyspace.shard = shard;
+  keyspace.editions = editions;
 }
 
 /** What a shard says of itself, as arguments. */

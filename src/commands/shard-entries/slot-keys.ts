@@ -1,10 +1,10 @@
 // The keys of some slots, in steps: to copy them and to free them. A copy goes on under another leader where it was, so the steps go by the
 // order of creation, which replicas share. The index of keys by slot has an order of each process: what it finds is put in order first.
 
-import { keySlot } from "../../base/key-slot.ts";
 import type { KeySight } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasSlot, type SlotRange } from "../../shard-state/slots.ts";
 
 /** Where a walk goes on. */
@@ -93,9 +93,11 @@ export class SlotWalk {
     this.#unseen = null;
   }
 
-  #stepOverAll({ databases }: Keyspace, { dbIndex, cursor }: WalkPlace): WalkStep {
+  #stepOverAll({ databases, pins }: Keyspace, { dbIndex, cursor }: WalkPlace): WalkStep {
     const step = databases[dbIndex]?.scan(cursor, lookedAtPerStep);
-    const found = (step?.entries ?? []).filter(({ key }) => hasSlot(this.#slots, keySlot(key)));
+    const found = (step?.entries ?? []).filter(({ key }) =>
+      hasSlot(this.#slots, slotOfKey(pins, dbIndex, key)),
+    );
     if (step !== undefined && step.cursor !== 0)
       return { dbIndex, found, next: { dbIndex, cursor: step.cursor } };
     const next = databases.find(({ index, size }) => index > dbIndex && size > 0);

@@ -9,7 +9,9 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { sessionsLevel } from "../../base/version.ts";
 import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { isPinned } from "../../shard-state/pins.ts";
 import { denialFor } from "../acl/permission.ts";
 import { restrictedCaller } from "../acl/users.ts";
 import type { Command, DataCommand } from "../command.ts";
@@ -22,6 +24,14 @@ export interface WatchedKey {
   readonly key: string;
   /** `KeyEntry.version`; 0 when there was no such key. */
   readonly version: number;
+}
+
+/** No key ever has it. */
+const pinGuardVersion = Number.MAX_SAFE_INTEGER;
+
+/** Watched in the place of a key, it sends a transaction to the slot of a pinned database, and has it refused if that is not pinned there. */
+export function pinGuard(dbIndex: number): WatchedKey {
+  return { dbIndex, key: "", version: pinGuardVersion };
 }
 
 /** A command within a transaction. */
@@ -87,7 +97,9 @@ function execute(context: DataContext, args: readonly string[]): void {
   const mayWrite = args[0] === executeCommand.name;
   const transaction = transactionOf(args);
   if (transaction === null) return reply.error(errors.syntax);
-  if (transaction.watched.some((watched) => hasChanged(keyspace, watched))) return reply.nilArray();
+  const changed = transaction.watched.find((watched) => hasChanged(keyspace, watched));
+  if (changed?.version === pinGuardVersion) return reply.error(crossShardErrors.pinsChanged);
+  if (changed !== undefined) return reply.nilArray();
   reply.array(transaction.calls.length);
   const budget = new TransactionBudget(context);
   for (const call of transaction.calls) {
@@ -110,6 +122,7 @@ function execute(context: DataContext, args: readonly string[]): void {
 }
 
 function hasChanged(keyspace: Keyspace, { dbIndex, key, version }: WatchedKey): boolean {
+  if (version === pinGuardVersion) return !isPinned(keyspace.pins, dbIndex);
   return (keyspace.db(dbIndex).peek(key)?.version ?? 0) !== version;
 }
 

@@ -2,14 +2,16 @@
 
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
-import { keySlot } from "../../base/key-slot.ts";
+import { changesPins } from "../../commands/cluster/pinning.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction } from "../../commands/cross-shard/footprint.ts";
 import { forgetArgs } from "../../commands/cross-shard/messages.ts";
+import { pinnedDatabaseOf } from "../../commands/cross-shard/plan.ts";
 import { clusterWideSplitterOf, type Layout } from "../../commands/cross-shard/splits.ts";
 import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
@@ -56,6 +58,8 @@ export class Coordinator {
   /** Whether a call needs several shards, as far as this node knows. */
   spans(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
+    const { pins } = member.sharding.proxy;
+    if (changesPins(call.command)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
@@ -66,8 +70,8 @@ export class Coordinator {
         (clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner))
       )
         return true;
-    if (slotOfCall(commands, call) !== "several") return false;
-    const [first, ...others] = slotsOfCall(commands, call).map((slot) =>
+    if (slotOfCall(commands, call, pins) !== "several") return false;
+    const [first, ...others] = slotsOfCall(commands, call, pins).map((slot) =>
       member.sharding.proxy.shardOfSlot(slot),
     );
     return others.some((shardId) => shardId !== first);
@@ -78,8 +82,9 @@ export class Coordinator {
     const { commands, member } = this.#options;
     const sha = shaOf(inner.args);
     if (sha === null) return false;
-    const slot = slotOfCall(commands, call);
-    const first = slot === "several" ? slotsOfCall(commands, call)[0]! : slot;
+    const { pins } = member.sharding.proxy;
+    const slot = slotOfCall(commands, call, pins);
+    const first = slot === "several" ? slotsOfCall(commands, call, pins)[0]! : slot;
     const own = member.replica.stateMachine.keyspace.shard?.id ?? "";
     return !this.scripts.has(first === "none" ? own : member.sharding.proxy.shardOfSlot(first), sha);
   }
@@ -120,18 +125,19 @@ export class Coordinator {
 
   #layout(): Layout {
     const { replica, sharding } = this.#options.member;
-    const { shard } = replica.stateMachine.keyspace;
+    const { pins, shard } = replica.stateMachine.keyspace;
     // A plan stays with one answer for each slot, whatever is heard meanwhile.
     const known = new Map<number, ShardId>();
     return {
-      shardOf({ key }) {
-        const slot = keySlot(key);
+      shardOf({ dbIndex, key }) {
+        const slot = slotOfKey(pins, dbIndex, key);
         if (!known.has(slot)) known.set(slot, sharding.proxy.shardOfSlot(slot));
         return known.get(slot)!;
       },
       get owners() {
         return [...new Set(shard?.table.runs().map(({ owner }) => owner))].filter((owner) => owner !== "");
       },
+      pins,
       own: shard?.id ?? "",
     };
   }
@@ -165,7 +171,8 @@ function* runOne(session: Session, request: Request, blocking: Blocking): Task<s
   const { args, command } = request;
   if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
   const reader = allKeysReaders.get(command.name);
-  if (reader !== undefined) return yield* reader(session, request);
+  const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
+  if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);
   const reply = shaOf(args) === null ? null : yield* runScriptOnOneShard(session, request);
   return reply ?? (yield* runBlocking(session, request, blocking));
 }

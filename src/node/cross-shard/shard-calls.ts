@@ -87,7 +87,9 @@ export class ShardCalls {
     const request = new Request(open, found.command, args, dbIndex, found.isWrite);
     if (found.command.runsOthers === true) request.caller = callerOf(open.user, request);
     const { proxy } = member.sharding;
-    const hasMoved = slotsOfCall(commands, request).some((slot) => proxy.shardOfSlot(slot) !== shardId);
+    const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
+      (slot) => proxy.shardOfSlot(slot) !== shardId,
+    );
     if (!hasMoved && this.#submit(open, request)) return;
     if (hasMoved || clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
     else this.#wait(open);

@@ -2,13 +2,20 @@
 
 import type { Task } from "../../archive/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../commands/cross-shard/encoded-replies.ts";
-import { type FoundCall, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
-import { type CrossShardTransaction, type Plan, planOf } from "../../commands/cross-shard/plan.ts";
+import type { FoundCall } from "../../commands/cross-shard/footprint.ts";
+import { routingKeysOf } from "../../commands/cross-shard/named-keys.ts";
+import {
+  type CrossShardTransaction,
+  pinnedDatabaseOf,
+  type Plan,
+  planOf,
+} from "../../commands/cross-shard/plan.ts";
 import { keysOf } from "../../commands/keys-of.ts";
-import { type InnerCall, transactionArgs } from "../../commands/transactions/execute.ts";
+import { type InnerCall, pinGuard, transactionArgs } from "../../commands/transactions/execute.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import { provideScripts } from "./scripts.ts";
 import { ask, patienceEndOf, pause, type Session } from "./session.ts";
@@ -46,12 +53,25 @@ export function* runTransaction(
     const plan = planOf(session.commands, transaction, layout, findings.home);
     if (typeof plan === "string") return errorReply(plan);
     const attempt = { session, plan, checked, untilMs };
+    const pinned = pinnedDatabaseOf(transaction, layout.pins);
+    const guard = pinned === null ? null : pinGuard(pinned);
+    const steps =
+      guard === null
+        ? plan.steps
+        : transaction.calls.map((call) => ({ ...call, shardId: layout.shardOf(guard) }));
     let result: AttemptResult;
-    if (!(yield* provideScripts(session, plan.steps))) result = "later";
-    else if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax)
+    if (!(yield* provideScripts(session, steps))) result = "later";
+    else if (guard !== null) {
+      const args = transactionArgs([guard, ...transaction.watched], transaction.calls, isWrite);
+      result = yield* onOneShard(attempt, layout.shardOf(guard), args);
+    } else if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax)
       result = yield* validatedRead(attempt);
     else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide)
-      result = yield* onOneShard(attempt, transaction);
+      result = yield* onOneShard(
+        attempt,
+        plan.home,
+        transactionArgs(transaction.watched, transaction.calls, true),
+      );
     else result = yield* new TwoPhaseCommit(attempt, findings).run();
     if (typeof result !== "string") return result.reply;
     session.counts.retries++;
@@ -75,7 +95,9 @@ export function* runScriptOnOneShard(session: Session, call: FoundCall): Task<st
   const untilMs = patienceEndOf(session);
   while (session.clock.monotonicMs() < untilMs) {
     const layout = session.layout();
-    const [shardId = layout.own, ...others] = new Set(namedKeysOf(call).map((key) => layout.shardOf(key)));
+    const [shardId = layout.own, ...others] = new Set(
+      routingKeysOf(call, layout.pins).map((key) => layout.shardOf(key)),
+    );
     if (others.length > 0 || shardId === "") return null;
     const isProvided = yield* provideScripts(session, [{ shardId, args, dbIndex }]);
     const reply = isProvided ? yield* ask(session, { shardId, args, dbIndex, untilMs, protocol }) : null;
@@ -94,14 +116,14 @@ function isPlainRead({ gathering, probes, shares }: Plan): boolean {
   return gathering === null && probes.length === 0 && ![...shares.values()].some(({ isWhole }) => isWhole);
 }
 
-/** One log entry, which checks the permissions itself. */
+/** One log entry or read, which checks the permissions itself. */
 function* onOneShard(
-  { session, plan, untilMs }: Attempt,
-  { watched, calls }: CrossShardTransaction,
+  { session, untilMs }: Attempt,
+  shardId: ShardId,
+  args: readonly string[],
 ): Task<AttemptResult> {
-  const args = transactionArgs(watched, calls, true);
   const reply = yield* ask(session, {
-    shardId: plan.home,
+    shardId,
     args,
     untilMs,
     protocol: session.requester.reply.protocol,

@@ -33,7 +33,10 @@ export interface ProxyTargetOptions extends AdmittingLeader {
    * The error that sends a node of another shard to where the command belongs, which is yet another shard or the leader of this one; null
    * when that is here, or unknown. Also for followers, if they can do something with what is sent back.
    */
-  readonly redirection: (call: Pick<Request, "command" | "args">, isOfOtherShard: boolean) => string | null;
+  readonly redirection: (
+    call: Pick<Request, "command" | "args" | "dbIndex">,
+    isOfOtherShard: boolean,
+  ) => string | null;
   /** Those of the state that is applied here. */
   readonly users: () => Users;
   /** The term of now. */
@@ -297,7 +300,7 @@ class ProxiedClient implements Requester {
     return true;
   }
 
-  #redirectionOf(call: Pick<Request, "command" | "args">): string | null {
+  #redirectionOf(call: Pick<Request, "command" | "args" | "dbIndex">): string | null {
     return this.#options.redirection(call, this.#isOfOtherShard);
   }
 
@@ -308,7 +311,7 @@ class ProxiedClient implements Requester {
     this.#refusing = true;
     const found = isToldWhere ? this.#options.commands.lookup(item.args) : null;
     const isKnown = found?.kind === "command" && found.command.scope === "data";
-    const moved = isKnown ? this.#redirectionOf({ command: found.command, args: item.args }) : null;
+    const moved = isKnown ? this.#redirectionOf({ ...item, command: found.command }) : null;
     if (moved !== null) return this.#answerError(item, moved);
     this.#respond({ kind: "notExecuted", requestId: item.requestId });
     return true;

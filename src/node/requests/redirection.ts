@@ -2,23 +2,25 @@
 // no such error.
 
 import { keySlot } from "../../base/key-slot.ts";
-import type { DataCommand } from "../../commands/command.ts";
 import { keysOf } from "../../commands/keys-of.ts";
+import type { SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { errorFor } from "../../resp/errors.ts";
+import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
 
 /** The error reply. It names the true slot of the first key: some clients note the new owner for that one alone. */
 export function redirection(
-  command: DataCommand,
-  args: readonly string[],
+  { command, args, dbIndex }: SlottedCall,
+  pins: Pins,
   leader: Address,
   config: Config,
 ): string {
   if (!config.get("cluster-enabled")) return errorFor.answeredElsewhere(formatAddress(leader));
   const key = keysOf(command, args)[0];
   const hidesHost = config.get("cluster-preferred-endpoint-type") === "unknown-endpoint";
-  const slot = keySlot((key === undefined ? command.routedBy?.(args) : args[key]) ?? "");
+  const slot =
+    key === undefined ? keySlot(command.routedBy?.(args) ?? "") : slotOfKey(pins, dbIndex, args[key] ?? "");
   return errorFor.moved(slot, hidesHost ? "" : leader.host, leader.port);
 }

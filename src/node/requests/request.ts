@@ -7,6 +7,7 @@ import { type Call, nobody } from "../../commands/execution.ts";
 import type { CallSlot } from "../../commands/shard-entries/ownership.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { noPins, type Pins } from "../../shard-state/pins.ts";
 import type { PassedFrom } from "./batch.ts";
 import type { LongWait } from "./long-waits.ts";
 
@@ -65,6 +66,7 @@ export class Request implements Call {
   readonly isWrite: boolean;
   slot: CallSlot | null = null;
   slots: readonly number[] | null = null;
+  slotPins: Pins = noPins;
   report: CallReport | null = null;
   /** Milliseconds that executing it took; set before it is answered by this node. */
   tookMs = 0;

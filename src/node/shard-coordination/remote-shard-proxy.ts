@@ -13,6 +13,7 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import { RemoteShardLinks, type RemoteShardListener } from "../../peer/remote-shard-links.ts";
 import type { LinkEnvironment } from "../../peer/transport-options.ts";
 import { errors } from "../../resp/errors.ts";
+import type { Pins } from "../../shard-state/pins.ts";
 import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
@@ -25,6 +26,7 @@ export interface RemoteShardProxyOptions extends Pick<ClusterMemberOptions, "clo
   readonly links: LinkEnvironment;
   /** Null while the cluster is the only shard. */
   readonly shard: () => Shard | null;
+  readonly pins: () => Pins;
   /** Those of the state that is applied here. */
   readonly definitions: () => Definitions;
   /** Of the first request: another one for each life of the node. */
@@ -121,15 +123,20 @@ export class RemoteShardProxy {
   /** Another one than before whenever a command may have to go elsewhere than before. */
   get revision(): number {
     const shard = this.#options.shard();
-    return shard === null ? 0 : revisionOf(shard) + this.#hintCount;
+    return shard === null ? 0 : revisionOf(shard) + this.#hintCount + this.pins.epoch;
+  }
+
+  /** As this node has applied them. */
+  get pins(): Pins {
+    return this.#options.pins();
   }
 
   /** The way to the shard that has the slot of a call's first key; null when that is this one, or nobody can be asked. */
   wayFor(call: SlottedCall): ShardWay | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
-    const slot = slotOfCall(this.#options.commands, call);
-    const first = slot === "several" ? slotsOfCall(this.#options.commands, call)[0]! : slot;
+    const slot = slotOfCall(this.#options.commands, call, this.pins);
+    const first = slot === "several" ? slotsOfCall(this.#options.commands, call, this.pins)[0]! : slot;
     if (first === "none" || shard.table.isOwn(first)) return null;
     const way = this.#wayTo(shard, first);
     return way === null || this.links.isTooOld(way.link) ? null : way;
@@ -188,13 +195,13 @@ export class RemoteShardProxy {
    * What to ask instead where `call` was answered so: another shard may not know a script that was loaded on this one. Null when the answer
    * stands.
    */
-  insteadOf({ args, slot = null }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
+  insteadOf({ args, dbIndex }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
     const definitions = this.#options.definitions();
     const withBody = isNoScript(encoded) ? callWithBody(definitions, args) : null;
     const found = withBody === null ? null : this.#options.commands.lookup(withBody);
     return withBody === null || found?.kind !== "command" || found.command.scope !== "data"
       ? null
-      : { command: found.command, args: withBody, slot };
+      : { command: found.command, args: withBody, dbIndex, slot: null };
   }
 
   /** `client` writes to another shard. */

@@ -111,7 +111,8 @@ export class ShardMoves {
     const shard = this.#shard;
     if (request.command.usedKeys?.(request.args).isWhole === true)
       return [...this.#closed].map((id) => shard?.departures.get(id)?.slots[0]?.first)[0];
-    return slotsOfCall(this.#options.commands, request).find((slot) =>
+    const { pins } = this.#options.member.replica.stateMachine.keyspace;
+    return slotsOfCall(this.#options.commands, request, pins).find((slot) =>
       this.#closed.has(shard?.departureOf(slot)?.id ?? ""),
     );
   }

@@ -67,6 +67,7 @@ export class Sharding {
       ...options,
       links: { ...options, clusterId, nodeId, options: linkOptions, clusterLevel: () => 0 },
       shard: () => member.replica.stateMachine.keyspace.shard,
+      pins: () => member.replica.stateMachine.keyspace.pins,
       definitions: () => member.replica.stateMachine.definitions,
       unheard: member.unheard,
       firstId: random.below(requestIdsMax),
@@ -128,7 +129,10 @@ export class Sharding {
   sendOn({ args, dbIndex }: GivenBack, done: (isUndone: boolean) => void): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    const slots = shard === null ? [] : slotsOfCall(commands, { command: giveBackCommand, args });
+    const slots =
+      shard === null
+        ? []
+        : slotsOfCall(commands, { command: giveBackCommand, args, dbIndex }, this.proxy.pins);
     if (shard === null || slots.every((slot) => shard.table.isOwn(slot))) return false;
     const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
     // An element that was moved to a list of another shard stays there.
@@ -143,7 +147,8 @@ export class Sharding {
   holds(request: Request): boolean {
     const { commands } = this.#options;
     const isPrepare = request.command === prepareCommand;
-    if (this.lostShards.isHolding && (isPrepare || slotOfCall(commands, request) !== "none")) return true;
+    if (this.lostShards.isHolding && (isPrepare || slotOfCall(commands, request, this.proxy.pins) !== "none"))
+      return true;
     // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
     if (this.#moves.closedSlotOf(request) !== undefined) return !isPrepare;
     return this.locks.holds(request);
@@ -168,7 +173,9 @@ export class Sharding {
   isElsewhere(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    return shard !== null && slotsOfCall(commands, call).some((slot) => !shard.table.isOwn(slot));
+    return (
+      shard !== null && slotsOfCall(commands, call, this.proxy.pins).some((slot) => !shard.table.isOwn(slot))
+    );
   }
 
   /** As `ProxyTargetOptions.redirection`. */
@@ -179,7 +186,7 @@ export class Sharding {
     if (refusal !== null) return refusal.startsWith("MOVED ") ? refusal : null;
     const { leader } = member;
     const isHere = leader === undefined || member.raft.role === "leader";
-    const [slot] = isHere ? [] : slotsOfCall(commands, call);
+    const [slot] = isHere ? [] : slotsOfCall(commands, call, this.proxy.pins);
     return leader === undefined || slot === undefined
       ? null
       : shardErrors.slotMoved(slot, formatAddress(leader));

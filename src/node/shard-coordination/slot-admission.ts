@@ -27,7 +27,7 @@ export function slotRefusal(
 ): string | null {
   const { shard } = keyspace;
   if (shard === null) return null;
-  const slot = slotOfCall(commands, call);
+  const slot = slotOfCall(commands, call, keyspace.pins);
   if (slot === "several") return shardErrors.crossSlot;
   if (slot === "none" || shard.standingOf(slot) !== "elsewhere") return null;
   const hidesHost = config.get("cluster-preferred-endpoint-type") === "unknown-endpoint";

@@ -3,6 +3,7 @@
 import type { RunnableCommand } from "../../commands/command.ts";
 import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
+import { noPins } from "../../shard-state/pins.ts";
 import { requestBytesOf } from "../metrics/traffic.ts";
 import type { Client } from "./client.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -140,8 +141,10 @@ export class Account {
     const requestBytes = requestBytesOf(args);
     const replyBytes = this.#out.takeReplyBytes();
     traffic.note(this.#client, shown, requestBytes, replyBytes);
-    if (traffic.countsSlots && command.scope === "data")
-      traffic.noteSlot({ command, args, tookMs }, requestBytes, replyBytes);
+    if (!traffic.countsSlots || command.scope !== "data") return;
+    const { context, dbIndex } = this.#client;
+    const pins = context.cluster.keyspace?.pins ?? noPins;
+    traffic.noteSlot({ command, args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
   }
 
   #ended(command: RunnableCommand, args: readonly string[], failed: boolean): void {

@@ -11,6 +11,7 @@
 //
 // A command for several shards goes to the node's coordinator, and is alone: it waits for all before it, and all after it wait for it.
 
+import { changesPins } from "../../commands/cluster/pinning.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../node/cross-shard/scripts.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
@@ -183,7 +184,7 @@ export class ShardQueues {
       place.isFromHere = this.#queues.get("") === sent.requester;
       return this.#deliver();
     }
-    place.detours++;
+    if (moved === null || !this.#awaitsPins(place, moved.slot)) place.detours++;
     place.refusal = new Uint8Array(encoded);
     place.call = instead ?? place.call;
     const isWhereKnown = moved !== null && remoteShards?.redirected(moved.slot, moved.address) === true;
@@ -228,6 +229,13 @@ export class ShardQueues {
     return this.#options.node.catchUp(() => this.answered(sent, copy));
   }
 
+  /** The other shard has found another slot for the command: this node has yet to apply a change of the pins, and there is time for that. */
+  #awaitsPins({ call, returnedMs }: Place, slot: number): boolean {
+    const { monotonicMs, node, patienceMs } = this.#options;
+    if (slotsOfCall(this.client.context.commands, call, node.pins).includes(slot)) return false;
+    return returnedMs === 0 || monotonicMs() - returnedMs < patienceMs();
+  }
+
   /** A later command on the same slot has been executed. */
   #isOvertaken({ call }: Place): boolean {
     const at = this.#places.findIndex((place) => place.call === call);
@@ -237,10 +245,11 @@ export class ShardQueues {
   }
 
   #shareSlot(one: SlottedCall, other: SlottedCall): boolean {
-    if (one.slot !== "several" && other.slot !== "several") return one.slot === other.slot;
+    const { pins } = this.#options.node;
     const { commands } = this.client.context;
-    const slots = new Set(slotsOfCall(commands, one));
-    return slotsOfCall(commands, other).some((slot) => slots.has(slot));
+    const slots = new Set(slotsOfCall(commands, one, pins));
+    const others = slotsOfCall(commands, other, pins);
+    return slots.size + others.length === 0 || others.some((slot) => slots.has(slot));
   }
 
   #comeBack(place: Place, isWhereKnown: boolean): void {
@@ -260,7 +269,9 @@ export class ShardQueues {
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
     const coordinator =
-      this.#options.spansShards() && node.crossShard?.spans(place.call) === true ? node.crossShard : null;
+      (this.#options.spansShards() || changesPins(command)) && node.crossShard?.spans(place.call) === true
+        ? node.crossShard
+        : null;
     if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;
     const way = coordinator === null ? (remoteShards?.wayFor(place.call) ?? null) : null;
     const queue = this.#queueTo(coordinator === null ? (way?.shardId ?? "") : allShards);
@@ -268,6 +279,7 @@ export class ShardQueues {
     sent.caller = caller;
     if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
     sent.slot = place.call.slot ?? null;
+    sent.slotPins = place.call.slotPins ?? sent.slotPins;
     // The answer may be there before this returns.
     place.sent = sent;
     this.#placeOf.set(sent, place);
@@ -333,8 +345,8 @@ export class ShardQueues {
 }
 
 function placeOf(asker: Asker, request: Request): Place {
-  const { command, args, slot } = request;
-  const call = { command, args, slot };
+  const { command, args, dbIndex, slot, slotPins } = request;
+  const call = { command, args, dbIndex, slot, slotPins };
   const answers = { answer: null, refusal: null, isFromHere: false };
   return { asker, request, call, sent: null, ...answers, detours: 0, hasCaughtUp: false, returnedMs: 0 };
 }

@@ -1,9 +1,10 @@
 // What each command has been called for, what it cost and how often it failed: INFO's Commandstats, Latencystats and
 // Errorstats.
 
+import type { Invocation } from "../../commands/call-refusal.ts";
 import { type Command, isBetweenNodes } from "../../commands/command.ts";
 import { hasOneKeyAtMost } from "../../commands/keys-of.ts";
-import { needsOneShard, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { needsOneShard } from "../../commands/shard-entries/ownership.ts";
 import type { CommandDurations } from "../../commands/diagnosis/ports.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
@@ -81,7 +82,7 @@ export class CommandLedger {
   }
 
   /** A call was answered with a result: notes whether it would have been with several shards. `counted` is what the client has called. */
-  lookAtSlots(counted: CommandStatistics, call: SlottedCall): void {
+  lookAtSlots(counted: CommandStatistics, call: Invocation): void {
     if (needsOneShard(this.#table, call)) counted.oneShardCalls++;
   }
 

@@ -7,6 +7,7 @@ import type { SlotTraffic, TrafficPort } from "../../commands/diagnosis/ports.ts
 import { slotOfCall } from "../../commands/shard-entries/ownership.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
+import type { Pins } from "../../shard-state/pins.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 
 const optionNames = [
@@ -21,6 +22,7 @@ const optionNames = [
 export interface AnsweredCall {
   readonly command: DataCommand;
   readonly args: readonly string[];
+  readonly dbIndex: number;
   readonly tookMs: number;
 }
 
@@ -66,8 +68,8 @@ export class Traffic implements TrafficPort {
   }
 
   /** Counts a call for the slot of its keys, if they have exactly one. */
-  noteSlot(call: AnsweredCall, requestBytes: number, replyBytes: number): void {
-    const slot = slotOfCall(this.#commands, call);
+  noteSlot(call: AnsweredCall, pins: Pins, requestBytes: number, replyBytes: number): void {
+    const slot = slotOfCall(this.#commands, call, pins);
     if (typeof slot !== "number" || this.bySlot === null) return;
     this.bySlot.cpuMicros[slot]! += call.tookMs * 1000;
     this.bySlot.bytesIn[slot]! += requestBytes;

@@ -10,6 +10,7 @@ import { slotOfCall } from "../../../src/commands/shard-entries/ownership.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { RequestParser } from "../../../src/resp/request-parser.ts";
+import { noPins } from "../../../src/shard-state/pins.ts";
 import type { ClientTap } from "../world/virtual-network.ts";
 import type { VirtualEnd } from "../world/virtual-stream.ts";
 import type { ReferenceState } from "./reference-state.ts";
@@ -156,7 +157,7 @@ export class ClientWatch implements ClientTap {
     const { commands } = this.#options;
     const found = commands.lookup(args);
     if (node.isProxying || found.kind !== "command" || found.command.scope !== "data") return node.isProxying;
-    return slotOfCall(commands, { command: found.command, args }) === "none";
+    return slotOfCall(commands, { command: found.command, args, dbIndex: 0 }, noPins) === "none";
   }
 
   #callsNoWritesScript({ args, node }: Asked): boolean {
@@ -170,7 +171,9 @@ export class ClientWatch implements ClientTap {
     if (node.member.replica.stateMachine.keyspace.shard === null) return false;
     const found = this.#options.commands.lookup(args);
     if (found.kind !== "command" || found.command.scope !== "data") return false;
-    return slotOfCall(this.#options.commands, { command: found.command, args }) === "several";
+    return (
+      slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins) === "several"
+    );
   }
 
   /** Whether the node passes the command on to another shard. */
@@ -178,7 +181,7 @@ export class ClientWatch implements ClientTap {
     const shard = node?.member.replica.stateMachine.keyspace.shard ?? null;
     const found = shard === null ? null : this.#options.commands.lookup(args);
     if (shard === null || found?.kind !== "command" || found.command.scope !== "data") return false;
-    const slot = slotOfCall(this.#options.commands, { command: found.command, args });
+    const slot = slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins);
     return typeof slot === "number" && shard.table.ownerOf(slot) !== shard.id;
   }
 

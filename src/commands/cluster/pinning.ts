@@ -1,0 +1,119 @@
+// CLUSTER PINDB, UNPINDB and PINNEDDBS. With several shards a change is a cross-shard transaction that locks every shard that owns slots:
+// each answers RAFT.PINCHECK under its lock, and if none objects, each runs the command itself as its part.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { crossShardLevel } from "../../base/version.ts";
+import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { errors } from "../../resp/errors.ts";
+import { isPinned, pinnedSlot, toggled } from "../../shard-state/pins.ts";
+import type { DataCommand, LocalCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { clusterFacts } from "./members.ts";
+
+const changeFacts = {
+  scope: "data",
+  since: "0.12.0",
+  group: "cluster",
+  complexity: "O(N) where N is the number of blocked clients.",
+  arity: 3,
+  flags: ["write", "admin", "noscript", "no_multi"],
+  level: crossShardLevel,
+  usesAllKeys: true,
+  keySpecs: [],
+  arguments: [{ name: "index", type: "integer" }],
+} as const satisfies Partial<DataCommand>;
+
+const pin: DataCommand = {
+  ...changeFacts,
+  name: "pindb",
+  summary: "Puts all keys of a database into one slot, and so on one shard.",
+  run: (context, args) => change(context, args[2]!, true),
+};
+
+const unpin: DataCommand = {
+  ...changeFacts,
+  name: "unpindb",
+  summary: "Lets the keys of a pinned database spread over all slots again.",
+  run: (context, args) => change(context, args[2]!, false),
+};
+
+const list: LocalCommand = {
+  ...clusterFacts,
+  name: "pinneddbs",
+  since: "0.12.0",
+  summary: "Returns the number and the slot of each pinned database.",
+  readsReplicated: () => true,
+  run({ cluster: { keyspace }, reply }) {
+    const pinned = keyspace?.databases.filter((database) => database.pinnedSlot !== null) ?? [];
+    reply.array(pinned.length);
+    for (const { index } of pinned) {
+      reply.array(2);
+      reply.integer(index);
+      reply.integer(pinnedSlot(index));
+    }
+  },
+};
+
+export const pinningCommands: readonly (DataCommand | LocalCommand)[] = [pin, unpin, list];
+
+/** `RAFT.PINCHECK pindb|unpindb index` */
+export const pinCheckCommand: DataCommand = {
+  ...changeFacts,
+  name: "raft.pincheck",
+  summary: "Internal: tells whether this shard lets a database be pinned or unpinned.",
+  group: "raft",
+  complexity: "O(N) where N is the number of slots.",
+  flags: ["noscript", "no_multi"],
+  internal: true,
+  arguments: [{ name: "word", type: "string" }, ...changeFacts.arguments],
+  run({ keyspace, reply }, [, word, indexText = ""]) {
+    const dbIndex = pinnableIndex(indexText);
+    const refusal = typeof dbIndex === "string" ? dbIndex : refusalOf(keyspace, dbIndex, word === pin.name);
+    if (refusal === null) reply.ok();
+    else reply.error(refusal);
+  },
+};
+
+/** Whether it is CLUSTER PINDB or CLUSTER UNPINDB. */
+export function changesPins(command: DataCommand): boolean {
+  return command === pin || command === unpin;
+}
+
+function change(context: DataContext, indexText: string, isWanted: boolean): void {
+  const { keyspace, reply } = context;
+  const dbIndex = pinnableIndex(indexText);
+  if (typeof dbIndex === "string") return reply.error(dbIndex);
+  // Neither MULTI nor a script can call it, so within another command it is a committed part.
+  const isPart = !context.mayWait;
+  if (!isPart && !isOnlyShard(keyspace)) return reply.error(crossShardErrors.pinsWhileShardsChange);
+  if (isPinned(keyspace.pins, dbIndex) !== isWanted) keyspace.pins = toggled(keyspace.pins, dbIndex);
+  // Blocked commands are routed anew, also where gossip has brought the change before this part ran.
+  for (const waiter of isPart ? keyspace.waiters.all() : [])
+    if (waiter.dbIndex === dbIndex) context.end(waiter.id, null);
+  reply.ok();
+}
+
+/** The number of the database, or the error reply. */
+function pinnableIndex(text: string): number | string {
+  const dbIndex = parseSafeInteger(text);
+  if (dbIndex === null) return errors.notAnInteger;
+  if (dbIndex < 0 || dbIndex >= databaseCount) return errors.databaseOutOfRange;
+  return dbIndex === 0 ? crossShardErrors.pinOfDatabaseZero : dbIndex;
+}
+
+function refusalOf(keyspace: Keyspace, dbIndex: number, isWanted: boolean): string | null {
+  const { pins, shard } = keyspace;
+  if (shard === null || isPinned(pins, dbIndex) === isWanted || isOnlyShard(keyspace)) return null;
+  // A cluster that owns the other slots could be merged with this one, and bring keys of the database.
+  if (shard.table.runs().some(({ owner }) => owner === "")) return crossShardErrors.pinsWithUnownedSlots;
+  // A migration has chosen its keys by the slots that they had when it began.
+  if (shard.departures.size > 0) return crossShardErrors.pinsWhileShardsChange;
+  return keyspace.db(dbIndex).size > 0 ? crossShardErrors.pinOfUsedDatabase(dbIndex) : null;
+}
+
+function isOnlyShard({ shard }: Keyspace): boolean {
+  if (shard === null) return true;
+  const ownsAll = shard.table.runs().every(({ owner }) => owner === shard.id);
+  return ownsAll && shard.remoteShards.size === 0 && shard.departures.size === 0;
+}

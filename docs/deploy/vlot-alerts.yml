@@ -137,6 +137,13 @@ groups:
           summary: "{{ $labels.instance }} has recorded a gap in the archive: times within it cannot be restored."
           description: "`vlot archive list` shows the gap. To survive a longer outage of the store, raise archive-backlog-size."
 
+      - alert: VlotTransactionUnresolved
+        expr: vlot_cross_shard_oldest_seconds > 30
+        labels: { severity: page }
+        annotations:
+          summary: "A cross-shard transaction has held its locks on {{ $labels.instance }} for {{ $value | humanizeDuration }}."
+          description: "`vlot doctor` names the shard that has to decide it."
+
       - alert: VlotCertificateExpires
         expr: vlot_certificate_expires_in_seconds < 14 * 86400
         labels: { severity: ticket }

@@ -55,6 +55,8 @@ function triesOfSeveral(cli: string, first: number, last: number): string {
   ${cli} -c -p ${first} INCR counter:1                            (-c follows redirects to the key's shard)
   ${cli} -c -p ${first} INCR counter:2
   ${cli} -c -p ${last} MSET {user:1}:name Ada {user:1}:age 36   (the {hash tag} keeps both keys in one slot)
-  ${cli} -p ${last} RAFT.CONFIG SET follower-proxy yes           (this node now serves all keys, even without -c)
-  ${cli} -p ${last} INCR counter:1`;
+  ${cli} -p ${last} RAFT.CONFIG SET follower-mode standalone     (this node now acts as one server with all keys)
+  ${cli} -p ${last} MSET alice 100 bob 0                         (one transaction on two shards)
+  ${cli} -p ${last} DBSIZE
+  ${cli} -p ${last} INFO crossshard`;
 }

@@ -5,6 +5,7 @@ import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { accessProblem } from "./access-problems.ts";
 import { archiveProblems } from "./archive-rules.ts";
+import { unresolvedTransactions } from "./cross-shard-rules.ts";
 import { evenVoters, levelHeld, nodesAway, selfRedirects } from "./membership-rules.ts";
 import type { Finding, Severity } from "./finding.ts";
 import { haltedNodes } from "./halted-nodes.ts";
@@ -43,6 +44,7 @@ const clusterRules: readonly ClusterRule[] = [
   majorityFull,
   evenVoters,
   archiveProblems,
+  unresolvedTransactions,
 ];
 
 /** For a cluster of one shard. `vlot recover` would separate a shard from the others. */

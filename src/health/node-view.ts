@@ -4,6 +4,7 @@ import { bytesOf } from "../base/byte-strings.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { archiveIn, type ArchiveView } from "./archive-view.ts";
+import { unresolvedIn, type UnresolvedView } from "./cross-shard-rules.ts";
 import { haltIn, type HaltView } from "./halted-nodes.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
 import { workloadIn } from "./workload.ts";
@@ -90,6 +91,8 @@ export interface NodeView {
   readonly archive: ArchiveView | null;
   /** Null without one, or when its options are not known. */
   readonly archiveUrl: string | null;
+  /** Null while no cross-shard transaction holds locks. */
+  readonly unresolved: UnresolvedView | null;
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -132,6 +135,7 @@ export function nodeView(
     clockOffMs: clockOffMs(answer),
     uptimeSeconds: number("uptime_in_seconds"),
     consolePort: numberOf(answer.settings?.get("metrics-port") ?? "") || null,
+    unresolved: unresolvedIn((field) => info.get(field)),
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };

@@ -78,6 +78,7 @@ export function raftStatusOf(
       longWait: longWaitOf(member, nowMs),
     },
     snapshot: snapshotOf(member, nowMs),
+    crossShard: member?.sharding.crossShardStatus ?? null,
     archive: member?.archiver?.status ?? null,
     proxy: {
       requests: passedOn.reduce((sum, { requests }) => sum + requests, 0),

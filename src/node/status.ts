@@ -2,6 +2,7 @@
 // only these records.
 
 import type { ArchiveStatus } from "./archiving/archive-progress.ts";
+import type { CrossShardStatus } from "./cross-shard/status.ts";
 import type { LeaderHistory } from "./leader-history.ts";
 import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";
@@ -71,6 +72,8 @@ export interface RaftStatus {
   readonly snapshot: SnapshotStatus;
   /** Null without `archive-url`, and while the node is not part of a cluster. */
   readonly archive: ArchiveStatus | null;
+  /** Null while the cluster is the only shard. */
+  readonly crossShard: CrossShardStatus | null;
   readonly proxy: ProxyStatus;
   readonly counts: MessageCounts;
 }

@@ -72,7 +72,9 @@ withRedis(
         if (history === undefined) {
           // Since 0.10.0, the second number of a version is its feature level.
           // Reads are not logged, and so have no level.
-          const level = crossShardReadCommands.includes(command) ? crossShardLevel : (command.level ?? 0);
+          const level = crossShardReadCommands.some(({ name }) => name === fullName)
+            ? crossShardLevel
+            : (command.level ?? 0);
           const since = level > 10 ? `0.${level}.0` : "0.1.0";
           expect([fullName, command.group, command.since]).toEqual([fullName, "raft", since]);
           continue;

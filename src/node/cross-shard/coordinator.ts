@@ -19,8 +19,9 @@ import type { Request, Requester } from "../requests/request.ts";
 import { allKeysReaders } from "./all-keys.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
-import { type CrossShardCounts, patienceEndOf, type Session } from "./session.ts";
+import { patienceEndOf, type Session } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
+import type { CrossShardCounts } from "./status.ts";
 import { runScriptOnOneShard, runTransaction } from "./transaction.ts";
 
 export interface CoordinatorOptions extends Pick<
@@ -31,11 +32,18 @@ export interface CoordinatorOptions extends Pick<
   readonly calls: ShardCalls;
 }
 
+/** On the monotonic clock. */
+interface Timing {
+  readonly startMs: number;
+  /** When a blocking command began to wait. */
+  blockedMs: number | null;
+}
+
 /** For so long the ids of finished transactions are collected, so that one entry forgets many. */
 const forgetDelayMs = 50;
 
 export class Coordinator {
-  readonly counts: CrossShardCounts = { reads: 0, commits: 0, retries: 0 };
+  readonly counts: CrossShardCounts = { commands: 0, commandsMs: 0, reads: 0, commits: 0, retries: 0 };
   readonly scripts = new ScriptPlaces(() => {
     const { definitions, shard } = this.#options.member.replica.stateMachine.keyspace;
     return { id: shard?.id ?? "", definitions };
@@ -92,9 +100,15 @@ export class Coordinator {
   /** The reply comes in a later turn, through `answeredByLeader`. */
   submit(request: Request): void {
     const { requester } = request;
-    const blocking: Blocking = { began: () => requester.waits?.(request, -1), interrupt: null };
+    const { clock } = this.#options;
+    const timing: Timing = { startMs: clock.monotonicMs(), blockedMs: null };
+    const began = (): void => {
+      timing.blockedMs = clock.monotonicMs();
+      requester.waits?.(request, -1);
+    };
+    const blocking: Blocking = { began, interrupt: null };
     this.#open.set(requester, blocking);
-    this.#options.clock.endOfTurn(() => startTask(this.#answer(request, blocking)));
+    clock.endOfTurn(() => startTask(this.#answer(request, blocking, timing)));
   }
 
   /** Ends the waiting of the requester's command; false if it does not wait just now. */
@@ -104,7 +118,7 @@ export class Coordinator {
     return interrupt !== null;
   }
 
-  *#answer(request: Request, blocking: Blocking): Task<void> {
+  *#answer(request: Request, blocking: Blocking, timing: Timing): Task<void> {
     const { requester } = request;
     const session: Session = {
       ...this.#options,
@@ -120,6 +134,8 @@ export class Coordinator {
       ? yield* execute(session, request)
       : yield* runOne(session, request, blocking);
     this.#open.delete(requester);
+    this.counts.commands++;
+    this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
     requester.answeredByLeader(request, bytesOf(reply));
   }
 

@@ -8,6 +8,7 @@ import { type Footprint, LockSet } from "../../shard-state/lock-set.ts";
 import type { Transactions } from "../../shard-state/transactions.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request } from "../requests/request.ts";
+import type { LockWaits } from "./status.ts";
 
 export interface LockQueueOptions extends Pick<ClusterMemberOptions, "clock" | "commands"> {
   /** Null while the cluster is the only shard. */
@@ -26,8 +27,7 @@ interface WaitingPrepare {
 const offerIntervalMs = 50;
 
 export class LockQueue {
-  /** Commands that had to wait, counted each time that they were offered first after a release. */
-  waitCount = 0;
+  readonly waits: LockWaits = { count: 0, totalMs: 0 };
   readonly #options: LockQueueOptions;
   /** PREPAREs on their way through the log. */
   readonly #proposed = new Map<Request, Footprint>();
@@ -39,6 +39,8 @@ export class LockQueue {
   #isOthersTurn = false;
   #seenRevision = 0;
   #offeredMs = 0;
+  /** Up to when `waits` has the time of those that are held; null while none is. */
+  #countedMs: number | null = null;
 
   constructor(options: LockQueueOptions) {
     this.#options = options;
@@ -56,16 +58,18 @@ export class LockQueue {
     if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
     if (!isLocked) return false;
     this.#wanted.add(footprint);
-    this.waitCount++;
+    this.#countWait();
     return true;
   }
 
   /** To be called when entries have been applied, and now and then. */
   look(): void {
-    if ((this.#waiting.size === 0 && this.#wanted.isEmpty) || this.#isOthersTurn) return;
+    if (this.#countedMs === null || this.#isOthersTurn) return;
     const { clock, offerHeld, transactions } = this.#options;
     const revision = transactions()?.revision ?? 0;
     const nowMs = clock.monotonicMs();
+    this.waits.totalMs += nowMs - this.#countedMs;
+    this.#countedMs = nowMs;
     const isChanged = this.#dropAnswered() || revision !== this.#seenRevision;
     if (!isChanged && nowMs - this.#offeredMs < offerIntervalMs) return;
     this.#seenRevision = revision;
@@ -77,6 +81,12 @@ export class LockQueue {
       this.#isOthersTurn = false;
     }
     while (this.#waiting.size > 0 && this.#offerPrepares());
+    if (this.#waiting.size === 0 && this.#wanted.isEmpty) this.#countedMs = null;
+  }
+
+  #countWait(): void {
+    this.waits.count++;
+    this.#countedMs ??= this.#options.clock.monotonicMs();
   }
 
   /** True if some were given up, for which others may have waited. */
@@ -91,7 +101,7 @@ export class LockQueue {
   #holdsPrepare(request: Request, footprint: Footprint, isLocked: boolean): boolean {
     const id = request.args.at(-1)!;
     if (isLocked || this.#isOthersTurn || this.#wanted.overlaps(footprint) || this.#isBehind(id, footprint)) {
-      if (!this.#waiting.has(id)) this.waitCount++;
+      if (!this.#waiting.has(id)) this.#countWait();
       this.#waiting.set(id, { footprint, isOffered: true });
       return true;
     }

@@ -18,6 +18,7 @@ import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import { decoded, patienceEndOf } from "./session.ts";
 import type { ShardCalls, ShardReply } from "./shard-calls.ts";
+import type { Unresolved } from "./status.ts";
 
 export interface ResolverOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "logger"> {
   readonly member: Pick<ClusterMember, "disposition" | "replica" | "wake">;
@@ -36,6 +37,21 @@ export class Resolver {
 
   constructor(options: ResolverOptions) {
     this.#options = options;
+  }
+
+  get unresolved(): Unresolved {
+    const { clock, member } = this.#options;
+    const transactions = member.replica.stateMachine.keyspace.shard?.transactions;
+    const [first] = transactions?.prepared ?? [];
+    const nowMs = clock.monotonicMs();
+    return {
+      preparedCount: transactions?.prepared.size ?? 0,
+      decisionCount: transactions?.decisions.size ?? 0,
+      oldest:
+        first === undefined
+          ? null
+          : { id: first[0], home: first[1].home, ageMs: nowMs - (this.#seenMs.get(first[0]) ?? nowMs) },
+    };
   }
 
   /** To be called now and then. */

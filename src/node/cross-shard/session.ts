@@ -10,15 +10,7 @@ import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Requester } from "../requests/request.ts";
 import type { ScriptPlaces } from "./scripts.ts";
 import type { ShardCall, ShardCalls, ShardReply } from "./shard-calls.ts";
-
-/** Since the start of the node, for the commands that it has coordinated. */
-export interface CrossShardCounts {
-  /** Answered without locks. */
-  reads: number;
-  commits: number;
-  /** Attempts that were given up and, unless the time was up, repeated. */
-  retries: number;
-}
+import type { CrossShardCounts } from "./status.ts";
 
 export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands" | "config" | "random"> {
   readonly calls: ShardCalls;

@@ -7,6 +7,7 @@ import { Coordinator } from "../cross-shard/coordinator.ts";
 import { LockQueue } from "../cross-shard/lock-queue.ts";
 import { Resolver } from "../cross-shard/resolver.ts";
 import { ShardCalls } from "../cross-shard/shard-calls.ts";
+import type { CrossShardStatus } from "../cross-shard/status.ts";
 import { remoteShardLinksLevel } from "../../base/version.ts";
 import {
   refusalByShard,
@@ -100,6 +101,16 @@ export class Sharding {
     this.#gossip = new ShardGossiper(options);
     this.#messages = new ShardMessages(options);
     this.#siblings = new SiblingShards({ ...options, siblings: options.siblings ?? null });
+  }
+
+  /** Null while the cluster is the only shard. */
+  get crossShardStatus(): CrossShardStatus | null {
+    if (this.#options.member.replica.stateMachine.keyspace.shard === null) return null;
+    return {
+      counts: this.coordinator.counts,
+      lockWaits: this.locks.waits,
+      unresolved: this.#resolver.unresolved,
+    };
   }
 
   stop(): void {

@@ -13,6 +13,7 @@ import type { KeyspaceStatus, PeerStatus, RaftStatus, StatusSource } from "../..
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { platform } from "../../platform/platform.ts";
 import { archiveSection } from "./info-archive.ts";
+import { crossShardSection } from "./info-cross-shard.ts";
 import { raftSections } from "./info-raft.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
 import type { MachineFigures } from "./machine.ts";
@@ -121,6 +122,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
       ...oneShardCalls(statistics),
     ]),
     archiveSection(sources.config, () => raft().archive),
+    crossShardSection(() => raft().crossShard ?? null),
     section("Keyspace", "default", () => (raft().loading === null ? keyspace(keys()) : null)),
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),

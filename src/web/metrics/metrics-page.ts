@@ -6,6 +6,7 @@ import type { ClusterPort, ServerPort } from "../../commands/context.ts";
 import type { StatusSource } from "../../node/status.ts";
 import { InfoSections } from "../../health/info-fields.ts";
 import { addArchiveMetrics } from "./archive-metrics.ts";
+import { addCrossShardMetrics } from "./cross-shard-metrics.ts";
 import { addClusterMetrics } from "./cluster-metrics.ts";
 import { MetricText } from "./metric-text.ts";
 import { addCertificateMetrics, addRaftMetrics } from "./raft-metrics.ts";
@@ -51,6 +52,7 @@ function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSo
   addRaftMetrics(text, status.raftStatus(), Math.floor(clock.wallMs() / 1000));
   addClusterMetrics(text, status);
   addArchiveMetrics(text, info.section("Archive"));
+  addCrossShardMetrics(text, info.section("Crossshard"));
   addCertificateMetrics(text, { expiresInSeconds: certificateExpiresInSeconds() });
   return text.text;
 }

@@ -1,0 +1,145 @@
+// Commands with keys on several shards, on the built executable, together with the features that they meet.
+
+import { expect } from "bun:test";
+import { runVlot } from "../../support/run-vlot.ts";
+import { long } from "../../support/long-tests.ts";
+import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
+import { until } from "../../support/until.ts";
+
+const fieldOf = async (node, name) =>
+  new RegExp(`^cross_shard_${name}:(.*)\r$`, "m").exec(await node.ask("INFO", "crossshard"))[1];
+const keysOf = (shards, name) => shards.shards.map((_, at) => shards.keyOn(at, name));
+
+async function readsWriteNoEntry({ shards, client }) {
+  const keys = keysOf(shards, "read");
+  await client.ask("MSET", ...keys.flatMap((key) => [key, key]));
+  const leaders = shards.shards.map(({ nodes }) => nodes[0]);
+  for (const node of leaders) await until("FORGET", async () => (await fieldOf(node, "decisions")) === "0");
+  const indexes = () => Promise.all(leaders.map((node) => node.field("current_index")));
+  const before = await indexes();
+  expect(await client.ask("MGET", ...keys)).toEqual(keys);
+  expect((await client.askAll([["MULTI"], ...keys.map((key) => ["GET", key]), ["EXEC"]])).at(-1)).toEqual(
+    keys,
+  );
+  expect(await indexes()).toEqual(before);
+}
+
+async function watchSeesOtherShards({ shards, client, other }) {
+  const [a, b, c] = keysOf(shards, "watch");
+  const transaction = [["MULTI"], ["INCR", a], ["INCR", b], ["EXEC"]];
+  await client.ask("WATCH", a, c);
+  await other.ask("SET", c, "changed");
+  expect((await client.askAll(transaction)).at(-1)).toBeNull();
+  await client.ask("WATCH", a, c);
+  expect((await client.askAll(transaction)).at(-1)).toEqual([1, 1]);
+}
+
+async function blockingPopsOnce({ shards, client, other }) {
+  const keys = keysOf(shards, "queue");
+  const pops = [client, other].map((each) => each.ask("BRPOP", ...keys, "0"));
+  const pusher = await shards.nodes[0].connect();
+  await until("a blocked client", async () => /blocked_clients:1/.test(await pusher.ask("INFO", "clients")));
+  await pusher.ask("LPUSH", keys[2], "one");
+  expect(await Promise.race(pops)).toEqual([keys[2], "one"]);
+  await pusher.ask("LPUSH", keys[1], "two");
+  expect((await Promise.all(pops)).map(([, element]) => element).sort()).toEqual(["one", "two"]);
+}
+
+async function scriptsUseDeclaredKeys({ shards, client }) {
+  const [a, b, c] = keysOf(shards, "script");
+  const library =
+    "#!lua name=bank\nredis.register_function('pay', function(keys) redis.call('DECR', keys[1]) return redis.call('INCR', keys[2]) end)";
+  expect(await client.ask("FUNCTION", "LOAD", library)).toBe("bank");
+  expect(await client.ask("FCALL", "pay", "2", a, c)).toBe(1);
+  expect(await client.ask("EVAL", `return redis.call('GET', '${b}')`, "2", a, c)).toContain(
+    `'${b}' is not declared`,
+  );
+  expect(await client.ask("EVAL", `return redis.call('GET', '${b}')`, "1", a)).toContain(
+    `'${b}' is on another shard`,
+  );
+  expect(await client.ask("MGET", a, b, c)).toEqual(["-1", null, "1"]);
+}
+
+async function limitsRefuseBeforeAnyChange({ shards, client }) {
+  const [a, b, c] = keysOf(shards, "large");
+  for (const key of [a, b]) await client.ask("SETRANGE", key, String(17 << 20), "x");
+  for (const args of [
+    ["RENAME", a, c],
+    ["COPY", a, c],
+    ["BITOP", "OR", c, a, b],
+  ])
+    expect(await client.ask(...args)).toStartWith("-ERR the command would send more than 16 MB");
+  const many = Array.from({ length: 100_001 }, (_, at) => `k${at}`);
+  expect(await client.ask("DEL", a, ...many)).toContain("100000 keys at most");
+  expect(
+    await client.askAll([
+      ["EXISTS", c],
+      ["UNLINK", a, b],
+    ]),
+  ).toEqual([0, 2]);
+}
+
+async function permissionsAndMemoryRefuseAllParts({ shards, client }) {
+  const [a, b] = keysOf(shards, "own");
+  await client.ask("ACL", "SETUSER", "app", "on", ">secret", "~own:*", "+@all");
+  const limited = await shards.nodes[0].connect();
+  await limited.ask("AUTH", "app", "secret");
+  expect(await limited.ask("MSET", a, "1", shards.keyOn(2, "foreign"), "1")).toStartWith("-NOPERM ");
+  // A connection that has asked for the slots configures one shard.
+  const operator = await shards.shards[1].nodes[0].connect();
+  await operator.askAll([
+    ["CLUSTER", "SLOTS"],
+    ["CONFIG", "SET", "maxmemory", "1"],
+  ]);
+  expect(await limited.ask("MSET", a, "1", b, "1")).toStartWith("-OOM ");
+  expect(await limited.ask("DEL", a, b)).toBe(0);
+  await operator.ask("CONFIG", "SET", "maxmemory", "0");
+  expect(await operator.ask("MSET", a, "1", b, "1")).toStartWith("-CROSSSLOT ");
+  expect(await limited.ask("MSET", a, "1", b, "1")).toBe("OK");
+}
+
+scenario("commands on three shards, through a follower", 60, async (place) => {
+  const shards = await StandaloneShards.form(place, [1, 2, 1], { password: "shared secret" });
+  const follower = shards.shards[1].nodes[1];
+  const given = { shards, client: await follower.connect(20_000), other: await shards.nodes[0].connect() };
+  await readsWriteNoEntry(given);
+  await watchSeesOtherShards(given);
+  await blockingPopsOnce(given);
+  await scriptsUseDeclaredKeys(given);
+  await limitsRefuseBeforeAnyChange(given);
+  await permissionsAndMemoryRefuseAllParts(given);
+  expect(Number(await fieldOf(follower, "commits"))).toBeGreaterThan(3);
+  expect(Number(await fieldOf(follower, "reads"))).toBeGreaterThan(2);
+});
+
+long(scenario)(
+  "locks outlast a restart from a snapshot, and doctor reports them until the home is back",
+  90,
+  async (place) => {
+    const shards = await StandaloneShards.form(place, [1, 1, 1]);
+    const ids = await Promise.all(shards.nodes.map((node) => node.field("dbid")));
+    const [home, participant, last] = [...ids.keys()].sort((one, other) => (ids[one] < ids[other] ? -1 : 1));
+    const nodeOf = (at) => shards.nodes[at];
+    const keys = keysOf(shards, "locked");
+    nodeOf(last).pause();
+    const client = await nodeOf(home).connect();
+    const write = client.ask("MSET", ...keys.flatMap((key) => [key, "1"])).catch(() => "lost");
+    await until("the lock", async () => (await fieldOf(nodeOf(participant), "prepared")) === "1");
+    await nodeOf(home).kill();
+    nodeOf(last).resume();
+    expect(await write).toBe("lost");
+    expect(await nodeOf(participant).ask("SAVE")).toBe("OK");
+    await nodeOf(participant).kill();
+    await nodeOf(participant).start(["--leader-wait-timeout", "300"]);
+    await until("the refusal", async () =>
+      /^-TRYAGAIN .* locked/.test(await nodeOf(participant).ask("GET", keys[participant])),
+    );
+    const diagnosis = async () => (await runVlot(place, ["doctor", nodeOf(participant).address])).output;
+    await until("the finding", async () => (await diagnosis()).includes(`Only shard ${ids[home]}`), 30_000);
+    await nodeOf(home).start();
+    await until("the abort", async () => (await nodeOf(last).ask("EXISTS", ...keys)) === 0);
+    for (const node of shards.nodes)
+      await until("no lock", async () => (await fieldOf(node, "prepared")) === "0");
+  },
+);

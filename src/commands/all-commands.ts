@@ -3,6 +3,8 @@
 import { pinCheckCommand } from "./cluster/pinning.ts";
 import { decisionCommands } from "./cross-shard/decisions.ts";
 import { prepareCommand } from "./cross-shard/prepare.ts";
+import { changesCommand } from "./cross-shard/changes.ts";
+import { figuresCommand } from "./cross-shard/other-shards.ts";
 import { keysCommand } from "./cross-shard/key-counts.ts";
 import { scanStepCommand } from "./cross-shard/scan.ts";
 import { crossShardReadCommands } from "./cross-shard/reads.ts";
@@ -213,6 +215,8 @@ export const allCommands: readonly Command[] = [
   pinCheckCommand,
   ...decisionCommands,
   ...crossShardReadCommands,
+  changesCommand,
+  figuresCommand,
   keysCommand,
   scanStepCommand,
   ...shardGroupCommands,

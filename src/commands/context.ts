@@ -2,6 +2,8 @@
 // nothing else; a local command sees its client, its server and the cluster through the ports below, which the server
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
+import type { FeedPort } from "./cross-shard/changes.ts";
+import type { DatabaseFigures, ShardsPort } from "./cross-shard/other-shards.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
 import type { LogLevel } from "../base/logger.ts";
@@ -271,6 +273,7 @@ export interface ServerPort {
   readonly clients: Iterable<ClientPort>;
   clientById(id: number): ClientPort | undefined;
   readonly subscriptions: SubscriptionsPort;
+  readonly feeds: FeedPort;
   /** A client has asked for the master by this name: messages about it are to bear the name as well. */
   masterAskedFor(name: string): void;
   /** Closes the connection at once, dropping what was not sent yet. */
@@ -280,8 +283,8 @@ export interface ServerPort {
   /** Holds the commands of all clients of this node for so long: those that write, or all. */
   pauseClients(milliseconds: number, which: "write" | "all"): void;
   resumeClients(): void;
-  /** Text of INFO for the named sections, in any case; none means the default set. */
-  info(sections: readonly string[], link?: ClientLink): string;
+  /** Text of INFO for the named sections, in any case; none means the default set. `databases` replace this node's own. */
+  info(sections: readonly string[], link?: ClientLink, databases?: readonly DatabaseFigures[]): string;
   /** Text of RAFT.INFO: the same numbers under the short names of 2020 (`node_id`, not `raft_node_id`). */
   raftInfo(): string;
   resetStatistics(): void;
@@ -509,6 +512,8 @@ export interface ClusterPort {
     args: readonly string[],
     done: (answer: ReplyValue | null) => void,
   ): void;
+  /** Null while the cluster is the only shard, or below the feature level of cross-shard commands. */
+  readonly shards: ShardsPort | null;
   /** What this cluster would tell others of itself, as one of several shards or to become one; null before INIT and JOIN. */
   readonly shardGossip: ShardGossip | null;
   /** Sends the leader an administrative command as this node; `done` gets its error, or null when it has answered otherwise. */

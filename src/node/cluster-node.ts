@@ -219,6 +219,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
       : this.#member!.sharding.coordinator;
   }
 
+  get shards(): ClusterPort["shards"] {
+    return this.crossShard === null ? null : this.#member!.sharding.all;
+  }
+
   /** The error reply to a command that `holds` has held for too long. */
   holdRefusal(): string {
     return this.#member?.sharding.holdRefusal ?? this.waitRefusal();

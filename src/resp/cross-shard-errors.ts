@@ -9,6 +9,7 @@ export const crossShardErrors = {
   replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",
   shardTooOld: "ERR a shard runs a vlot that has no cross-shard commands: upgrade all shards",
   needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: ${waysOut}`,
+  shardSilent: "TRYAGAIN The command was not executed: a shard did not answer in time",
   notOnAllShards:
     "TIMEOUT A shard did not answer, so the command may have reached only some shards: repeat it",
   pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",

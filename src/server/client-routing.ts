@@ -2,7 +2,6 @@
 // refuses because one standalone Redis would not answer so.
 
 import type { RunnableCommand } from "../commands/command.ts";
-import { clusterWideSplitters } from "../commands/cross-shard/splits.ts";
 import { sharedOption } from "../commands/server/settings.ts";
 import type { FoundCommand, LookupError } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
@@ -11,7 +10,7 @@ import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
 import { standaloneErrors } from "../resp/standalone-errors.ts";
 import type { Client } from "./client/client.ts";
 
-/** These cover all keys or all subscribers of a standalone Redis, and one shard here. */
+/** These cover all keys or all subscribers of a standalone Redis, and one shard below the feature level of cross-shard commands. SYNC always does. */
 const aboutOneShard: ReadonlySet<string> = new Set([
   "dbsize",
   "flushall",
@@ -75,7 +74,7 @@ export class ClientRouting {
   refusalOfPart(client: Client, { fullName }: FoundCommand, args: readonly string[]): string | null {
     if (this.#node.remoteShards === null || client.followsRedirects) return null;
     if (!aboutOneShard.has(fullName) && !hasOptionOfOneShard(fullName, args)) return null;
-    if (clusterWideSplitters.has(fullName) && this.spansShards(client)) return null;
+    if (!fullName.endsWith("sync") && this.spansShards(client)) return null;
     // All shards have the same functions.
     if (client.wantsFunctionsOnly && fullName.endsWith("sync")) return null;
     return standaloneErrors.oneShard(fullName);

@@ -40,6 +40,7 @@ import { GarbageLimit } from "./garbage-limit.ts";
 import { type Memory, type MemoryUsage, processMemory } from "./metrics/memory-usage.ts";
 import type { ClientSocket, PeerConnection } from "./client/peer-connection.ts";
 import { SlowCommands } from "./metrics/slow-commands.ts";
+import type { DatabaseFigures } from "../commands/cross-shard/other-shards.ts";
 import { Messaging } from "./messaging/messaging.ts";
 import { PlainRedirects } from "./metrics/plain-redirects.ts";
 import { WorkloadHistory } from "./metrics/workload-history.ts";
@@ -175,6 +176,7 @@ export class Server implements ServerPort, ClientHost {
     this.#housekeeping.stop();
     this.#acceptor.listeners?.stop();
     this.messaging.reports.stop();
+    this.messaging.feeds.stop();
     this.#turn.flush(Infinity);
     for (const client of [...this.#clients.values()]) client.connection.close();
   }
@@ -226,7 +228,11 @@ export class Server implements ServerPort, ClientHost {
     this.#options.pause.end();
   }
 
-  info(sections: readonly string[], link?: ClientLink): string {
+  get feeds(): ServerPort["feeds"] {
+    return this.messaging.feeds;
+  }
+
+  info(sections: readonly string[], link?: ClientLink, databases?: readonly DatabaseFigures[]): string {
     const { statistics } = this;
     const { cluster, config, status } = this.#options;
     return infoText(
@@ -237,6 +243,7 @@ export class Server implements ServerPort, ClientHost {
         history: this.#history.fields,
         figures: () => this.#figures(),
         nodes: () => cluster.slots(link),
+        databases,
       },
       sections,
     );

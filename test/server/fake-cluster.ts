@@ -32,6 +32,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
   lastSaveSeconds: number | null = null;
   keyspaceResets = 0;
   keyspace: Keyspace | null = null;
+  readonly shards = null;
   longestSyncMs = 0;
   /** Answers JOIN, NODE and TRANSFER_LEADER; null lets them wait. */
   outcome: { error: string | null } | null = { error: null };

@@ -48,7 +48,10 @@ export async function compare(options: ComparisonOptions): Promise<Comparison> {
     Promise.all(masters.map(async (master) => keyCountsIn(await master.info("keyspace"))));
   const before = await countsOfMasters();
   await options.catchUp();
-  const infos = await Promise.all(target.shards.map((shard) => shard.read(0, [["INFO", "keyspace"]])));
+  // With a `raft` section, each shard counts only its own keys.
+  const infos = await Promise.all(
+    target.shards.map((shard) => shard.read(0, [["INFO", "keyspace", "raft_general"]])),
+  );
   const found = sumOf(infos.map(([info]) => keyCountsIn(infoFields(info))));
   const counts = countDifferences(sumOf(before), found, sumOf(await countsOfMasters()), options);
 

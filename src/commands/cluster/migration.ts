@@ -122,7 +122,7 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
   const later = client.answerLater();
   const fail = (error: string): void => later.answer((out) => out.error(error));
   const address = addressParts(shard.remoteShards.get(source.id)?.nodes[0]?.address ?? "");
-  cluster.askOther(address, ["INFO", "keyspace"], (info) => {
+  cluster.askOther(address, ["INFO", "keyspace", "raft_general"], (info) => {
     if (info?.kind !== "bulk") return fail(info?.kind === "error" ? info.text : errors.timeoutNoReply);
     const keyCount = [...info.text.matchAll(/:keys=(\d+)/g)].reduce(
       (sum, [, count]) => sum + Number(count),

@@ -159,7 +159,7 @@ export function clusterWideSplitterOf({ command, args }: Invocation): Splitter |
 }
 
 /** By the command's full name. */
-export const clusterWideSplitters: ReadonlyMap<string, Splitter> = new Map([
+const clusterWideSplitters: ReadonlyMap<string, Splitter> = new Map([
   ["script|exists", onEveryShard(mergeScriptExists)],
   ["script|flush", onEveryShard(firstErrorOrFirst)],
   ["scan", (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout)],

@@ -7,6 +7,8 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
 import type { LocalContext, SubscriptionKind, SubscriptionsPort } from "../context.ts";
+import { askSubscribers, shardsFor } from "../cross-shard/other-shards.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { helpSubcommand } from "../help.ts";
 import { errorFor } from "../../resp/errors.ts";
 
@@ -42,7 +44,9 @@ const numsub: LocalCommand = {
   scope: "local",
   readsReplicated: seesAllNodes,
   run(context, args) {
-    countListeners(context.reply, seenBy(context), args, "channel");
+    answerSeen(context, "channel", args.slice(2), (reply, seen) =>
+      countListeners(reply, seen, args, "channel"),
+    );
   },
 };
 
@@ -59,7 +63,7 @@ const numpat: LocalCommand = {
   scope: "local",
   readsReplicated: seesAllNodes,
   run(context) {
-    context.reply.integer(seenBy(context).count("pattern"));
+    answerSeen(context, "pattern", [], (reply, seen) => reply.integer(seen.count("pattern")));
   },
 };
 
@@ -93,7 +97,7 @@ const shardnumsub: LocalCommand = {
   scope: "local",
   readsReplicated: seesAllNodes,
   run(context, args) {
-    countListeners(context.reply, seenBy(context), args, "shard");
+    answerSeen(context, "shard", args.slice(2), (reply, seen) => countListeners(reply, seen, args, "shard"));
   },
 };
 
@@ -154,18 +158,33 @@ function seesAllNodes({ client, cluster, config }: LocalContext): boolean {
   return isPlain && (cluster.keyspace?.level ?? 0) >= redis8Level;
 }
 
-function seenBy(context: LocalContext): SubscriptionsPort {
-  return seesAllNodes(context) ? context.cluster.keyspace!.subscribers : context.server.subscriptions;
+/** Has `write` answer from the subscriptions that the client is told of. It needs those to `names`, or all if there are none. */
+function answerSeen(
+  context: LocalContext,
+  kind: SubscriptionKind,
+  names: readonly string[],
+  write: (reply: Reply, seen: SubscriptionsPort) => void,
+): void {
+  const { client, cluster, config, reply, server } = context;
+  const shards = shardsFor(context);
+  if (shards === null)
+    return write(reply, seesAllNodes(context) ? cluster.keyspace!.subscribers : server.subscriptions);
+  const later = client.answerLater();
+  askSubscribers(shards, { kind, names, patienceMs: config.get("leader-wait-timeout") }, (seen) =>
+    later.answer((out) => (seen === null ? out.error(crossShardErrors.shardSilent) : write(out, seen))),
+  );
 }
 
 function listNames(context: LocalContext, args: readonly string[], kind: SubscriptionKind): void {
   const { reply } = context;
   if (args.length > 3) return reply.error(errorFor.subcommandSyntax(args[0] as string, args[1] as string));
-  const names = [...seenBy(context).names(kind)];
   const wanted = args[2];
-  const listed = wanted === undefined ? names : names.filter((name) => matchesGlob(wanted, name));
-  reply.array(listed.length);
-  for (const name of listed) reply.bulk(name);
+  answerSeen(context, kind, [], (out, seen) => {
+    const names = [...seen.names(kind)];
+    const listed = wanted === undefined ? names : names.filter((name) => matchesGlob(wanted, name));
+    out.array(listed.length);
+    for (const name of listed) out.bulk(name);
+  });
 }
 
 function countListeners(

@@ -11,6 +11,7 @@ export const nodeCommands: ReadonlySet<string> = new Set([
   "cluster|migrateslots",
   "info",
   "raft.bootstrap",
+  "raft.changes",
   "raft.halt",
   "raft.introduce",
   "raft.node",

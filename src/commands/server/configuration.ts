@@ -2,8 +2,9 @@
 // about them is the business of the option table.
 
 import type { Command, LocalCommand } from "../command.ts";
+import { shardsFor } from "../cross-shard/other-shards.ts";
 import { helpSubcommand } from "../help.ts";
-import { forwardedSet, matchesShared, runSet } from "./settings.ts";
+import { forwardedSet, matchesShared, runSetOnAllShards } from "./settings.ts";
 
 const get: LocalCommand = {
   name: "get",
@@ -51,8 +52,8 @@ const set: LocalCommand = {
   ],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   scope: "local",
-  forward: (context, args) => forwardedSet(context, args.slice(2)),
-  run: (context, args) => runSet(context, args.slice(2)),
+  forward: (context, args) => (shardsFor(context) === null ? forwardedSet(context, args.slice(2)) : null),
+  run: (context, args) => runSetOnAllShards(context, args.slice(2)),
 };
 
 const rewrite: LocalCommand = {

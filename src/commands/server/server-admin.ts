@@ -3,6 +3,7 @@
 import { errors } from "../../resp/errors.ts";
 import type { Command, LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
+import { askDatabases, shardsFor } from "../cross-shard/other-shards.ts";
 
 const info: LocalCommand = {
   name: "info",
@@ -18,13 +19,25 @@ const info: LocalCommand = {
   arguments: [{ name: "section", type: "string", optional: true, multiple: true }],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   scope: "local",
-  run({ client, cluster, reply, server }, args) {
+  run(context, args) {
+    const { client, cluster, reply, server } = context;
     const sections = args.slice(1);
     const isOnlyOfKeys = sections.length > 0 && sections.every((name) => name.toLowerCase() === "keyspace");
-    if (isOnlyOfKeys && cluster.isLoading) reply.error(errors.loading);
-    else reply.verbatim("txt", server.info(sections, client.link));
+    if (isOnlyOfKeys && cluster.isLoading) return reply.error(errors.loading);
+    const shards = cluster.isLoading || !countsAllShards(sections) ? null : shardsFor(context);
+    if (shards === null) return reply.verbatim("txt", server.info(sections, client.link));
+    const later = client.answerLater();
+    askDatabases(shards, context, (databases) =>
+      later.answer((out) => out.verbatim("txt", server.info(sections, client.link, databases))),
+    );
   },
 };
+
+/** Whether the sections include the keyspace. Who names a `raft` section knows of shards, and gets this shard's keys. */
+function countsAllShards(sections: readonly string[]): boolean {
+  if (sections.some((name) => /^raft/i.test(name))) return false;
+  return sections.length === 0 || sections.some((name) => /^(keyspace|default|all|everything)$/i.test(name));
+}
 
 const time: LocalCommand = {
   name: "time",

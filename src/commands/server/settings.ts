@@ -7,9 +7,11 @@
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, DataCommand, Forwarded } from "../command.ts";
 import type { LocalContext } from "../context.ts";
+import { shardsFor } from "../cross-shard/other-shards.ts";
 import { outcomeLater } from "../outcome-later.ts";
 
 /** `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table. */
@@ -96,6 +98,21 @@ export function runSet(
   cluster.write(settingsArgs(planned.shared), (error) => {
     if (error === null) planned.setOwn();
     answer(error);
+  });
+}
+
+/** As `runSet`. For a client whose commands cover several shards, cluster-wide options are set on each of them. */
+export function runSetOnAllShards(context: LocalContext, given: readonly string[]): void {
+  const { client, config } = context;
+  const shards = shardsFor(context);
+  const planned = shards === null ? "" : config.plan(given);
+  if (shards === null || typeof planned === "string" || planned.shared.length === 0)
+    return runSet(context, given);
+  const answer = outcomeLater(client);
+  shards.askAll(settingsArgs(planned.shared), config.get("leader-wait-timeout"), (replies) => {
+    const failed = replies.filter((reply) => reply !== "+OK\r\n");
+    if (failed.length === 0) planned.setOwn();
+    answer(failed.length === 0 ? null : (failed[0]?.slice(1, -2) ?? crossShardErrors.notOnAllShards));
   });
 }
 

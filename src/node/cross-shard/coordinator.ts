@@ -3,8 +3,9 @@
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { changesPins } from "../../commands/cluster/pinning.ts";
+import { readsIndirectly } from "../../commands/call-report.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
-import { foundCalls, isTransaction } from "../../commands/cross-shard/footprint.ts";
+import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
 import { forgetArgs } from "../../commands/cross-shard/messages.ts";
 import { pinnedDatabaseOf } from "../../commands/cross-shard/plan.ts";
 import { clusterWideSplitterOf, type Layout } from "../../commands/cross-shard/splits.ts";
@@ -193,10 +194,15 @@ function* runOne(session: Session, request: Request, blocking: Blocking): Task<s
   return reply ?? (yield* runBlocking(session, request, blocking));
 }
 
-function* execute(session: Session, { args }: Request): Task<string> {
+function* execute(session: Session, { args, report }: Request): Task<string> {
   const transaction = transactionOf(args);
   if (transaction === null) return errorReply(errors.syntax);
   const calls = foundCalls(session.commands, transaction.calls);
+  // For client tracking. What the transaction itself changes is heard of like any other change.
+  if (report?.wantsReads === true && !calls.some(({ command }) => readsIndirectly(command))) {
+    const reads = calls.filter(({ command }) => command.flags.includes("readonly"));
+    report.reads = { current: reads.flatMap(namedKeysOf).map(({ key }) => key), rewritten: [] };
+  }
   const reply = yield* runTransaction(session, { watched: transaction.watched, calls });
   return /^-(OOM|NOPERM) /.test(reply)
     ? errorReply(errorFor.transactionDiscarded(reply.slice(1, -2)))

@@ -25,6 +25,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request } from "../requests/request.ts";
+import { AllShards } from "./all-shards.ts";
 import { DefinitionGossip } from "./definition-gossip.ts";
 import { LostShardWatch } from "./lost-shard-watch.ts";
 import { RemoteShardProxy } from "./remote-shard-proxy.ts";
@@ -51,6 +52,7 @@ export class Sharding {
   readonly definitions: DefinitionGossip;
   readonly lostShards: LostShardWatch;
   readonly calls: ShardCalls;
+  readonly all: AllShards;
   readonly coordinator: Coordinator;
   readonly locks: LockQueue;
   readonly #resolver: Resolver;
@@ -84,6 +86,7 @@ export class Sharding {
     });
     const calls = new ShardCalls(options);
     this.calls = calls;
+    this.all = new AllShards({ ...options, calls, shard: () => member.replica.stateMachine.keyspace.shard });
     this.coordinator = new Coordinator({ ...options, calls });
     this.#resolver = new Resolver({ ...options, calls });
     this.locks = new LockQueue({
@@ -117,6 +120,7 @@ export class Sharding {
     this.#moves.stop();
     this.#siblings.stop();
     this.calls.stop();
+    this.all.hangUp();
     this.proxy.stop();
   }
 

@@ -52,6 +52,10 @@ export class Inbox implements InboxPort, TrackingClient {
     return this.#client.link;
   }
 
+  get followsRedirects(): boolean {
+    return this.#client.followsRedirects;
+  }
+
   get protocol(): 2 | 3 {
     return this.#out.protocol;
   }
@@ -112,10 +116,12 @@ export class Inbox implements InboxPort, TrackingClient {
       this.tracking.configure(wish);
     }
     this.#messaging.trackingChanged(this);
+    if (wish !== null) this.#awaitOthers((done) => this.#messaging.feeds.keyReaders.afterStart(done));
   }
 
   confirmWhenReported(): void {
     this.#awaitOthers((done) => this.#messaging.reports.afterReport(done));
+    this.#awaitOthers((done) => this.#messaging.feeds.eventReaders.afterStart(done));
   }
 
   /** `begin` returns false if there is nothing to wait for. */

@@ -2,7 +2,7 @@
 //
 // A read may be answered by the leader while this node lags behind it, or is ahead of the answer's way here: a change that the
 // answer has yet to show may have been applied, and told of, before the answer arrives. So a read notes when it began, and
-// what has changed since is told of once more, behind the answer. So are all keys of other shards, which nobody may keep.
+// what has changed since is told of once more, behind the answer. So are keys of other shards whose changes this node does not hear of.
 // What scripts, transactions and SORT_RO have read is in their reports; without one the client has to empty its cache.
 
 import { CallReport, readsIndirectly, type ReportedReads } from "../../commands/call-report.ts";

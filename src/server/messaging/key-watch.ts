@@ -3,6 +3,7 @@
 
 import type { ChangingCommand, KeyChange, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { noReply } from "../../resp/no-reply.ts";
+import type { ChangeFeed } from "./change-feed.ts";
 import { eventsOf } from "./key-events.ts";
 import type { Tracking } from "./tracking.ts";
 
@@ -10,7 +11,10 @@ export interface KeyWatchOptions {
   readonly tracking: Tracking;
   /** notify-keyspace-events */
   readonly eventClasses: () => ReadonlySet<string>;
-  readonly publish: (channel: string, message: string) => void;
+  /** `isLogged`: every node of the shard publishes the same. */
+  readonly publish: (channel: string, message: string, isLogged: boolean) => void;
+  /** For the tracking clients of other shards. */
+  readonly feed: Pick<ChangeFeed, "add" | "interrupt" | "isRead">;
 }
 
 export class KeyWatch implements KeyspaceObserver {
@@ -27,7 +31,12 @@ export class KeyWatch implements KeyspaceObserver {
   /** Whether anybody wants to know. */
   get isNeeded(): boolean {
     const classes = this.#options.eventClasses();
-    return classes.has("K") || classes.has("E") || this.#options.tracking.clientCount > 0;
+    return (
+      classes.has("K") ||
+      classes.has("E") ||
+      this.#options.tracking.clientCount > 0 ||
+      this.#options.feed.isRead
+    );
   }
 
   commandBegins(command: ChangingCommand, reply: object | null): void {
@@ -46,6 +55,7 @@ export class KeyWatch implements KeyspaceObserver {
   keyChanged(change: KeyChange, dbIndex: number, key: string, event?: string): void {
     // Between commands keys expire, which is nobody's doing.
     this.#options.tracking.keyChanged(key, change === "expired" ? null : this.#author);
+    if (this.#options.feed.isRead) this.#options.feed.add([key]);
     eventsOf(change, event, this.#command, (eventClass, name) =>
       this.#notify(eventClass, name, dbIndex, key),
     );
@@ -53,6 +63,7 @@ export class KeyWatch implements KeyspaceObserver {
 
   databaseChanged(): void {
     this.#isAllChanged = true;
+    this.#options.feed.interrupt();
   }
 
   keyMissed(dbIndex: number, key: string): void {
@@ -63,7 +74,7 @@ export class KeyWatch implements KeyspaceObserver {
     const { eventClasses, publish } = this.#options;
     const classes = eventClasses();
     if (!classes.has(eventClass)) return;
-    if (classes.has("K")) publish(`__keyspace@${dbIndex}__:${key}`, event);
-    if (classes.has("E")) publish(`__keyevent@${dbIndex}__:${event}`, key);
+    if (classes.has("K")) publish(`__keyspace@${dbIndex}__:${key}`, event, eventClass !== "m");
+    if (classes.has("E")) publish(`__keyevent@${dbIndex}__:${event}`, key, eventClass !== "m");
   }
 }

@@ -5,12 +5,14 @@ import type { Clock } from "../../base/clock.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import type { ClientPort, ClusterPort } from "../../commands/context.ts";
 import type { Config } from "../../config/config.ts";
+import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
 import { SentinelEvents } from "./sentinel-events.ts";
 import { ShardChannels } from "./shard-channels.ts";
+import { ShardFeeds } from "./shard-feeds.ts";
 import { SubscriberReports } from "./subscriber-reports.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { Tracking, type TrackingClient } from "./tracking.ts";
@@ -19,6 +21,7 @@ export interface MessagingOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly cluster: ClusterPort;
+  readonly runId: string;
   /** By id. */
   readonly clients: ReadonlyMap<number, ClientPort & { readonly inbox: TrackingClient }>;
   /** Has `observer` hear what happens to keys; null for nobody. */
@@ -31,9 +34,13 @@ export interface MessagingOptions {
 
 export class Messaging {
   readonly #outbox = new Outbox();
-  readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) => this.reports.changed(kind, name));
+  readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) => {
+    this.reports.changed(kind, name);
+    this.feeds.subscribersChanged(kind, name);
+  });
   readonly reports: SubscriberReports;
   readonly tracking: Tracking;
+  readonly feeds: ShardFeeds;
   readonly monitors: Monitors;
   readonly #options: MessagingOptions;
   readonly #keyWatch: KeyWatch;
@@ -51,14 +58,32 @@ export class Messaging {
       clientById: (id) => clients.get(id)?.inbox,
       keysMax: config.watch("tracking-table-max-keys"),
       isForeign: (key) => {
-        const shard = options.cluster.keyspace?.shard ?? null;
-        return shard !== null && !shard.table.isOwn(keySlot(key));
+        const { keyspace } = options.cluster;
+        if (keyspace?.shard == null || this.feeds.keyReaders.hearsAll) return false;
+        const { table } = keyspace.shard;
+        // Tracking knows keys by name alone, so the key may be in any pinned database.
+        const isElsewhere = ({ pinnedSlot }: Database): boolean =>
+          pinnedSlot !== null && !table.isOwn(pinnedSlot);
+        return (
+          !table.isOwn(keySlot(key)) || (keyspace.pins.mask !== 0 && keyspace.databases.some(isElsewhere))
+        );
       },
     });
+    this.feeds = new ShardFeeds({
+      ...options,
+      subscriptions: this.subscriptions,
+      tracking: this.tracking,
+      isCurrent: () => this.#hasLeader && !options.appliesPastEntries(),
+      readersChanged: () => this.watchKeys(),
+    });
     this.#keyWatch = new KeyWatch({
+      feed: this.feeds.keys,
       tracking: this.tracking,
       eventClasses: config.watch("notify-keyspace-events"),
-      publish: (channel, message) => void this.publish(channel, message, false),
+      publish: (channel, message, isLogged) => {
+        this.publish(channel, message, false);
+        this.feeds.notified(channel, message, isLogged);
+      },
     });
     this.#sentinelEvents = new SentinelEvents({
       ...options,
@@ -90,6 +115,7 @@ export class Messaging {
   endTurn(): void {
     this.#shardChannels.look();
     this.reports.look();
+    this.feeds.look();
     this.send();
     this.tracking.broadcast();
   }
@@ -121,6 +147,7 @@ export class Messaging {
   leaderChanged(hasLeader: boolean): void {
     if (this.#hasLeader && !hasLeader) {
       this.tracking.allChanged();
+      this.feeds.keys.interrupt();
       this.#outbox.send();
     }
     this.#hasLeader = hasLeader;

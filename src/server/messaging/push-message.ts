@@ -8,6 +8,8 @@ import type { Reply } from "../../resp/reply.ts";
 export interface MessageTarget {
   readonly protocol: 2 | 3;
   readonly link?: Reply["link"];
+  /** It is a cluster client, which hears of each shard from that shard. */
+  readonly followsRedirects?: boolean;
   /** Adds a message behind the replies written so far. To be called between whole replies only. */
   send(message: PushMessage): void;
 }

@@ -53,21 +53,28 @@ export class Subscriptions implements SubscriptionsPort {
    * Posts a message to all who listen to `channel`, and returns how many times it will be received: a client that listens
    * to the channel and to patterns that match gets it for each.
    */
-  publish(channel: string, message: string, isSharded: boolean): number {
+  publish(channel: string, message: string, isSharded: boolean, choose = everybody): number {
     const { channel: channels, pattern: patterns, shard } = this.#listeners;
     const listeners = (isSharded ? shard : channels).get(channel);
     let count = 0;
     if (listeners !== undefined) {
-      this.#outbox.post(messageOf([isSharded ? "smessage" : "message", channel, message]), listeners);
+      this.#outbox.post(messageOf([isSharded ? "smessage" : "message", channel, message]), choose(listeners));
       count += listeners.size;
     }
     if (isSharded || patterns.size === 0) return count;
     for (const [pattern, matching] of patterns) {
       if (!matchesGlob(pattern, channel)) continue;
-      this.#outbox.post(messageOf(["pmessage", pattern, channel, message]), matching);
+      this.#outbox.post(messageOf(["pmessage", pattern, channel, message]), choose(matching));
       count += matching.size;
     }
     return count;
+  }
+
+  /** Hands on another shard's keyspace notifications, channels and messages in turn; to be called between replies. */
+  publishFromElsewhere(texts: readonly string[]): void {
+    for (let at = 0; at + 1 < texts.length; at += 2)
+      this.publish(texts[at]!, texts[at + 1]!, false, plainClients);
+    this.#outbox.send();
   }
 
   /** As `publish`, for a message whose text depends on how the listener is connected. */
@@ -80,6 +87,14 @@ export class Subscriptions implements SubscriptionsPort {
     for (const [pattern, matching] of this.#listeners.pattern)
       if (matchesGlob(pattern, channel)) post(["pmessage", pattern], matching);
   }
+}
+
+function everybody(listeners: Iterable<MessageTarget>): Iterable<MessageTarget> {
+  return listeners;
+}
+
+function plainClients(listeners: Iterable<MessageTarget>): Iterable<MessageTarget> {
+  return [...listeners].filter(({ followsRedirects }) => followsRedirects !== true);
 }
 
 function messageOf(parts: readonly string[]): PushMessage {

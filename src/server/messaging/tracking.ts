@@ -25,12 +25,15 @@ export interface TrackingOptions {
   readonly clientById: (id: number) => TrackingClient | undefined;
   /** tracking-table-max-keys */
   readonly keysMax: () => number;
-  /** The key is another shard's, whose changes this node does not hear of. */
+  /** The key is another shard's, and this node does not hear of its changes. */
   readonly isForeign?: (key: string) => boolean;
 }
 
 /** Where a client in RESP2 hears of changes for another one. */
 const invalidationChannel = "__redis__:invalidate";
+
+/** The author of changes on other shards. */
+const otherShard = {};
 
 export class Tracking {
   readonly recent = new RecentChanges();
@@ -113,6 +116,14 @@ export class Tracking {
     if (this.#broadcastTo.size > 0) this.#changed.set(key, author);
   }
 
+  /** Keys of another shard have changed; to be called between replies. */
+  changedElsewhere(keys: readonly string[]): void {
+    this.broadcast();
+    for (const key of keys) this.keyChanged(key, otherShard);
+    this.broadcast();
+    this.send();
+  }
+
   /** Whatever clients hold may have changed. */
   allChanged(): void {
     if (this.#clients.size === 0) return;
@@ -132,6 +143,8 @@ export class Tracking {
     // Most want the same as others: it is encoded once.
     const messages = new Map<string, PushMessage>();
     for (const client of this.#broadcastTo) {
+      // Changes of other shards are broadcast by themselves.
+      if (client.followsRedirects === true && authors.size === 1 && authors.has(otherShard)) continue;
       const isSpared = client.tracking?.noLoop === true && authors.has(client.reply);
       for (const prefix of client.tracking?.prefixes ?? []) {
         let keys = keysUnder.get(prefix) ?? [];

@@ -81,6 +81,8 @@ export interface InfoSources {
   readonly history: readonly Field[];
   /** The members, with their addresses for the client that asks. */
   readonly nodes: () => readonly ClusterNodeView[];
+  /** Those of all shards, where they are to be shown. */
+  readonly databases?: KeyspaceStatus["databases"] | undefined;
 }
 
 /** The text of INFO with these section names as arguments. */
@@ -123,7 +125,9 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     ]),
     archiveSection(sources.config, () => raft().archive),
     crossShardSection(() => raft().crossShard ?? null),
-    section("Keyspace", "default", () => (raft().loading === null ? keyspace(keys()) : null)),
+    section("Keyspace", "default", () =>
+      raft().loading === null ? keyspace(sources.databases ?? keys().databases) : null,
+    ),
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),
     section("workload_history", "named", () => sources.history),
@@ -459,7 +463,7 @@ function errorStats(statistics: Statistics): readonly Field[] {
     .map(([code, count]): Field => [`errorstat_${code}`, `count=${count}`]);
 }
 
-function keyspace({ databases }: KeyspaceStatus): readonly Field[] {
+function keyspace(databases: KeyspaceStatus["databases"]): readonly Field[] {
   return databases.map(({ index, keys, expires, averageTtlMs }): Field => [
     `db${index}`,
     `keys=${keys},expires=${expires},avg_ttl=${averageTtlMs}`,

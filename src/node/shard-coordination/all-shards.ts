@@ -1,0 +1,72 @@
+// The ways from this node to all shards, for local commands and for clients that listen.
+
+import type { ShardsPort } from "../../commands/cross-shard/other-shards.ts";
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { credentialsOf } from "../configured.ts";
+import type { ShardCalls } from "../cross-shard/shard-calls.ts";
+import { IdleLines } from "./idle-lines.ts";
+import type { RemoteShardCallOptions } from "./remote-shard-calls.ts";
+
+export interface AllShardsOptions extends RemoteShardCallOptions {
+  readonly calls: ShardCalls;
+  readonly shard: () => Shard | null;
+}
+
+/** One for each member. */
+export class AllShards implements ShardsPort {
+  readonly #options: AllShardsOptions;
+  readonly #lines = new IdleLines();
+
+  constructor(options: AllShardsOptions) {
+    this.#options = options;
+  }
+
+  askAll(
+    args: readonly string[],
+    patienceMs: number,
+    done: (replies: readonly (string | null)[]) => void,
+  ): void {
+    const { calls, clock } = this.#options;
+    const shard = this.#options.shard();
+    const ids = shard === null ? [] : [shard.id, ...shard.remoteShards.keys()];
+    const replies = ids.map((): string | null => null);
+    const untilMs = clock.monotonicMs() + patienceMs;
+    let openCount = ids.length;
+    const end = (): void => {
+      timer.cancel();
+      for (const cancel of cancels) cancel();
+      done(replies);
+    };
+    const timer = clock.after(patienceMs, end);
+    const cancels = ids.map((shardId, at) =>
+      calls.ask({ shardId, args, untilMs, isRepeatable: true }, (reply) => {
+        replies[at] = reply;
+        if (--openCount === 0) end();
+      }),
+    );
+  }
+
+  poll(
+    address: string,
+    args: readonly string[],
+    timeoutMs: number,
+    done: (answer: ReplyValue | null) => void,
+  ): void {
+    const { clock, config, network } = this.#options;
+    const call = {
+      clock,
+      network,
+      ...addressParts(address),
+      credentials: credentialsOf(config),
+      args,
+      timeoutMs,
+    };
+    this.#lines.call(call, (answer) => done(answer.kind === "reply" ? answer.value : null));
+  }
+
+  hangUp(): void {
+    this.#lines.close();
+  }
+}

@@ -1,0 +1,124 @@
+// The recent changes of this shard's keys, as this node has applied them, for the nodes of other shards that poll for them (RAFT.CHANGES).
+//
+// Each change has the keyspace's revision, which is the same on all replicas. So a reader whose node has died continues at another one,
+// and gets no change twice.
+
+import type { Clock, Timer } from "../../base/clock.ts";
+import { type FeedBatch, type FeedCursor, feedWaitMs } from "../../commands/cross-shard/changes.ts";
+
+export interface ChangeFeedOptions {
+  readonly clock: Clock;
+  /** Differs from that of any other process. */
+  readonly runId: string;
+  readonly revision: () => number;
+  /** `isRead` has changed. */
+  readonly readersChanged: () => void;
+}
+
+interface Change {
+  readonly revision: number;
+  readonly texts: readonly string[];
+}
+
+/** Beyond this, the older half is dropped. */
+const sizeBytesMax = 16 * 1024 * 1024;
+const changeOverheadBytes = 100;
+/** Without a poll for so long, there is no reader. */
+const leaseMs = 10 * feedWaitMs;
+
+/** One for each kind of changes. */
+export class ChangeFeed {
+  readonly #options: ChangeFeedOptions;
+  #changes: Change[] = [];
+  #sizeBytes = 0;
+  /** How many changes came before the first that is kept. */
+  #droppedCount = 0;
+  /** Each answers one poll. */
+  readonly #waiting = new Set<() => void>();
+  #lease: Timer | null = null;
+  #isWaking = false;
+
+  constructor(options: ChangeFeedOptions) {
+    this.#options = options;
+  }
+
+  get isRead(): boolean {
+    return this.#lease !== null;
+  }
+
+  /** `isLogged` is false for what only this node has seen, and which has not moved the revision. */
+  add(texts: readonly string[], isLogged = true): void {
+    this.#changes.push({ revision: this.#options.revision() + (isLogged ? 0 : 0.5), texts });
+    this.#sizeBytes += bytesOf(texts);
+    if (this.#sizeBytes > sizeBytesMax) {
+      const dropped = this.#changes.splice(0, Math.ceil(this.#changes.length / 2));
+      this.#droppedCount += dropped.length;
+      for (const change of dropped) this.#sizeBytes -= bytesOf(change.texts);
+    }
+    this.#wakeSoon();
+  }
+
+  /** Changes are missing here: all readers are told so. */
+  interrupt(): void {
+    this.#droppedCount += this.#changes.length + 1;
+    this.#changes = [];
+    this.#sizeBytes = 0;
+    this.#wakeSoon();
+  }
+
+  /** As `FeedPort.read`. */
+  read(cursor: FeedCursor, done: (batch: FeedBatch) => void): void {
+    const { clock, runId } = this.#options;
+    this.#renewLease();
+    const answer = (): void => {
+      timer.cancel();
+      this.#waiting.delete(answer);
+      done(this.#batchAfter(cursor));
+    };
+    const timer = clock.after(feedWaitMs, answer);
+    this.#waiting.add(answer);
+    if (cursor.feedId !== runId || cursor.count !== this.#count)
+      clock.endOfTurn(() => this.#waiting.has(answer) && answer());
+  }
+
+  get #count(): number {
+    return this.#droppedCount + this.#changes.length;
+  }
+
+  #batchAfter({ feedId, count, revision }: FeedCursor): FeedBatch {
+    const { runId } = this.#options;
+    const isComplete = feedId === runId && count >= this.#droppedCount;
+    const unread = feedId === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
+    return {
+      cursor: { feedId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
+      isComplete,
+      texts: unread.flatMap((change) => (change.revision > revision ? change.texts : [])),
+    };
+  }
+
+  #renewLease(): void {
+    const { clock, readersChanged } = this.#options;
+    const wasRead = this.isRead;
+    this.#lease?.cancel();
+    this.#lease = clock.after(leaseMs, () => {
+      this.#lease = null;
+      this.interrupt();
+      readersChanged();
+    });
+    if (!wasRead) readersChanged();
+  }
+
+  /** Between commands, so that a batch has all changes of its revision. */
+  #wakeSoon(): void {
+    if (this.#isWaking || this.#waiting.size === 0) return;
+    this.#isWaking = true;
+    this.#options.clock.endOfTurn(() => {
+      this.#isWaking = false;
+      for (const answer of [...this.#waiting]) answer();
+    });
+  }
+}
+
+function bytesOf(texts: readonly string[]): number {
+  return texts.reduce((sum, { length }) => sum + length, changeOverheadBytes);
+}

@@ -1,0 +1,140 @@
+// Polls one node of every other shard for one kind of changes (change-feed.ts), while clients of this node want them.
+
+import type { Clock } from "../../base/clock.ts";
+import type { ClusterPort } from "../../commands/context.ts";
+import {
+  batchIn,
+  changesArgs,
+  type FeedCursor,
+  type FeedKind,
+  feedWaitMs,
+} from "../../commands/cross-shard/changes.ts";
+import type { Config } from "../../config/config.ts";
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+
+export interface FeedReadersOptions {
+  readonly kind: FeedKind;
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly cluster: Pick<ClusterPort, "keyspace" | "shards">;
+  readonly isWanted: () => boolean;
+  readonly heard: (texts: readonly string[]) => void;
+  /** Changes may have been missed, or will be. */
+  readonly missed: () => void;
+  /** `hearsAll` has become true. */
+  readonly began: () => void;
+}
+
+interface Reader {
+  readonly shardId: string;
+  state: "starting" | "hearing" | "failing";
+  cursor: FeedCursor;
+  /** Of the node that has answered last. */
+  address: string;
+  /** In a row. */
+  failureCount: number;
+}
+
+const retryMs = { step: 20, max: 1000 } as const;
+
+/** One for each kind of changes. */
+export class FeedReaders {
+  /** Every change of another shard's keys from now on will be heard, or `missed` will be called. */
+  hearsAll = false;
+  readonly #options: FeedReadersOptions;
+  readonly #readers = new Map<string, Reader>();
+  readonly #waiting: (() => void)[] = [];
+  /** Of the slots' owners, when they were looked at last. */
+  #tableRevision = 0;
+  #isStopped = false;
+
+  constructor(options: FeedReadersOptions) {
+    this.#options = options;
+  }
+
+  /** Starts and ends readers as clients and shards come and go. Cheap. */
+  look(): void {
+    const { cluster, config, isWanted, missed } = this.#options;
+    const isOn = isWanted() && !this.#isStopped && config.get("follower-mode") === "standalone";
+    const shard = isOn && cluster.shards !== null ? cluster.keyspace!.shard : null;
+    if (shard === null && this.#readers.size === 0) return;
+    const hasMigrated = this.#readers.size > 0 && shard?.table.revision !== this.#tableRevision;
+    this.#tableRevision = shard?.table.revision ?? 0;
+    // A key of this shard may have gone to one that is not heard.
+    if (hasMigrated && !this.hearsAll) missed();
+    for (const id of this.#readers.keys()) {
+      if (shard?.remoteShards.has(id) === true) continue;
+      this.#readers.delete(id);
+      cluster.shards?.hangUp();
+      missed();
+    }
+    for (const id of shard?.remoteShards.keys() ?? []) if (!this.#readers.has(id)) this.#start(id);
+    this.#update();
+  }
+
+  /** Calls `done` later, once each shard has answered or failed. False, without a call, if there is nothing to wait for. */
+  afterStart(done: () => void): boolean {
+    this.look();
+    if (!this.#some("starting")) return false;
+    this.#waiting.push(done);
+    return true;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#readers.clear();
+  }
+
+  #start(shardId: string): void {
+    const cursor = { feedId: "", count: 0, revision: 0 };
+    const reader: Reader = { shardId, state: "starting", cursor, address: "", failureCount: 0 };
+    this.#readers.set(shardId, reader);
+    this.#options.clock.endOfTurn(() => this.#poll(reader));
+  }
+
+  #poll(reader: Reader): void {
+    const { cluster, config, kind } = this.#options;
+    const { shardId, cursor, failureCount } = reader;
+    if (this.#readers.get(shardId) !== reader) return;
+    const nodes = cluster.keyspace?.shard?.remoteShards.get(shardId)?.nodes ?? [];
+    const address = reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address;
+    if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
+    reader.address = address;
+    const timeoutMs = feedWaitMs + 2 * config.get("election-timeout");
+    cluster.shards.poll(address, changesArgs(shardId, kind, cursor), timeoutMs, (answer) => {
+      if (this.#readers.get(shardId) === reader) this.#answered(reader, answer);
+    });
+  }
+
+  #answered(reader: Reader, answer: ReplyValue | null): void {
+    const { clock, heard, missed } = this.#options;
+    if (answer?.kind === "array") {
+      const batch = batchIn(answer.items.map((item) => (item.kind === "bulk" ? item.text : "")));
+      if (!batch.isComplete && reader.state !== "starting") missed();
+      Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
+      if (batch.texts.length > 0) heard(batch.texts);
+      clock.endOfTurn(() => this.#poll(reader));
+    } else {
+      reader.state = "failing";
+      clock.after(Math.min(retryMs.max, retryMs.step * reader.failureCount++), () => this.#poll(reader));
+    }
+    this.#update();
+  }
+
+  #update(): void {
+    const { began, clock, missed } = this.#options;
+    const isStarting = this.#some("starting");
+    const hearsAll = this.#readers.size > 0 && !isStarting && !this.#some("failing");
+    if (hearsAll !== this.hearsAll) {
+      this.hearsAll = hearsAll;
+      if (hearsAll) began();
+      else missed();
+    }
+    if (!isStarting) for (const done of this.#waiting.splice(0)) clock.endOfTurn(done);
+  }
+
+  #some(state: Reader["state"]): boolean {
+    for (const reader of this.#readers.values()) if (reader.state === state) return true;
+    return false;
+  }
+}

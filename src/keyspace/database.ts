@@ -302,6 +302,8 @@ export class Database {
       if (row === 0) return undefined;
       if (this.#isListed(row)) return this.#entryOf(row);
     }
+    // Staged keys are among the newest.
+    if (this.#timeline.stagings.size > 0) row = order.ascending().next().value ?? row;
     // Nearly all stored keys wait to be freed: take the next live one.
     for (const older of order.descendingFrom(rows.sequenceOf(row)))
       if (this.#isListed(older)) return this.#entryOf(older);

@@ -55,6 +55,8 @@ export interface KeySource {
   readonly index: number;
   /** No key has a higher sequence. */
   readonly lastSequence: number;
+  /** Its values never change between chunks, so none needs to be written at once. */
+  readonly isStable?: true;
   /** The next key, oldest first; undefined after the last. */
   next(): WrittenKey | undefined;
   /** The value of `key`, which came last, is written in several steps; null when it has been. */
@@ -174,7 +176,7 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
         if (!writer.isFull) continue;
         ready.push(...writer.take("keys"));
         before = null;
-        if (ready.length < chunksAtOnceMax) continue;
+        if (ready.length < chunksAtOnceMax && database.isStable !== true) continue;
         database.hold(entry);
         yield* ready.splice(0);
       }

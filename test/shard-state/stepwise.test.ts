@@ -27,9 +27,11 @@ const script = ["EVAL", "redis.call('sadd', '{a}s', 'x' .. redis.call('spop', '{
 class Migration {
   readonly source = new Log("one");
   readonly target = new Log("two");
-  /** The kinds of the first sections of the pieces, with "copy" for the first chunks of a large key. */
+  /** "replay" for each such section that was sent, and "chunks" for the first chunks of each large key. */
   readonly sent: string[] = [];
   readonly random: SeededRandom;
+  /** A hash with TTLs of fields cannot be frozen, and is copied. */
+  hasFieldTtls = true;
   #nowMs = 1_700_000_000_000;
   #pending: (() => void)[] = [];
   #driver: MigrationDriver | null = null;
@@ -62,6 +64,7 @@ class Migration {
 
   write(): void {
     const line = writes[this.random.below(writes.length)] ?? "";
+    if (!this.hasFieldTtls && line.startsWith("HPEXPIRE")) return;
     const [, awaited] = /^B\w+ Knone K(\w)/.exec(line) ?? [];
     if (awaited !== undefined && this.source.keyspace.db(0).peek(`{a}${awaited}`) === undefined) return;
     if (this.random.below(100) === 0) this.source.run(script, this.#nowMs);
@@ -162,6 +165,30 @@ test.each(seeds)(
     });
   },
 );
+
+test("hashes, sets and sorted sets of many chunks are copied as they were, while they change", () => {
+  const migration = new Migration(5);
+  const names = Array.from({ length: 9000 }, (_, at) => `${at % 60} m${at}`).join(" ");
+  for (const line of [
+    "DEL Kh",
+    `HSET Kh ${names.replace(/(\d+) m(\d+)/g, "f$2 $1")}`,
+    `SADD Ks ${names}`,
+    `ZADD Kz ${names}`,
+  ])
+    migration.run(migration.source, line);
+  migration.hasFieldTtls = false;
+  migration.finish(() => {
+    const at = migration.random.below(9000);
+    for (const line of [
+      `HDEL Kh f${at}`,
+      `HINCRBY Kh f${at + 1} 1`,
+      `SREM Ks m${at}`,
+      `ZREM Kz m${at}`,
+      `ZINCRBY Kz 1 m${at + 1}`,
+    ])
+      migration.run(migration.source, line);
+  });
+});
 
 test("a snapshot has the staged keys as they were when it began", () => {
   const migration = new Migration(1);

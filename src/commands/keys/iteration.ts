@@ -93,7 +93,9 @@ const randomkey = {
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   run(context) {
-    const entry = context.db.randomEntry(context.random);
+    const { db, keyspace } = context;
+    const isAllStaged = db.size > 0 && stagedCount(keyspace, db) === db.size;
+    const entry = isAllStaged ? undefined : db.randomEntry(context.random);
     if (entry === undefined) context.reply.nil();
     else context.reply.bulk(entry.key);
   },

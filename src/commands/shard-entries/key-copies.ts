@@ -10,6 +10,7 @@
 // its last version, and no other.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import type { Collection, FrozenValue } from "../../keyspace/collections/collection.ts";
 import type { TextOutput } from "../../keyspace/collections/listpack-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
@@ -19,7 +20,7 @@ import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
 import { ChunkWriter } from "../../keyspace/snapshot-chunk.ts";
 import { chunksOfKeys, keyLoader, type KeySource } from "../../keyspace/snapshot.ts";
 import { storeKey } from "../../keyspace/staging.ts";
-import { copyOf, type Value } from "../../keyspace/value.ts";
+import { copyOf, isString, type Value } from "../../keyspace/value.ts";
 import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../../shard-state/change-record.ts";
 
@@ -57,17 +58,41 @@ export function pieceWith(keyspace: Keyspace, dbIndex: number, keys: readonly Ke
   return piece.made();
 }
 
-/** The chunks of one key as it is now, to be read while it changes. Copies the value at once, which mostly copies whole blocks of memory. */
-export function chunksOfCopy(dbIndex: number, entry: KeyEntry): Iterator<Uint8Array, void> {
-  const { key, version, expireAtMs, rawEncoded } = entry;
-  const value = copyOf(entry.value);
+/** One key as it was at one moment. */
+export interface KeyCopy {
+  /** May be read while the key changes. */
+  readonly chunks: Iterator<Uint8Array, void>;
+  /** To be called when no more chunks are wanted. */
+  release(): void;
+}
+
+/** O(1) for a value that can be frozen. Others are copied at once: lists and streams node by node. */
+export function copyOfKey(dbIndex: number, entry: KeyEntry): KeyCopy {
+  const { key, version, expireAtMs, rawEncoded, value: live } = entry;
+  const frozen = isString(live) ? null : (live.freeze?.() ?? null);
+  const value = frozen === null || isString(live) ? copyOf(live) : writtenAs(live, frozen);
   const databases = Array.from({ length: databaseCount }, (_, index) => new CopiedKeys(index));
   databases[dbIndex]?.add({
     ...{ key, version, expireAtMs, rawEncoded, value, sequence: 1, isText: typeof value === "string" },
     writeName: (output) => output.bulk(key),
     writeString: (output) => output.bulk(String(value)),
   });
-  return chunksOfKeys({ clockMs: 0, revision: version }, databases, new ChunkWriter());
+  const chunks = chunksOfKeys({ clockMs: 0, revision: version }, databases, new ChunkWriter());
+  return { chunks, release: () => frozen?.release() };
+}
+
+/** What the writer of chunks needs of a collection. */
+function writtenAs(live: Collection, frozen: FrozenValue): Collection {
+  const { type, encoding, size, isSpent, dataBytes } = live;
+  return {
+    type,
+    encoding,
+    size,
+    isSpent,
+    dataBytes,
+    copy: () => live.copy(),
+    write: (writer) => frozen.write(writer),
+  };
 }
 
 /** Most changes in a row are of one database. */
@@ -124,6 +149,7 @@ class PieceMaker {
 /** Keys of one database that go into a piece, as if they had been created in this order. */
 class CopiedKeys implements KeySource {
   readonly index: number;
+  readonly isStable = true;
   readonly #keys: CopiedKey[] = [];
   #next = 0;
 

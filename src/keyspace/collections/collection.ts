@@ -26,6 +26,14 @@ export interface Collection {
    * after every few numbers and texts: the writer may begin a new chunk there. It must not change meanwhile.
    */
   write(writer: PartWriter): Generator<void, void, void>;
+  /** The value as it is now, to be written while it changes. O(1). Null when only a copy can do that. */
+  freeze?(): FrozenValue | null;
+}
+
+/** A collection as it was at one moment. */
+export interface FrozenValue extends Pick<Collection, "write"> {
+  /** Ends the cost that changes to the collection have meanwhile. */
+  release(): void;
 }
 
 /** What comes by `bulk` and `bulkSlice`, from where texts lie as bytes, is the same as by `text`. */

@@ -10,6 +10,7 @@
 // the seed of each.
 
 import { tableBytes, tableElementBytes } from "./data-size.ts";
+import { FrozenTable } from "./frozen-table.ts";
 import { HashIndex } from "./hash-index.ts";
 import type { TextOutput } from "./listpack-entry.ts";
 import { hashOf } from "./string-hash.ts";
@@ -47,6 +48,7 @@ export class StringTable {
   #size = 0;
   /** Where to look next for texts that are to leave a sparse block. */
   #settled = 0;
+  #frozen: FrozenTable | null = null;
 
   constructor(companion: Companion = "nothing") {
     this.#companion = companion;
@@ -90,6 +92,7 @@ export class StringTable {
 
   setValue(position: number, value: string): void {
     if (this.#texts.isLarge) noteLarge(true);
+    if (this.#frozen !== null) this.#frozen.save(position);
     const page = this.#pages[position >>> pageBits]!;
     const row = (position & pageMask) * this.#rowLength;
     page[row] = this.#texts.setValue(page[row]!, value);
@@ -105,6 +108,7 @@ export class StringTable {
   }
 
   setScore(position: number, score: number): void {
+    if (this.#frozen !== null) this.#frozen.save(position);
     const page = this.#pages[position >>> pageBits]!;
     const row = (position & pageMask) * this.#rowLength;
     scoreOfTwo[0] = score;
@@ -166,6 +170,10 @@ export class StringTable {
   /** As {@link deleteAt}, but no text moves: {@link giveBack} is to be called after the last of several. */
   takeOut(position: number): void {
     const last = this.#size - 1;
+    if (this.#frozen !== null) {
+      this.#frozen.save(position);
+      this.#frozen.save(last);
+    }
     const page = this.#pages[position >>> pageBits]!;
     const row = (position & pageMask) * this.#rowLength;
     this.#index.delete(page[row + 1]!, position);
@@ -189,6 +197,16 @@ export class StringTable {
       }
       this.#settleSome();
     }
+  }
+
+  /** The table as it is now, until that is released. O(1). Null while it is frozen for somebody else. */
+  freeze(): FrozenTable | null {
+    return this.#frozen === null ? (this.#frozen = new FrozenTable(this, this.#companion)) : null;
+  }
+
+  /** See `FrozenTable.release`. */
+  thaw(frozen: FrozenTable): void {
+    if (this.#frozen === frozen) this.#frozen = null;
   }
 
   /** An equal table with the same positions. */

@@ -5,7 +5,7 @@
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { crossShardLevel } from "../../base/version.ts";
 import { DepartureWatcher } from "../../commands/shard-entries/departure-watcher.ts";
-import { chunksOfCopy, pieceKeysMax, pieceOf } from "../../commands/shard-entries/key-copies.ts";
+import { copyOfKey, type KeyCopy, pieceKeysMax, pieceOf } from "../../commands/shard-entries/key-copies.ts";
 import { SlotWalk } from "../../commands/shard-entries/slot-keys.ts";
 import type { SectionKind } from "../../commands/shard-entries/staged-pieces.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
@@ -64,8 +64,7 @@ interface Item extends Omit<Change, "revision"> {
 }
 
 /** A large key whose chunks are being sent. */
-interface Transfer {
-  readonly chunks: Iterator<Uint8Array, void>;
+interface Transfer extends KeyCopy {
   readonly after: Progress;
   count: number;
 }
@@ -101,6 +100,7 @@ export class StepwiseCopy {
   }
 
   close(): void {
+    this.#endTransfer();
     const { watchers } = this.#keyspace;
     if (watchers.get(this.#departure.id) === this.#watcher) watchers.delete(this.#departure.id);
   }
@@ -119,7 +119,7 @@ export class StepwiseCopy {
     if (isOwn) return;
     // The target has taken another leader's piece, or has lost keys: nothing is known of its large keys.
     this.#watcher.endJournals();
-    this.#transfer = null;
+    this.#endTransfer();
     this.#progress = parseProgress(progress) ?? firstProgress(this.#keyspace);
     this.#walk = new SlotWalk(this.#departure.slots);
   }
@@ -214,7 +214,7 @@ export class StepwiseCopy {
       const name = `${dbIndex}:${entry.key}`;
       this.#copies.set(name, (this.#copies.get(name) ?? 0) + 1);
       this.#watcher.beginJournal(dbIndex, entry);
-      this.#transfer = { chunks: chunksOfCopy(dbIndex, entry), after, count: 0 };
+      this.#transfer = { ...copyOfKey(dbIndex, entry), after, count: 0 };
       return false;
     }
     const { bytes } = journal;
@@ -237,6 +237,11 @@ export class StepwiseCopy {
     transfer.count += chunks.length;
     if (!isLast) return;
     this.#progress = transfer.after;
+    this.#endTransfer();
+  }
+
+  #endTransfer(): void {
+    this.#transfer?.release();
     this.#transfer = null;
   }
 

@@ -6,6 +6,7 @@
 
 import {
   type Collection,
+  type FrozenValue,
   more,
   type PartReader,
   type PartSteps,
@@ -193,6 +194,19 @@ export class HashValue implements Collection {
     copy.#table = this.#table?.copy() ?? null;
     copy.#deadlines = this.#deadlines?.copy() ?? null;
     return copy;
+  }
+
+  freeze(): FrozenValue | null {
+    const rows = this.#deadlines === null ? (this.#table?.freeze() ?? null) : null;
+    if (rows === null) return null;
+    return {
+      *write(writer) {
+        yield* rows.write(writer);
+        yield;
+        writer.number(-1);
+      },
+      release: () => rows.release(),
+    };
   }
 
   *write(writer: PartWriter): Generator<void, void, void> {

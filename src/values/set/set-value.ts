@@ -7,6 +7,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import {
   type Collection,
+  type FrozenValue,
   more,
   type PartReader,
   type PartSteps,
@@ -189,6 +190,18 @@ export class SetValue implements Collection {
     copy.#pack = this.#pack && copyOfPack(this.#pack);
     copy.#table = this.#table?.copy() ?? null;
     return copy;
+  }
+
+  freeze(): FrozenValue | null {
+    const rows = this.encoding === "hashtable" ? (this.#table?.freeze() ?? null) : null;
+    if (rows === null) return null;
+    return {
+      write(writer) {
+        writer.number(0);
+        return rows.write(writer);
+      },
+      release: () => rows.release(),
+    };
   }
 
   *write(writer: PartWriter): Generator<void, void, void> {

@@ -9,6 +9,7 @@
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import {
   type Collection,
+  type FrozenValue,
   more,
   type PartReader,
   type PartSteps,
@@ -224,6 +225,10 @@ export class SortedSetValue implements Collection {
       copy.#table = tableWith(members, this.#table.order.copy(members.texts));
     }
     return copy;
+  }
+
+  freeze(): FrozenValue | null {
+    return this.#pack === null ? (this.#table?.members.freeze() ?? null) : null;
   }
 
   *write(writer: PartWriter): Generator<void, void, void> {

@@ -127,6 +127,18 @@ export const moves: readonly Mutant[] = [
     ],
   },
   {
+    name: "abandoned-keys-stay",
+    summary: "the target keeps the staged keys of a migration that it has refused",
+    histories: "logs",
+    edits: [
+      {
+        file: "keyspace/staging-upkeep.ts",
+        find: "staging.removeSome(database, purgedPerEntryMax)",
+        replace: "database !== null",
+      },
+    ],
+  },
+  {
     name: "write-sent-again-to-shard",
     summary: "a command for another shard is sent once more when the answer is lost",
     histories: "shards",

@@ -3,7 +3,7 @@
 import type { MigrationLimits } from "../../src/node/shard-coordination/stepwise-copy.ts";
 
 export const tinyMigrationLimits: MigrationLimits = {
-  largeKeyBytes: 90,
+  largeKeyBytes: 96,
   keysMax: 0,
   bytesMax: 0,
   pieceKeys: 30,

@@ -33,8 +33,8 @@ export const moves: readonly Mutant[] = [
       },
       {
         file: "commands/shard-entries/move-entries.ts",
-        find: 'if (arrival?.stage !== "staging" ||',
-        replace: 'if (arrival === undefined || arrival.stage === "accepted" ||',
+        find: 'if (arrival?.stage !== "staging" || String(',
+        replace: 'if (arrival === undefined || arrival.stage === "accepted" || String(',
       },
     ],
   },

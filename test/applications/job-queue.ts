@@ -19,6 +19,8 @@ export interface JobQueueOptions {
   readonly name: string;
   /** Of a client of ioredis, or where a plain one shall connect to. */
   readonly connection: ConnectionOptions;
+  /** Of all key names. The default is a hash tag, as a cluster needs; BullMQ's own is `bull`. */
+  readonly prefix?: string;
 }
 
 /** What is known of a job on this side. */
@@ -43,10 +45,9 @@ export class JobQueue implements Application {
   readonly #acknowledged: string[] = [];
   #next = 0;
 
-  constructor({ name, connection }: JobQueueOptions) {
+  constructor({ name, connection, prefix = "{bull}" }: JobQueueOptions) {
     this.name = `BullMQ (${name})`;
-    // All keys of a queue in one slot, as a cluster wants it.
-    const options = { connection, prefix: "{bull}" };
+    const options = { connection, prefix };
     this.#queue = new Queue(name, options);
     this.#flows = new FlowProducer(options);
     this.#worker = new Worker(name, (job) => this.#run(job), {

@@ -16,13 +16,14 @@ import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Arrival, ArrivalStatus } from "../../shard-state/move.ts";
-import { slotOfKey } from "../../shard-state/pins.ts";
+import { formatPins, noPins, parsePins, type Pins, slotOfKey } from "../../shard-state/pins.ts";
 import { stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { hasSlot, overlap, parseSlots } from "../../shard-state/slots.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { unobserved } from "../cross-shard/travelling-values.ts";
+import { adoptPins } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
 import { isPart } from "./piece-parts.ts";
@@ -145,7 +146,9 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     if (arrival?.stage === "staging") arrivedKeys(arrival);
     return true;
   },
-  accept({ keyspace }, shard, id, [countText = "", digest = "", clockText = ""]) {
+  accept({ keyspace }, shard, id, [countText = "", digestText = "", clockText = ""]) {
+    const [digest = "", pinsText = ""] =
+      keyspace.level < crossShardLevel ? [digestText] : digestText.split(pinsMark);
     const clockMs = parseSafeInteger(clockText);
     const arrival = shard.arrivals.get(id);
     if (clockMs === null) return false;
@@ -157,6 +160,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     else {
       // What was seen expired there is gone here.
       if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
+      adoptPins(keyspace, parsePins(pinsText) ?? noPins);
       shard.accept(id);
       keyspace.stagings.delete(id);
       // Nobody has heard of these keys here, so nobody is told of them.
@@ -176,6 +180,13 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     return true;
   },
 };
+
+const pinsMark = "/";
+
+/** The digest in `accept`. A shard gets the pins with its first slots at the latest; one that knows no pins finds it wrong, and refuses. */
+export function digestWithPins(digest: string, pins: Pins): string {
+  return pins.epoch === 0 ? digest : digest + pinsMark + formatPins(pins);
+}
 
 /** Whether another shard may ask for an entry with that word. */
 export function isTargetWord(word: string): word is TargetWord {

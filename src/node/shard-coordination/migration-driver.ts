@@ -3,6 +3,7 @@
 
 import { assert } from "../../base/assert.ts";
 import {
+  digestWithPins,
   moveCommand,
   parseStatus,
   type SourceWord,
@@ -209,7 +210,7 @@ export class MigrationDriver {
       case "accept":
         return [
           String(this.#told?.pieceCount),
-          this.#stepwise?.digest ?? digestOfSlots(keyspace, departure),
+          digestWithPins(this.#stepwise?.digest ?? digestOfSlots(keyspace, departure), keyspace.pins),
           String(keyspace.clockMs),
         ];
     }

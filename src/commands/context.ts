@@ -54,6 +54,8 @@ export interface DataContext {
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void;
   /** What `run` executes has the time and the caller of `scope`. */
   within<Result>(scope: PartScope, run: () => Result): Result;
+  /** That scope while `within` runs; else null. */
+  readonly part: PartScope | null;
   /** To be told of commands that this one answers or refuses in the place of running them. */
   readonly innerCalls: InnerCalls;
   /** A command within this one was denied: for ACL LOG on the node of the client. */

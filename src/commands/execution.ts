@@ -151,7 +151,7 @@ export class Execution implements DataContext {
   #reported: ReportedCall | null = null;
   /** Its report, if that is to have the keys that are read. */
   #readsReport: CallReport | null = null;
-  #refusalInPart: PartScope["refusalOf"] = null;
+  part: PartScope | null = null;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
@@ -326,13 +326,14 @@ export class Execution implements DataContext {
     this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
   }
 
-  within<Result>({ atMs, caller, refusalOf }: PartScope, run: () => Result): Result {
+  within<Result>(scope: PartScope, run: () => Result): Result {
+    const { atMs, caller } = scope;
     const outer = { nowMs: this.nowMs, caller: this.caller };
     this.nowMs = atMs;
     this.caller = caller;
-    this.#refusalInPart = refusalOf;
+    this.part = scope;
     const result = this.keyspace.atTime(atMs, run);
-    this.#refusalInPart = null;
+    this.part = null;
     ({ nowMs: this.nowMs, caller: this.caller } = outer);
     return result;
   }
@@ -438,7 +439,8 @@ export class Execution implements DataContext {
 
   #innerRefusal(command: DataCommand, args: readonly string[]): string | null {
     const call = { command, args, dbIndex: this.dbIndex };
-    return this.#refusalInPart === null ? refusalOfInnerCall(this.keyspace, call) : this.#refusalInPart(call);
+    const refusalOf = this.part?.refusalOf ?? null;
+    return refusalOf === null ? refusalOfInnerCall(this.keyspace, call) : refusalOf(call);
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */

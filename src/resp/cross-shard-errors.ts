@@ -6,6 +6,8 @@ const shownKeyBytesMax = 200;
 export const crossShardErrors = {
   keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
   notExecuted: "TRYAGAIN The command was not executed: a shard with some of its keys did not answer in time",
+  sortedKeyChanges:
+    "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",
   replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",
   shardTooOld: "ERR a shard runs a vlot that has no cross-shard commands: upgrade all shards",
   needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: ${waysOut}`,

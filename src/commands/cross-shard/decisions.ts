@@ -12,7 +12,7 @@ import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { InnerCall } from "../transactions/execute.ts";
 import { foundCalls } from "./footprint.ts";
-import { type Changes, Gathering } from "./gathering.ts";
+import { type Changes, Gathering, hasPatternKeys } from "./gathering.ts";
 import {
   type Commit,
   type Ending,
@@ -162,7 +162,9 @@ function storedPartOf({ texts }: PreparedPart): StoredPart {
 export function runPart(context: DataContext, part: PreparedPart, ending: Ending): readonly string[] {
   const { keyspace } = context;
   const { caller, protocol, calls } = storedPartOf(part);
-  return context.within({ atMs: ending.atMs, caller, refusalOf: null }, () => {
+  const found = foundCalls(context.commands, calls);
+  const scope = { atMs: ending.atMs, caller, refusalOf: null, hasPatternKeys: hasPatternKeys(part, found) };
+  return context.within(scope, () => {
     // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
     unobserved(keyspace, () => {
       for (const { dbIndex, key } of ending.removed) keyspace.db(dbIndex).remove(key);
@@ -181,8 +183,10 @@ function runGathered(
   { gathered }: Commit,
 ): { readonly replies: readonly string[]; readonly changes: ReadonlyMap<string, Changes> | null } {
   const { caller, protocol, calls } = storedPartOf(part);
-  const gathering = new Gathering(context.keyspace, gathered, part, foundCalls(context.commands, calls));
-  return context.within({ atMs, caller, refusalOf: gathering.refusalOf }, () => {
+  const found = foundCalls(context.commands, calls);
+  const gathering = new Gathering(context.keyspace, gathered, part, found);
+  const scope = { atMs, caller, refusalOf: gathering.refusalOf, hasPatternKeys: hasPatternKeys(part, found) };
+  return context.within(scope, () => {
     gathering.begin();
     const replies = runCalls(context, calls, protocol);
     const changes = gathering.changes();

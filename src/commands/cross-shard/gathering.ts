@@ -6,6 +6,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../shard-state/lock-set.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
+import { hasHiddenKeys } from "../keys-of.ts";
 import { type FoundCall, idOfKey, isScript, namedKeysOf, readsByPattern } from "./footprint.ts";
 import type { Ending, Gathered } from "./messages.ts";
 import type { NamedKey } from "./text-lists.ts";
@@ -27,6 +28,11 @@ type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded
 const copiesValues = /^(rename|renamenx|move|copy|bitop|sort|georadius|georadiusbymember|.*store)$/;
 /** Those of them that change their source too. */
 const movesValue = /^(rename|renamenx|move)$/;
+
+/** As `PartScope.hasPatternKeys`. Any other part with such a command locks its shard as a whole. */
+export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall[]): boolean {
+  return !isWhole && calls.length === 1 && hasHiddenKeys(calls[0]!.command);
+}
 
 /** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
 export class Gathering {
@@ -71,7 +77,10 @@ export class Gathering {
 
   /** The error reply to a command that must not run in this transaction; else null. */
   readonly refusalOf = (call: FoundCall): string | null => {
-    if (call.command.usesAllKeys === true || (readsByPattern(call) && !this.#locked.isWhole))
+    if (
+      call.command.usesAllKeys === true ||
+      (readsByPattern(call) && !this.#locked.isWhole && !hasPatternKeys(this.#locked, this.#calls))
+    )
       return crossShardErrors.needsAllKeys;
     const keys = namedKeysOf(call);
     const foreign = keys.filter((key) => this.#versions.has(idOfKey(key)));

@@ -9,4 +9,6 @@ export interface PartScope {
   readonly caller: Caller;
   /** Decides which keys a command may use, in the place of the slots' owners; null where those decide. */
   readonly refusalOf: ((call: FoundCall) => string | null) | null;
+  /** The part is one SORT, and all keys that its patterns name are locked and here. */
+  readonly hasPatternKeys: boolean;
 }

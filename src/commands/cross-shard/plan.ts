@@ -34,6 +34,8 @@ const argumentMegabytesMax = 256;
 export interface CrossShardTransaction {
   readonly watched: readonly WatchedKey[];
   readonly calls: readonly FoundCall[];
+  /** For one SORT: all keys that its patterns name. */
+  readonly patternKeys?: readonly NamedKey[];
 }
 
 /** What one shard has to lock, check and send. */
@@ -69,8 +71,12 @@ export function planOf(
   layout: Layout,
   wantedHome: ShardId | null,
 ): Plan | string {
-  const { calls, watched } = transaction;
-  const keys = [...calls.flatMap((call) => routingKeysOf(call, layout.pins)), ...watched];
+  const { calls, watched, patternKeys } = transaction;
+  const keys = [
+    ...calls.flatMap((call) => routingKeysOf(call, layout.pins)),
+    ...watched,
+    ...(patternKeys ?? []),
+  ];
   const refusal = refusalBySize(calls, keys.length);
   if (refusal !== null) return refusal;
   const shares = new Map<ShardId, Share>();
@@ -81,9 +87,10 @@ export function planOf(
     (call) => clusterWideSplitterOf(call) !== undefined || changesPins(call.command),
   );
   if (isClusterWide && layout.owners.length === 0) return shardErrors.slotNotServed;
-  const divided = divide(calls, layout, shares.keys().next().value ?? layout.own);
+  const divided =
+    patternKeys === undefined ? divide(calls, layout, shares.keys().next().value ?? layout.own) : null;
   if (divided === null && isClusterWide) return crossShardErrors.needsAllKeys;
-  if (divided === null) return gatheringPlan(calls, layout, shares, wantedHome);
+  if (divided === null) return gatheringPlan(transaction, layout, shares, wantedHome);
   for (const step of divided.steps) {
     const share = shareOf(shares, step.shardId);
     share.isWhole ||= foundCalls(commands, [step]).some(usesAnyKey);
@@ -164,31 +171,35 @@ function joined(splits: readonly Split[]): Split {
 }
 
 function gatheringPlan(
-  calls: readonly FoundCall[],
+  { calls, patternKeys }: CrossShardTransaction,
   layout: Layout,
   unsorted: ReadonlyMap<ShardId, Share>,
   wantedHome: ShardId | null,
 ): Plan | string {
   const shares = sortedShares(unsorted);
-  // SORT reads the keys of its patterns where its own key is.
-  const [fixed, ...others] = new Set(
-    calls.filter(readsByPattern).map((call) => layout.shardOf(namedKeysOf(call)[0]!)),
-  );
+  // Within MULTI, SORT reads the keys of its patterns where its own key is.
+  const sorts = patternKeys === undefined ? calls.filter(readsByPattern) : [];
+  const [fixed, ...others] = new Set(sorts.map((call) => layout.shardOf(namedKeysOf(call)[0]!)));
   if (others.length > 0) return crossShardErrors.needsAllKeys;
   const home =
     fixed ?? (wantedHome !== null && shares.has(wantedHome) ? wantedHome : shares.keys().next().value!);
   shares.get(home)!.isWhole = fixed !== undefined;
   const steps = calls.map(({ args, dbIndex }): Step => ({ shardId: home, dbIndex, args }));
-  const gathering = { isHomeFixed: fixed !== undefined, overwritten: overwrittenKeys(calls) };
+  const gathering = {
+    isHomeFixed: fixed !== undefined,
+    overwritten: overwrittenKeys(calls, patternKeys ?? []),
+  };
   return { ...unconditional({ steps, merge: arrayReply }), shares, home, isClusterWide: false, gathering };
 }
 
-function overwrittenKeys(calls: readonly FoundCall[]): ReadonlySet<string> {
+function overwrittenKeys(calls: readonly FoundCall[], patternKeys: readonly NamedKey[]): ReadonlySet<string> {
   const [call, ...others] = calls;
   if (call === undefined || others.length > 0 || isScript(call)) return new Set();
   const { command, args } = call;
   const accesses = keyAccesses(command, args);
-  const read = new Set(accesses.filter(({ flags }) => !flags.includes("OW")).map(({ key }) => key));
+  const read = new Set(
+    [...accesses.filter(({ flags }) => !flags.includes("OW")), ...patternKeys].map(({ key }) => key),
+  );
   return new Set(
     namedKeysOf(call)
       .filter(({ key }) => !read.has(key))

@@ -118,8 +118,8 @@ const sortRo = {
 export const sortCommands: readonly Command[] = [sort, sortRo];
 
 /** Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
-function isSharded({ dbIndex, keyspace, isLogged }: DataContext): boolean {
-  if (isPinned(keyspace.pins, dbIndex)) return false;
+function isSharded({ dbIndex, keyspace, isLogged, part }: DataContext): boolean {
+  if (isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return false;
   return keyspace.shard !== null && (!isLogged || keyspace.level >= redis8Level);
 }
 

@@ -13,6 +13,8 @@ import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
+import { hasHiddenKeys } from "../../commands/keys-of.ts";
+import { isPinned, type Pins } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
@@ -22,6 +24,7 @@ import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
 import { patienceEndOf, type Session } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
+import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
 import { runScriptOnOneShard, runTransaction } from "./transaction.ts";
 
@@ -68,7 +71,7 @@ export class Coordinator {
   spans(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
     const { pins } = member.sharding.proxy;
-    if (changesPins(call.command)) return true;
+    if (changesPins(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
@@ -180,6 +183,11 @@ export class Coordinator {
   }
 }
 
+/** SORT with patterns that may name keys of other slots. */
+function sortsByPatterns({ command, args, dbIndex }: SlottedCall, pins: Pins): boolean {
+  return command.needsOneShard?.(args) === true && hasHiddenKeys(command) && !isPinned(pins, dbIndex);
+}
+
 function isScriptCommand({ args }: SlottedCall): boolean {
   return args[0]!.length === 6 && args[0]!.toLowerCase() === "script";
 }
@@ -187,6 +195,7 @@ function isScriptCommand({ args }: SlottedCall): boolean {
 function* runOne(session: Session, request: Request, blocking: Blocking): Task<string> {
   const { args, command } = request;
   if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
+  if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
   const reader = allKeysReaders.get(command.name);
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);

@@ -66,7 +66,7 @@ export function* runTransaction(
       result = yield* onOneShard(attempt, layout.shardOf(guard), args);
     } else if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax)
       result = yield* validatedRead(attempt);
-    else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide)
+    else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide && plan.gathering === null)
       result = yield* onOneShard(
         attempt,
         plan.home,
@@ -83,7 +83,11 @@ export function* runTransaction(
 
 /** As `runTransaction` for one command; returns its reply. */
 export function* runCommand(session: Session, call: FoundCall, checked: FoundCall = call): Task<string> {
-  const reply = yield* runTransaction(session, { watched: [], calls: [call] }, [checked]);
+  return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call] }, [checked]));
+}
+
+/** The reply of a command, given that of a transaction which has no other. */
+export function onlyReplyIn(reply: string): string {
   if (reply.startsWith(discarded)) return `-${reply.slice(discarded.length)}`;
   return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;
 }

@@ -15,8 +15,12 @@ async function readsWriteNoEntry({ shards, client }) {
   const keys = keysOf(shards, "read");
   await client.ask("MSET", ...keys.flatMap((key) => [key, key]));
   const leaders = shards.shards.map(({ nodes }) => nodes[0]);
-  for (const node of leaders) await until("FORGET", async () => (await fieldOf(node, "decisions")) === "0");
   const indexes = () => Promise.all(leaders.map((node) => node.field("current_index")));
+  await until("the last entries of that write and of the migrations", async () => {
+    const earlier = await indexes();
+    await Bun.sleep(200);
+    return String(await indexes()) === String(earlier);
+  });
   const before = await indexes();
   expect(await client.ask("MGET", ...keys)).toEqual(keys);
   expect((await client.askAll([["MULTI"], ...keys.map((key) => ["GET", key]), ["EXEC"]])).at(-1)).toEqual(
@@ -59,6 +63,16 @@ async function scriptsUseDeclaredKeys({ shards, client }) {
     `'${b}' is on another shard`,
   );
   expect(await client.ask("MGET", a, b, c)).toEqual(["-1", null, "1"]);
+}
+
+async function sortReadsOtherShards({ client }) {
+  const ids = ["1", "2", "3", "4", "5", "6"];
+  await client.ask("RPUSH", "ids", ...ids);
+  await client.ask("MSET", ...ids.flatMap((id) => [`weight:${id}`, `-${id}`, `name:${id}`, `n${id}`]));
+  const names = ids.map((id) => `n${id}`).reverse();
+  expect(await client.ask("SORT_RO", "ids", "BY", "weight:*", "GET", "name:*")).toEqual(names);
+  expect(await client.ask("SORT", "ids", "BY", "weight:*", "GET", "name:*", "STORE", "name:2")).toBe(6);
+  expect(await client.ask("LRANGE", "name:2", "0", "-1")).toEqual(names);
 }
 
 async function limitsRefuseBeforeAnyChange({ shards, client }) {
@@ -107,6 +121,7 @@ scenario("commands on three shards, through a follower", 60, async (place) => {
   await watchSeesOtherShards(given);
   await blockingPopsOnce(given);
   await scriptsUseDeclaredKeys(given);
+  await sortReadsOtherShards(given);
   await limitsRefuseBeforeAnyChange(given);
   await permissionsAndMemoryRefuseAllParts(given);
   expect(Number(await fieldOf(follower, "commits"))).toBeGreaterThan(3);

@@ -438,7 +438,8 @@ export class Execution implements DataContext {
   }
 
   #innerRefusal(command: DataCommand, args: readonly string[]): string | null {
-    const call = { command, args, dbIndex: this.dbIndex };
+    const asLogged = this.keyspace.level >= crossShardLevel ? command.beforeLogging?.(args) : undefined;
+    const call = { command, args: asLogged ?? args, dbIndex: this.dbIndex };
     const refusalOf = this.part?.refusalOf ?? null;
     return refusalOf === null ? refusalOfInnerCall(this.keyspace, call) : refusalOf(call);
   }

@@ -84,6 +84,8 @@ const pfmerge = {
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "sourcekey", type: "key", optional: true, multiple: true, keySpecIndex: 1 },
   ],
+  // Without a source the key specifications find no key, so the command would run on any shard.
+  beforeLogging: (args) => (args.length === 2 ? [...args, args[1]!] : args),
   run: mergeAll,
 } as const satisfies DataCommand;
 

@@ -75,6 +75,13 @@ async function sortReadsOtherShards({ client }) {
   expect(await client.ask("LRANGE", "name:2", "0", "-1")).toEqual(names);
 }
 
+async function mergeWithoutSourceFindsItsShard({ shards, client }) {
+  const keys = keysOf(shards, "merged");
+  for (const key of keys) expect(await client.ask("PFMERGE", key)).toBe("OK");
+  expect(await client.ask("EXISTS", ...keys)).toBe(3);
+  expect(await client.ask("EVAL", `redis.call('PFMERGE', '${keys[1]}')`, "1", keys[0])).toContain("non local key");
+}
+
 async function limitsRefuseBeforeAnyChange({ shards, client }) {
   const [a, b, c] = keysOf(shards, "large");
   for (const key of [a, b]) await client.ask("SETRANGE", key, String(17 << 20), "x");
@@ -122,6 +129,7 @@ scenario("commands on three shards, through a follower", 60, async (place) => {
   await blockingPopsOnce(given);
   await scriptsUseDeclaredKeys(given);
   await sortReadsOtherShards(given);
+  await mergeWithoutSourceFindsItsShard(given);
   await limitsRefuseBeforeAnyChange(given);
   await permissionsAndMemoryRefuseAllParts(given);
   expect(Number(await fieldOf(follower, "commits"))).toBeGreaterThan(3);

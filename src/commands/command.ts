@@ -185,7 +185,7 @@ export interface DataCommand extends CommandFacts {
    * without slots to keep what it is given.
    */
   readonly withoutCluster?: "has-none" | "founds";
-  /** The same call without what must not be readable in the log: the node that got it puts these arguments in their place. */
+  /** An equivalent call that is better to log, such as one without readable passwords: the node that got it puts these arguments in their place. */
   beforeLogging?(args: readonly string[]): readonly string[];
   run(context: DataContext, args: readonly string[]): void;
 }

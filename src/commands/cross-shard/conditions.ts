@@ -9,7 +9,7 @@ import { deadlineIn, parseSetOptions } from "../strings/set-options.ts";
 import { readDeadline } from "../waiting/timeout.ts";
 import { errorReply, integerIn, integerReply, isErrorReply, isNilReply, textIn } from "./encoded-replies.ts";
 import type { FoundCall } from "./footprint.ts";
-import { popArgsWith, popForms } from "./pops.ts";
+import { isWellFormedPop, popArgsWith, popForms } from "./pops.ts";
 import {
   firstErrorOrFirst,
   type Layout,
@@ -93,6 +93,11 @@ function settingWithOptions(call: FoundCall, layout: Layout): Conditional {
 
 function popping(call: FoundCall, layout: Layout): Conditional {
   const keys = keysOf(call.command, call.args).map((at) => call.args[at]!);
+  // With as many arguments as before, the first key's shard gives the right error.
+  if (!isWellFormedPop(popForms.get(call.command.name)!, call.args)) {
+    const step = stepAt(call, layout, keys[0]!, popArgsWith(call, keys.fill(keys[0]!)));
+    return unconditional({ steps: [step], merge: firstErrorOrFirst });
+  }
   return {
     probes: keys.map((key) => stepAt(call, layout, key, ["exists", key])),
     steps: [],

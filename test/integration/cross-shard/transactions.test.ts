@@ -79,7 +79,9 @@ async function mergeWithoutSourceFindsItsShard({ shards, client }) {
   const keys = keysOf(shards, "merged");
   for (const key of keys) expect(await client.ask("PFMERGE", key)).toBe("OK");
   expect(await client.ask("EXISTS", ...keys)).toBe(3);
-  expect(await client.ask("EVAL", `redis.call('PFMERGE', '${keys[1]}')`, "1", keys[0])).toContain("non local key");
+  expect(await client.ask("EVAL", `redis.call('PFMERGE', '${keys[1]}')`, "1", keys[0])).toContain(
+    "non local key",
+  );
 }
 
 async function limitsRefuseBeforeAnyChange({ shards, client }) {

@@ -5,6 +5,7 @@ import { cpus } from "node:os";
 import { applications } from "./parts/applications.ts";
 import { largeValues } from "./parts/large-values.ts";
 import { archiving, restoring } from "./parts/archive.ts";
+import { crossShard } from "./parts/cross-shard.ts";
 import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
 import { millions } from "./parts/millions.ts";
@@ -28,6 +29,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   moves,
   "large-moves": largeMoves,
   shards: fourShards,
+  "cross-shard": crossShard,
   nodes,
   failover,
   restart,

@@ -25,6 +25,8 @@ export const sections = {
   moves:
     "half of the slots of a shard move to another one, with a million keys that clients use; status 1 when a limit is missed",
   shards: "processor time of a command on four shards beside one; status 1 when it is a tenth more",
+  "cross-shard":
+    "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",

@@ -151,6 +151,8 @@ export class Execution implements DataContext {
   #reported: ReportedCall | null = null;
   /** Its report, if that is to have the keys that are read. */
   #readsReport: CallReport | null = null;
+  /** A client gets the reply of the running command through this node. */
+  #isHeard = false;
   part: PartScope | null = null;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
@@ -356,7 +358,7 @@ export class Execution implements DataContext {
   }
 
   log(level: LogLevel, text: string): void {
-    if (this.reply !== noReply) this.#events.logged(level, text);
+    if (this.#isHeard && this.reply !== noReply) this.#events.logged(level, text);
   }
 
   end(waiterId: number, write: ((reply: Reply) => void) | null): boolean {
@@ -485,7 +487,8 @@ export class Execution implements DataContext {
 
   #begin(call: Call, reply: Reply): void {
     const { command, dbIndex, caller, report } = call;
-    const hasHeardCalls = command.runsOthers === true && reply !== noReply;
+    this.#isHeard = reply !== noReply && reply.isUnheard !== true;
+    const hasHeardCalls = command.runsOthers === true && this.#isHeard;
     this.keyspace.observer?.commandBegins(command, reply);
     this.#seeded = false;
     this.#isScript = command.group === "scripting";

@@ -123,6 +123,8 @@ export class ClusterMember {
     this.stoppedScripts = new StoppedScripts(options);
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
+    stateMachine.kept = this.blocked.kept;
+    stateMachine.kept.restored(stateMachine.appliedIndex);
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.staleReads = new StaleReads({

@@ -1,7 +1,7 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
-import { redis8Level, sessionsLevel, sharedSettingsLevel } from "../base/version.ts";
+import { crossShardLevel, redis8Level, sessionsLevel, sharedSettingsLevel } from "../base/version.ts";
 import { usersOf } from "../commands/acl/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
@@ -63,6 +63,12 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     monotonicMs: () => clock.monotonicMs(),
     isWaitingKnown: () => member.level >= sessionsLevel,
     argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
+    keep: (requestId, encoded) => member.blocked.kept.keep(requestId, encoded),
+    outcomesOf(writes) {
+      const { appliedIndex, appliedTerm } = member.replica.stateMachine;
+      const term = member.level >= crossShardLevel ? member.raft.currentTerm : 0;
+      return [String(term), String(appliedIndex), ...member.blocked.kept.outcomesOf(writes, appliedTerm)];
+    },
     writeRefusal: (request) => member.writeRefusal(request),
     holds: (request) => member.sharding.holds(request),
     redirection: (call, isOfOtherShard) => member.sharding.redirectionOf(call, isOfOtherShard),

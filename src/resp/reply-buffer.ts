@@ -71,6 +71,7 @@ export class ReplyBuffer implements Reply {
   #to = 0;
   #queue: (Uint8Array | string)[] = [];
   #queueHead = 0;
+  isUnheard = false;
   /** How much of the queue's first chunk has been sent. */
   #headSent = 0;
   #queuedBytes = 0;

@@ -7,6 +7,8 @@ export interface Reply {
   readonly protocol: 2 | 3;
   /** How the client is connected, which decides the address in a redirection; missing for a node. */
   readonly link?: { readonly isEncrypted?: boolean; readonly ipVersion?: 4 | 6 | undefined } | undefined;
+  /** It is only kept in case somebody asks for it: the command is not counted, shown or logged on this node. */
+  readonly isUnheard?: boolean;
   /** Errors written so far, those within arrays too, and the text of the last. */
   readonly errorCount: number;
   readonly lastError: string;

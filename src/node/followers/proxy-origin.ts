@@ -18,6 +18,7 @@ import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
+import type { SentWrite } from "../requests/kept-replies.ts";
 import { Request, type Requester } from "../requests/request.ts";
 import type { PassedWrites, StateMachine } from "../replica/state-machine.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
@@ -25,12 +26,17 @@ import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/wait
 import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
 import { decodeReport } from "./report-codec.ts";
 
+/** Where the log of another shard stood. */
+export type LogPosition = Pick<SentWrite, "index" | "term">;
+
 export interface ProxyOriginOptions {
   readonly node: NodeId;
   /** Of requests; another one for each life of the node, so that nothing of an earlier one is taken for the present. */
   readonly firstId: number;
   /** The term that the leader leads; 0 while not every member notes in the log where writes come from. */
   readonly term: () => Term;
+  /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
+  readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
   /** False when the request surely was not and will not be sent. */
   readonly send: (to: NodeId, request: ProxyRequest) => boolean;
   /** Whether node `to` understands a request for a report. */
@@ -53,6 +59,8 @@ interface Outstanding {
   readonly sentAtMs: number;
   /** In which it can be executed; 0 when the log does not tell of it. */
   term: Term;
+  /** In another shard's log, it comes after this entry. */
+  readonly index: number;
   /** Its reply, by this node's own state; null while that has none. */
   reply: Uint8Array | null;
   /** Came back unexecuted. */
@@ -120,7 +128,8 @@ export class ProxyOrigin implements PassedWrites {
     if (client.outstanding.length > 0 && (client.broken || client.leader !== leader)) return false;
     if (client.leader !== leader && client.leader !== noNode) this.#renumber(client);
     const requestId = this.#newRequestId();
-    const term = this.#options.term();
+    const position = this.#options.positionFor?.(request, leader);
+    const term = position?.term ?? this.#options.term();
     const sent = this.#options.send(leader, {
       kind: "request",
       requestId,
@@ -145,6 +154,7 @@ export class ProxyOrigin implements PassedWrites {
       request,
       sentAtMs,
       term,
+      index: position?.index ?? 0,
       reply: null,
       returned: false,
       waiterId: 0,
@@ -187,6 +197,7 @@ export class ProxyOrigin implements PassedWrites {
       request,
       sentAtMs: this.#options.clock.monotonicMs(),
       term: this.#options.term(),
+      index: 0,
       reply: null,
       returned: true,
       waiterId: 0,
@@ -315,10 +326,37 @@ export class ProxyOrigin implements PassedWrites {
   /** Answers, or asks again, what a lost leader was asked, once it is certain what became of all of it. */
   #resolve(client: OriginClient): void {
     if (this.#isFirstWaiting(client)) return;
-    const appliedTerm = this.#options.state.appliedTerm;
-    const isOpen = ({ request, returned, reply, term }: Outstanding): boolean =>
-      request.isWrite && !returned && reply === null && term !== 0 && term >= appliedTerm;
-    if (!client.outstanding.some(isOpen)) this.#conclude(client, ({ term }) => term === 0);
+    if (!client.outstanding.some(this.#isOpen)) this.#conclude(client, ({ term }) => term === 0);
+  }
+
+  readonly #isOpen = ({ request, returned, reply, term }: Outstanding): boolean =>
+    request.isWrite && !returned && reply === null && term !== 0 && term >= this.#options.state.appliedTerm;
+
+  /** By lost leader, the writes whose outcome is yet to be found out. */
+  openWrites(): Map<NodeId, SentWrite[]> {
+    const writes = new Map<NodeId, SentWrite[]>();
+    for (const { leader, outstanding } of this.#lost) {
+      if (!writes.has(leader)) writes.set(leader, []);
+      writes.get(leader)!.push(...outstanding.filter(this.#isOpen));
+    }
+    return writes;
+  }
+
+  /** Another shard tells the reply to one of `openWrites`. `applied` is to follow. */
+  wasExecuted(requestId: number, reply: Uint8Array): void {
+    const outstanding = this.#clientByRequest
+      .get(requestId)
+      ?.outstanding.find((each) => each.requestId === requestId);
+    if (outstanding !== undefined && this.#isOpen(outstanding)) outstanding.reply = reply;
+  }
+
+  /** The same for one that never will be executed; `rest` are its arguments if it has waited. */
+  wasNotExecuted(requestId: number, rest: readonly string[] | null): void {
+    const client = this.#clientByRequest.get(requestId);
+    const outstanding = client?.outstanding.find((each) => each.requestId === requestId);
+    if (outstanding === undefined || !this.#isOpen(outstanding)) return;
+    if (rest !== null) outstanding.request.args = rest;
+    this.#markReturned(client!, outstanding);
   }
 
   #isFirstWaiting({ outstanding }: OriginClient): boolean {

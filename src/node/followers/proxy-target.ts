@@ -4,6 +4,8 @@
 // this node leads but cannot serve for the moment, commands are held here as those of its own clients are: sent back, they
 // would return at once.
 
+import { byteStringOf } from "../../base/byte-strings.ts";
+import { answerTexts } from "../../commands/cross-shard/parts.ts";
 import { denialFor } from "../../commands/acl/permission.ts";
 import { restrictedUser, type Users } from "../../commands/acl/users.ts";
 import { CallReport, reportDenial } from "../../commands/call-report.ts";
@@ -16,6 +18,7 @@ import { databaseCount } from "../../keyspace/keyspace.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { type AdmittingLeader, obstacleTo, slotHandover, submit } from "../requests/leader-admission.ts";
+import { isOfOtherShard, originForProtocol, outcomesWord, type SentWrite } from "../requests/kept-replies.ts";
 import { Request, type Requester } from "../requests/request.ts";
 import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts";
 import { callerOf } from "../requests/write-admission.ts";
@@ -46,6 +49,10 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly isWaitingKnown: () => boolean;
   /** The command that waits under this number, as it is to be asked again. */
   readonly argsOfWaiter: (waiterId: number) => readonly string[];
+  /** As `KeptReplies.keep`. */
+  readonly keep: (requestId: number, encoded: Uint8Array | null) => void;
+  /** This node's term, or 0 if its cluster keeps no replies yet; its applied index; and the outcome of each of the writes. */
+  readonly outcomesOf: (writes: readonly SentWrite[]) => readonly string[];
   /** A request that came through node `from` has been executed. */
   readonly executed?: (from: NodeId, request: Request) => void;
   /** The requester is gone: it waits for nothing any more. */
@@ -55,6 +62,9 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** Queues an answer for the end of the turn; one that cannot be sent breaks the link, which tells the other side. */
   readonly send: (session: ProxySession, response: ProxyResponse) => boolean;
 }
+
+/** Begins an encoded error. */
+const errorMark = 0x2d;
 
 export class ProxyTarget {
   readonly #options: ProxyTargetOptions;
@@ -166,6 +176,7 @@ class ProxiedClient implements Requester {
   take(item: ProxyRequest): void {
     // Behind the command that waits it would never get its turn.
     if (item.args[0] === unblockCommand.name) return this.#unblock(item);
+    if (item.args[0] === outcomesWord && this.#isOfOtherShard) return this.#tellOutcomes(item);
     this.#waiting.push(item);
     this.pump();
   }
@@ -185,11 +196,27 @@ class ProxiedClient implements Requester {
     const requestId = this.#requestIds.get(request);
     this.#requestIds.delete(request);
     const bytes = this.reply.takeAll();
+    this.#keep(request, bytes);
     if (requestId !== undefined && !this.#closed) {
       this.#sendReport(requestId, request);
       this.#respond({ kind: "reply", requestId, bytes });
     }
     if (this.#waiting.length > 0) this.pump();
+  }
+
+  /** The other replicas keep the reply when they run the write from the log. Null while it has none. */
+  #keep({ origin }: Request, encoded: Uint8Array | null): void {
+    if (origin === null || !isOfOtherShard(origin.node)) return;
+    const isOpen = encoded?.[0] === errorMark && byteStringOf(encoded).startsWith("-TIMEOUT ");
+    this.#options.keep(origin.requestId, isOpen ? null : encoded);
+  }
+
+  #tellOutcomes({ requestId, args }: ProxyRequest): void {
+    const writes: SentWrite[] = [];
+    for (let at = 1; at + 2 < args.length; at += 3)
+      writes.push({ requestId: Number(args[at]), term: Number(args[at + 1]), index: Number(args[at + 2]) });
+    answerTexts(this.reply, this.#options.outcomesOf(writes));
+    this.#respond({ kind: "reply", requestId, bytes: this.reply.takeAll() });
   }
 
   #sendReport(requestId: number, { report }: Request): void {
@@ -199,6 +226,7 @@ class ProxiedClient implements Requester {
 
   /** Tells the follower what it takes to answer its client itself, should this node not be there to do it. */
   waits(request: Request, waiterId: number): void {
+    this.#keep(request, null);
     this.#tellOfWait(request, { waiterId, args: this.#options.argsOfWaiter(waiterId) });
   }
 
@@ -293,8 +321,10 @@ class ProxiedClient implements Requester {
     if (obstacle !== null) return this.#answerError(item, obstacle, request);
     this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
-    if (item.term !== 0 && found.isWrite)
-      request.origin = { node: this.#session.from, requestId: item.requestId };
+    if (item.term !== 0 && found.isWrite) {
+      const node = this.#isOfOtherShard ? originForProtocol(item.protocol) : this.#session.from;
+      request.origin = { node, requestId: item.requestId };
+    }
     if (!submit(this.#options, request)) return false;
     this.#requestIds.set(request, item.requestId);
     return true;

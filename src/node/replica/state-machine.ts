@@ -40,6 +40,7 @@ import {
   type MayBeLogged,
   type ReadCall,
 } from "../requests/batch.ts";
+import { isOfOtherShard, type KeptReplies } from "../requests/kept-replies.ts";
 import { CommandFailure, namedCommand } from "./command-failure.ts";
 import { type PrefetchedCall, prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
@@ -78,6 +79,8 @@ export class StateMachine {
   savedRevision = 0;
   /** Null where nobody passes writes on. */
   passed: PassedWrites | null = null;
+  /** The same for writes from other shards. */
+  kept: KeptReplies | null = null;
   readonly #commands: CommandTable;
   readonly #events: ExecutionEvents;
   #keyspace = new Keyspace(databaseCount);
@@ -149,6 +152,7 @@ export class StateMachine {
     this.isWithinEntry = false;
     this.isLoaded = true;
     this.#leftOut = [];
+    this.kept?.restored(head.point.index);
     for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
     this.#events.settingsChanged(keyspace.settings);
   }
@@ -289,7 +293,9 @@ export class StateMachine {
       `the logged command ${args[0]} known here`,
     );
     const call: Call = { command: found.command, args, dbIndex, caller, value };
-    const { passed } = this;
+    const { kept, passed } = this;
+    if (origin !== null && kept !== null && isOfOtherShard(origin.node))
+      return kept.end(origin.requestId, this.run(call, kept.begin(origin.node)));
     if (origin === null || passed === null || origin.node !== passed.node) {
       this.run(call, noReply);
       return;

@@ -9,6 +9,7 @@ import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { KeptReplies } from "./kept-replies.ts";
 import { OwnCall } from "./own-call.ts";
 import { Request, type Requester } from "./request.ts";
 import type { UnheardAnswers } from "./unheard-answers.ts";
@@ -23,6 +24,8 @@ export interface Enders {
 
 /** All operations on one request are O(1): thousands of clients that wait may go at once. */
 export class BlockedRequests implements WaitingAnswers {
+  /** Is told what becomes of waiters that have no request here. */
+  readonly kept = new KeptReplies();
   readonly #requests = new Map<number, Request>();
   /** The number under which a client's request waits, one at a time. */
   readonly #waiterIds = new Map<Requester, number>();
@@ -133,7 +136,7 @@ export class BlockedRequests implements WaitingAnswers {
 
   replyTo(waiterId: number): Reply {
     const request = this.#requests.get(waiterId);
-    if (request === undefined) return noReply;
+    if (request === undefined) return this.kept.replyToWaiter(waiterId) ?? noReply;
     this.#unheardReply = this.unheard.isUnheard(request) ? new ReplyBuffer() : null;
     return this.#unheardReply ?? request.requester.reply;
   }
@@ -145,7 +148,7 @@ export class BlockedRequests implements WaitingAnswers {
 
   resolved(waiterId: number): void {
     const request = this.#take(waiterId);
-    if (request === undefined) return;
+    if (request === undefined) return this.kept.waiterEnded(waiterId, null);
     if (this.#unheardReply !== null) this.unheard.add(request, this.#unheardReply.takeAll());
     this.#unheardReply = null;
     request.requester.answered(request);
@@ -153,7 +156,7 @@ export class BlockedRequests implements WaitingAnswers {
 
   dropped(waiterId: number, args: readonly string[]): void {
     const request = this.#take(waiterId);
-    if (request === undefined) return;
+    if (request === undefined) return this.kept.waiterEnded(waiterId, args);
     request.args = args;
     request.requester.takeBack(request);
   }

@@ -1,6 +1,6 @@
 // Passes commands of this node's clients on to the leaders of other shards, and takes theirs. It is the proxy of a follower
-// (../followers/proxy-origin.ts, proxy-target.ts) but for one thing: the log of another shard does not tell what became of a write whose
-// answer is lost, so its outcome is unknown then.
+// (../followers/proxy-origin.ts, proxy-target.ts) but for one thing: this node has no log that tells what became of a write whose
+// answer is lost, so it asks the nodes of that shard (lost-writes.ts).
 //
 // Where a slot is this node knows from its own log, as old as that may be. Whoever is asked in vain says where to go (MOVED), and that counts until the log
 // tells something new.
@@ -21,12 +21,15 @@ import type { ClusterMemberOptions } from "../member-options.ts";
 import { ProxyOrigin, type ProxyOriginOptions } from "../followers/proxy-origin.ts";
 import type { Request, Requester } from "../requests/request.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
+import { LostWrites } from "./lost-writes.ts";
 
 export interface RemoteShardProxyOptions extends Pick<ClusterMemberOptions, "clock" | "commands" | "config"> {
   readonly links: LinkEnvironment;
   /** Null while the cluster is the only shard. */
   readonly shard: () => Shard | null;
   readonly pins: () => Pins;
+  /** Of this node's cluster. */
+  readonly level: () => number;
   /** Those of the state that is applied here. */
   readonly definitions: () => Definitions;
   /** Of the first request: another one for each life of the node. */
@@ -68,6 +71,8 @@ export class RemoteShardProxy {
   readonly links: RemoteShardLinks;
   readonly #options: RemoteShardProxyOptions;
   readonly #origin: ProxyOrigin;
+  readonly #lost: LostWrites;
+  readonly #shardOfLink = new Map<number, ShardId>();
   /** Where commands were sent by those who did not answer them: by slot, and the leaders of whole shards. */
   readonly #slotHints = new Map<number, ShardWay>();
   readonly #leaderHints = new Map<ShardId, ShardNode>();
@@ -83,11 +88,13 @@ export class RemoteShardProxy {
       ...options.target,
       changed: options.changed,
       responses: (from, responses) => {
+        this.#lost.receive(from, responses);
         this.#origin.receive(from, responses);
         options.repliesWritten();
       },
       linkDown: (from) => {
         this.#origin.linkLost(from);
+        this.#lost.linkDown(from);
         options.repliesWritten();
       },
       isQuiet: () => this.#origin.outstandingCount === 0,
@@ -98,14 +105,26 @@ export class RemoteShardProxy {
       firstId: options.firstId,
       clock: options.clock,
       term: () => 0,
+      positionFor: (request, to) => this.#lost.positionFor(request, to),
       send: (to, request) => this.links.send(to, request),
       sendsReports: (to) => this.links.levelOf(to) >= redis8Level,
       closeClient: (to, clientId) => this.links.closeClient(to, clientId),
       unheard: options.unheard,
     });
+    this.#lost = new LostWrites({
+      ...options,
+      links: this.links,
+      origin: this.#origin,
+      linksBeside: (link) => {
+        const shardId = this.#shardOfLink.get(link) ?? "";
+        const nodes = options.shard()?.remoteShards.get(shardId)?.nodes ?? [];
+        return nodes.map((node) => this.#wayBy(shardId, node).link);
+      },
+    });
   }
 
   stop(): void {
+    this.#lost.stop();
     this.links.stop();
   }
 
@@ -167,7 +186,7 @@ export class RemoteShardProxy {
 
   /** Passes a request on; false when it cannot go now. */
   submit(request: Request, { link }: ShardWay): boolean {
-    return this.#origin.submit(request, link);
+    return this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
   }
 
   /** Whoever was asked for a key of `slot` says that the node at `address` has it. Returns whether that was not known. */
@@ -253,6 +272,12 @@ export class RemoteShardProxy {
     const link = this.links.numberOf({ clusterId: shardId, id: node.id, ...addressParts(node.address) });
     const way = { shardId, node, link };
     this.#ways.set(node, way);
+    for (const old of this.#shardOfLink.keys()) {
+      if (this.links.has(old)) continue;
+      this.#shardOfLink.delete(old);
+      this.#lost.linkDown(old);
+    }
+    this.#shardOfLink.set(link, shardId);
     return way;
   }
 

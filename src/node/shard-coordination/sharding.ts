@@ -72,6 +72,7 @@ export class Sharding {
       shard: () => member.replica.stateMachine.keyspace.shard,
       pins: () => member.replica.stateMachine.keyspace.pins,
       definitions: () => member.replica.stateMachine.definitions,
+      level: () => member.level,
       unheard: member.unheard,
       firstId: random.below(requestIdsMax),
       target: {

@@ -39,6 +39,8 @@ class Target {
     forget: () => undefined,
     isWaitingKnown: () => this.isWaitingKnown,
     argsOfWaiter: () => [],
+    keep: () => undefined,
+    outcomesOf: () => [],
     unblock: (_requester, _how, done) => done(false),
     submitRead: (request) => {
       request.requester.pendingReads++;

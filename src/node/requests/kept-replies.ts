@@ -1,0 +1,190 @@
+// The replies to the latest writes that nodes of other shards have forwarded to this shard. Every replica keeps them as it applies the log,
+// so that the forwarding node can ask any of them when the leader is lost (shard-coordination/lost-writes.ts). They are no replicated state:
+// a replica that has not kept them all says so.
+
+import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
+import type { LogIndex, NodeId } from "../../raft/types.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { waitingCallBytes } from "./waiting-call.ts";
+
+/** The question on a link between shards: `raft.outcomes { request-id term index } …`. It is no command of clients. */
+export const outcomesWord = "raft.outcomes";
+
+/** The first byte of an outcome. An encoded reply, or the rest of a command that has waited, follows it. */
+export const outcomeMarks = { unknown: "?", notExecuted: "n", executed: "x", dropped: "d" } as const;
+
+/** A forwarded write, and where the shard's log stood before it was sent. It can be logged only in `term`, after `index`. */
+export interface SentWrite {
+  readonly requestId: number;
+  readonly term: number;
+  readonly index: LogIndex;
+}
+
+interface Chunk {
+  readonly ids: readonly number[];
+  /** Where each outcome ends in `bytes`. An empty one is unknown. */
+  readonly ends: readonly number[];
+  readonly bytes: Uint8Array;
+  readonly mark: string;
+}
+
+/** Only writes that were under way when a leader was lost are asked for, and those are the latest. */
+const sizeBytesMax = 8 * 1024 * 1024;
+const chunkBytesMax = 128 * 1024;
+const chunkOverheadBytes = 256;
+const idBytes = 16;
+/** A node's request ids ascend from a random start, so ids that differ by less than this are taken to be of one node. */
+const idsPerSender = 2 ** 32;
+const sendersMax = 10_000;
+/** Above all node ids: the origin of a logged write that came from another shard, to be answered in RESP2. RESP3 has the next. */
+const otherShardOrigin = 2 ** 32 - 2;
+
+/** What the log names as the origin of a write from another shard. */
+export function originForProtocol(protocol: 2 | 3): NodeId {
+  return otherShardOrigin + protocol - 2;
+}
+
+/** Whether `originForProtocol` has made it. */
+export function isOfOtherShard(origin: NodeId): boolean {
+  return origin >= otherShardOrigin;
+}
+
+/** One for each state machine. Keeping is O(1); a question takes time by what is kept. */
+export class KeptReplies {
+  /** Oldest first. */
+  readonly #chunks: Chunk[] = [];
+  #sizeBytes = 0;
+  #ids: number[] = [];
+  #ends: number[] = [];
+  #open = unheardBuffer();
+  #isRunning = false;
+  /** By their numbers as waiters. */
+  readonly #waiting = new Map<number, { readonly requestId: number; readonly protocol: 2 | 3 }>();
+  readonly #waiterReply = unheardBuffer();
+  /** Entries up to this one may have had writes that are not known here. */
+  #sinceIndex: LogIndex = 0;
+  /** By sender, the highest id that was dropped for lack of space. */
+  readonly #droppedIds = new Map<number, number>();
+
+  /** A write from the log is about to run: where its reply goes. */
+  begin(origin: NodeId): Reply {
+    this.#isRunning = true;
+    this.#open.protocol = origin === otherShardOrigin ? 2 : 3;
+    return this.#open;
+  }
+
+  /** It has run; `waiterId` is its number as a waiter if its answer is yet to come, else 0. */
+  end(requestId: number, waiterId: number): void {
+    this.#isRunning = false;
+    if (waiterId === 0) this.#append(requestId);
+    else this.#waiting.set(waiterId, { requestId, protocol: this.#open.protocol });
+  }
+
+  /** This node has answered a write as the leader; null if its outcome is open. */
+  keep(requestId: number, encoded: Uint8Array | null): void {
+    if (this.#isRunning) return this.#addOne(requestId, new Uint8Array(encoded ?? []), outcomeMarks.executed);
+    if (encoded !== null) this.#open.appendRaw(encoded);
+    this.#append(requestId);
+  }
+
+  /** Where the answer to a waiter goes; undefined if it is no write of another shard. */
+  replyToWaiter(waiterId: number): Reply | undefined {
+    const waiter = this.#waiting.get(waiterId);
+    if (waiter === undefined) return undefined;
+    this.#waiterReply.protocol = waiter.protocol;
+    return this.#waiterReply;
+  }
+
+  /** A waiter has its answer; or, with `rest`, it waits no more and can be asked anew as that. */
+  waiterEnded(waiterId: number, rest: readonly string[] | null): void {
+    const waiter = this.#waiting.get(waiterId);
+    if (waiter === undefined) return;
+    this.#waiting.delete(waiterId);
+    if (rest === null) this.#addOne(waiter.requestId, this.#waiterReply.takeAll(), outcomeMarks.executed);
+    else this.#addOne(waiter.requestId, waitingCallBytes({ waiterId: -1, args: rest }), outcomeMarks.dropped);
+  }
+
+  /** A snapshot has taken the place of the entries up to `index`. */
+  restored(index: LogIndex): void {
+    this.#sinceIndex = index;
+    this.#waiting.clear();
+  }
+
+  /** The outcome of each write as a byte string, by what this node has applied; the newest applied entry is of `appliedTerm`. */
+  outcomesOf(writes: readonly SentWrite[], appliedTerm: number): string[] {
+    if (writes.length === 0) return [];
+    this.#seal();
+    const found = new Map<number, string | null>(writes.map(({ requestId }) => [requestId, null]));
+    for (const { requestId } of this.#waiting.values())
+      if (found.has(requestId)) found.set(requestId, outcomeMarks.unknown);
+    for (const { ids, ends, bytes, mark } of this.#chunks) {
+      for (let at = 0; at < ids.length; at++) {
+        if (!found.has(ids[at]!)) continue;
+        const text = byteStringOf(bytes.subarray(ends[at - 1] ?? 0, ends[at]));
+        found.set(ids[at]!, text === "" ? (found.get(ids[at]!) ?? outcomeMarks.unknown) : mark + text);
+      }
+    }
+    return writes.map(({ requestId, term, index }) => {
+      const isAllKept = index >= this.#sinceIndex && requestId > this.#highestDropped(requestId);
+      return (
+        found.get(requestId) ??
+        (isAllKept && appliedTerm > term ? outcomeMarks.notExecuted : outcomeMarks.unknown)
+      );
+    });
+  }
+
+  #highestDropped(requestId: number): number {
+    const otherwise = this.#droppedIds.size < sendersMax ? -1 : Infinity;
+    return this.#droppedIds.get(Math.floor(requestId / idsPerSender)) ?? otherwise;
+  }
+
+  #append(requestId: number): void {
+    const { sizeBytes } = this.#open;
+    this.#ids.push(requestId);
+    this.#ends.push(sizeBytes);
+    if (sizeBytes + idBytes * this.#ids.length >= chunkBytesMax) this.#seal();
+  }
+
+  #seal(): void {
+    if (this.#ids.length === 0) return;
+    const isTooLarge = this.#open.sizeBytes > sizeBytesMax;
+    if (isTooLarge) this.#open = unheardBuffer();
+    const bytes = this.#open.takeAll();
+    // Without bytes, all outcomes of the chunk are unknown.
+    const isWhole = bytes.length === this.#ends.at(-1);
+    this.#add({
+      ids: this.#ids,
+      ends: this.#ends,
+      bytes: isWhole ? bytes : bytesOf(""),
+      mark: outcomeMarks.executed,
+    });
+    this.#ids = [];
+    this.#ends = [];
+  }
+
+  #addOne(requestId: number, bytes: Uint8Array, mark: string): void {
+    this.#add({ ids: [requestId], ends: [bytes.length], bytes, mark });
+  }
+
+  #add(chunk: Chunk): void {
+    this.#chunks.push(chunk);
+    this.#sizeBytes += sizeOf(chunk);
+    while (this.#sizeBytes > sizeBytesMax) {
+      const oldest = this.#chunks.shift()!;
+      this.#sizeBytes -= sizeOf(oldest);
+      for (const id of oldest.ids)
+        if (id > this.#highestDropped(id)) this.#droppedIds.set(Math.floor(id / idsPerSender), id);
+    }
+  }
+}
+
+function sizeOf({ ids, bytes }: Chunk): number {
+  return chunkOverheadBytes + idBytes * ids.length + bytes.length;
+}
+
+function unheardBuffer(): ReplyBuffer {
+  const buffer = new ReplyBuffer();
+  buffer.isUnheard = true;
+  return buffer;
+}

@@ -30,8 +30,6 @@ class Migration {
   /** "replay" for each such section that was sent, and "chunks" for the first chunks of each large key. */
   readonly sent: string[] = [];
   readonly random: SeededRandom;
-  /** A hash with TTLs of fields cannot be frozen, and is copied. */
-  hasFieldTtls = true;
   #nowMs = 1_700_000_000_000;
   #pending: (() => void)[] = [];
   #driver: MigrationDriver | null = null;
@@ -64,7 +62,6 @@ class Migration {
 
   write(): void {
     const line = writes[this.random.below(writes.length)] ?? "";
-    if (!this.hasFieldTtls && line.startsWith("HPEXPIRE")) return;
     const [, awaited] = /^B\w+ Knone K(\w)/.exec(line) ?? [];
     if (awaited !== undefined && this.source.keyspace.db(0).peek(`{a}${awaited}`) === undefined) return;
     if (this.random.below(100) === 0) this.source.run(script, this.#nowMs);
@@ -176,12 +173,14 @@ test("hashes, sets and sorted sets of many chunks are copied as they were, while
     `ZADD Kz ${names}`,
   ])
     migration.run(migration.source, line);
-  migration.hasFieldTtls = false;
+  for (let at = 0; at < 9000; at += 20) migration.run(migration.source, `HEXPIRE Kh 999N FIELDS 1 f${at}`);
   migration.finish(() => {
     const at = migration.random.below(9000);
     for (const line of [
       `HDEL Kh f${at}`,
       `HINCRBY Kh f${at + 1} 1`,
+      `HPERSIST Kh FIELDS 1 f${at - (at % 20)}`,
+      `HEXPIRE Kh 999N FIELDS 1 f${at + 2}`,
       `SREM Ks m${at}`,
       `ZREM Kz m${at}`,
       `ZINCRBY Kz 1 m${at + 1}`,

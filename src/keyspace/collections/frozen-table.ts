@@ -31,8 +31,8 @@ export class FrozenTable {
       this.#saved.set(position, this.#rowAt(position));
   }
 
-  /** Writes the count of rows, then each with what belongs to it. Pauses before each row. */
-  *write(writer: PartWriter): Generator<void, void, void> {
+  /** Writes the count of rows, then each with what belongs to it. Pauses before each row, and tells `wrote` of it. */
+  *write(writer: PartWriter, wrote?: (text: string) => void): Generator<void, void, void> {
     writer.number(this.#size);
     while (this.#next < this.#size) {
       yield;
@@ -40,6 +40,7 @@ export class FrozenTable {
       const { text, companion } = this.#saved.get(position) ?? this.#rowAt(position);
       this.#saved.delete(position);
       writer.text(text);
+      wrote?.(text);
       if (typeof companion === "string") writer.text(companion);
       else if (companion !== null) writer.number(companion);
     }

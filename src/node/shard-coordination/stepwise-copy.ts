@@ -36,6 +36,8 @@ export const defaultMigrationLimits: MigrationLimits = {
 
 /** A key whose journal has broken so often is copied after FENCE, or the migration might never end. */
 const copiesMax = 3;
+/** When the changes left to send have not shrunk for so many pieces, clients write faster than they are sent, and FENCE does not wait. */
+const stalledPiecesMax = 50;
 /** The target takes about so many times longer for a byte of a chunk than for one of a journal. */
 const chunkCost = 4;
 
@@ -85,6 +87,9 @@ export class StepwiseCopy {
   #told: Omit<ArrivalStatus, "stage"> = { pieceCount: -1, progress: "" };
   /** The piece after that, with its progress first. It is sent unchanged until the target has it, or has another. */
   #pending: readonly string[] | null = null;
+  /** The fewest bytes that were left to send since the last copy of a large key, and how many pieces ago. */
+  #leastBytes = Infinity;
+  #stalledPieces = 0;
   /** Of the piece that is being made. */
   #texts: string[] = [];
   #bytes = 0;
@@ -134,8 +139,9 @@ export class StepwiseCopy {
     if (changes.length >= this.#limits.pieceKeys) return "much";
     if (this.#progress.kind === "walk" || this.#watcher.digest === null) return paced;
     if (changes.length === 0) return "nothing";
-    const bytes = changes.reduce((sum, change) => sum + this.#bytesToSend(change), 0);
-    return bytes > this.#limits.pieceBytes ? "much" : "little";
+    const bytes = this.#bytesOf(changes);
+    const isStalled = this.#stalledPieces >= stalledPiecesMax && bytes < Infinity;
+    return bytes <= this.#limits.pieceBytes || isStalled ? "little" : "much";
   }
 
   /** The count of pieces before the next one, its progress and its texts; null when this step has found nothing to send. */
@@ -159,6 +165,7 @@ export class StepwiseCopy {
   #addNextItems(): void {
     const progress = this.#progress;
     const changes = this.#changes();
+    if (progress.kind === "tail") this.#noteBacklog(this.#bytesOf(changes));
     if (progress.kind === "tail" || changes.length >= this.#limits.pieceKeys) {
       this.#addItems(
         changes.map(({ dbIndex, key, revision }) => ({ dbIndex, key, after: { ...progress, revision } })),
@@ -251,6 +258,16 @@ export class StepwiseCopy {
 
   #changes(): readonly Change[] {
     return Array.from(this.#departure.changes.after(this.#progress.revision).take(this.#limits.pieceKeys));
+  }
+
+  #noteBacklog(bytes: number): void {
+    const isProgress = bytes < this.#leastBytes || bytes === Infinity;
+    this.#stalledPieces = isProgress ? 0 : this.#stalledPieces + 1;
+    if (isProgress) this.#leastBytes = bytes;
+  }
+
+  #bytesOf(changes: readonly Change[]): number {
+    return changes.reduce((sum, change) => sum + this.#bytesToSend(change), 0);
   }
 
   /** What a change adds to the work that is to be done before FENCE. */

@@ -15,6 +15,7 @@ import {
 import { fieldExpiriesBytes, fieldExpiryBytes } from "../../keyspace/collections/data-size.ts";
 import { type TextOutput, textAt, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
+import { FrozenHash } from "./frozen-hash.ts";
 import {
   bytesOfPack,
   copyOfPack,
@@ -44,6 +45,7 @@ export class HashValue implements Collection {
   #pack: Listpack | null;
   #table: StringTable | null = null;
   #deadlines: FieldDeadlines | null = null;
+  #frozen: FrozenHash | null = null;
 
   /** An empty one, or one of the fields and values in `pack`, which is its own from now on. */
   constructor(pack: Listpack = emptyListpack()) {
@@ -136,12 +138,14 @@ export class HashValue implements Collection {
 
   /** `field` is there; `deadlineMs` is an integer, milliseconds since 1970. */
   setDeadline(field: string, deadlineMs: number): void {
+    this.#frozen?.saveDeadline(field);
     this.#deadlines ??= new FieldDeadlines();
     this.#deadlines.set(field, deadlineMs);
   }
 
   /** False when the field had none. */
   clearDeadline(field: string): boolean {
+    this.#frozen?.saveDeadline(field);
     return this.#deadlines !== null && this.#deadlines.delete(field);
   }
 
@@ -197,15 +201,16 @@ export class HashValue implements Collection {
   }
 
   freeze(): FrozenValue | null {
-    const rows = this.#deadlines === null ? (this.#table?.freeze() ?? null) : null;
+    const rows = this.#table?.freeze() ?? null;
     if (rows === null) return null;
+    const frozen = new FrozenHash(rows, this.#deadlines);
+    this.#frozen = frozen;
     return {
-      *write(writer) {
-        yield* rows.write(writer);
-        yield;
-        writer.number(-1);
+      write: (writer) => frozen.write(writer),
+      release: () => {
+        rows.release();
+        if (this.#frozen === frozen) this.#frozen = null;
       },
-      release: () => rows.release(),
     };
   }
 

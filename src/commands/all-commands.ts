@@ -6,6 +6,7 @@ import { prepareCommand } from "./cross-shard/prepare.ts";
 import { changesCommand } from "./cross-shard/changes.ts";
 import { figuresCommand } from "./cross-shard/other-shards.ts";
 import { keysCommand } from "./cross-shard/key-counts.ts";
+import { quiesceCommand } from "./cross-shard/quiesce.ts";
 import { scanStepCommand } from "./cross-shard/scan.ts";
 import { crossShardReadCommands } from "./cross-shard/reads.ts";
 import type { Command } from "./command.ts";
@@ -213,6 +214,7 @@ export const allCommands: readonly Command[] = [
   ...relayCommands,
   prepareCommand,
   pinCheckCommand,
+  quiesceCommand,
   ...decisionCommands,
   ...crossShardReadCommands,
   changesCommand,

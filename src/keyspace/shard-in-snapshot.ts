@@ -4,32 +4,32 @@ import type { Pins } from "../shard-state/pins.ts";
 import type { PartSteps } from "./collections/collection.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import { Keyspace } from "./keyspace.ts";
-import type { StatePart } from "./part-table.ts";
-import { readPins } from "./pins-part.ts";
-import { readShard } from "./shard-part.ts";
+import { stateParts } from "./part-table.ts";
 import { ChunkReader, LongTexts } from "./snapshot-chunk.ts";
 
-/** What the state of these chunks knows of slots; null where its cluster has all of them. Throws a SnapshotFormatError. */
+/** What the state of these chunks knows of slots and cross-shard transactions; null where its cluster has all slots. Throws a SnapshotFormatError. */
 export function shardIn(chunks: Iterable<Uint8Array>): Shard | null {
-  return withPart(chunks, "shard", readShard).shard;
+  return withParts(chunks, ["shard", "transactions"]).shard;
 }
 
 /** The pinned databases of that state. Throws a SnapshotFormatError. */
 export function pinsIn(chunks: Iterable<Uint8Array>): Pins {
-  return withPart(chunks, "pins", readPins).pins;
+  return withParts(chunks, ["pins"]).pins;
 }
 
-function withPart(chunks: Iterable<Uint8Array>, kind: string, read: StatePart["read"]): Keyspace {
+function withParts(chunks: Iterable<Uint8Array>, kinds: readonly string[]): Keyspace {
   const keyspace = new Keyspace(0);
+  const begun = new Map<string, PartSteps<void>>();
   let texts = new LongTexts();
-  let steps: PartSteps<void> | null = null;
   for (const chunk of chunks) {
     const reader = new ChunkReader(chunk, texts);
-    if (reader.kind === "text") texts.add(reader);
-    else if (reader.kind !== kind) texts = new LongTexts();
-    else if (steps !== null) steps.next(reader);
+    const { kind } = reader;
+    if (kind === "text") texts.add(reader);
+    else if (!kinds.includes(kind)) texts = new LongTexts();
+    else if (begun.has(kind)) begun.get(kind)!.next(reader);
     else {
-      steps = read(reader, keyspace);
+      const steps = stateParts.find((part) => part.kind === kind)!.read(reader, keyspace);
+      begun.set(kind, steps);
       steps.next();
     }
   }

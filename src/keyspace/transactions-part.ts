@@ -7,12 +7,15 @@ import type { Keyspace } from "./keyspace.ts";
 
 /** Whether a snapshot needs this part. */
 export function hasTransactions({ shard }: Keyspace): boolean {
-  return shard !== null && (shard.transactions.isOpen || shard.transactions.ended.size > 0);
+  if (shard === null) return false;
+  const { ended, isOpen, preparedCount } = shard.transactions;
+  return isOpen || ended.size > 0 || preparedCount > 0;
 }
 
 /** Writes the prepared parts, decisions and ended ids. */
 export function* writeTransactions({ shard }: Keyspace, writer: PartWriter): Generator<void, void, void> {
-  const { prepared, decisions, ended } = shard!.transactions;
+  const { prepared, preparedCount, decisions, ended } = shard!.transactions;
+  writer.number(preparedCount);
   writer.number(prepared.size);
   for (const [id, { home, isWhole, keys, texts }] of prepared) {
     yield* writeTexts([id, home, isWhole ? "whole" : ""], writer);
@@ -52,6 +55,7 @@ class TransactionsReader {
   }
 
   *readInto(transactions: Transactions): PartSteps<void> {
+    const preparedCount = yield* this.#count();
     for (let left = yield* this.#count(); left > 0; left--) {
       const [id = "", home = "", whole = ""] = yield* this.#texts();
       const keys = yield* this.#texts();
@@ -64,6 +68,7 @@ class TransactionsReader {
       transactions.decisions.set(id, decision);
     }
     for (const text of yield* this.#texts()) transactions.ended.set(text.slice(1), text.startsWith("+"));
+    transactions.preparedCount = preparedCount;
   }
 
   *#count(): PartSteps<number> {

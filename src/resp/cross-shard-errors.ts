@@ -14,6 +14,7 @@ export const crossShardErrors = {
   shardSilent: "TRYAGAIN The command was not executed: a shard did not answer in time",
   notOnAllShards:
     "TIMEOUT A shard did not answer, so the command may have reached only some shards: repeat it",
+  backupBegins: "TRYAGAIN The command was not executed: a backup is about to begin",
   pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",
   pinsWhileShardsChange:
     "TRYAGAIN Databases cannot be pinned or unpinned while slots migrate or a shard joins",

@@ -32,6 +32,8 @@ export class Transactions {
   readonly decisions = new Map<string, Decision>();
   /** Whether each was committed; in the order in which they ended. */
   readonly ended = new Map<string, boolean>();
+  /** How many parts were ever prepared here. Backups compare it (commands/cross-shard/quiesce.ts). */
+  preparedCount = 0;
   /** Of all prepared parts. */
   readonly locks = new LockSet();
   /** Rises whenever locks are taken or released; of this node alone. */
@@ -48,6 +50,7 @@ export class Transactions {
   /** The id is neither prepared nor ended, and the keys are not locked. */
   prepare(id: string, part: PreparedPart): void {
     this.prepared.set(id, part);
+    this.preparedCount++;
     this.locks.add(part);
     this.revision++;
   }

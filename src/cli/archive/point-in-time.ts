@@ -12,6 +12,7 @@ import { cutOf, stateAt, writeFile } from "./cut.ts";
 import { DirectoryHistory } from "./directory-history.ts";
 import type { History } from "./history.ts";
 import { parseMoment } from "./moment.ts";
+import { finishCommitted } from "./open-transactions.ts";
 import type { ReplayContext } from "./replay.ts";
 import { replayContext } from "./replay-context.ts";
 import {
@@ -110,6 +111,7 @@ export class PointInTime {
       }
     }
     const { files, points } = await promiseOf(cutOf(this.#context, histories, target));
+    finishCommitted(this.#context, files.slice(0, points.size));
     for (const [each, point] of points) this.#report(each, point);
     return files;
   }

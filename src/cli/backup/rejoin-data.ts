@@ -2,6 +2,7 @@
 
 import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
+import { inheritTransactions } from "../../shard-state/in-doubt.ts";
 import { heirOf } from "../../shard-state/lost-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { rangesOf } from "../../shard-state/slots.ts";
@@ -12,7 +13,7 @@ import type { Progress } from "../progress.ts";
 import { addKeys } from "./add-keys.ts";
 import type { Takeover } from "./rejoin-steps.ts";
 
-/** `files` are those of `takeover.sources`. Scripts, settings, users and functions come from the lost shard's own file, if there is one. Throws StorageError. */
+/** `files` are those of `takeover.sources`. Scripts, settings, users, functions and open transactions come from the lost shard's own file, if there is one. Throws StorageError. */
 export function rejoinData(
   files: readonly string[],
   takeover: Takeover,
@@ -33,6 +34,8 @@ export function rejoinData(
   const kept = new Shard(replaced, shardedClusterId);
   for (const range of rangesOf((slot) => isFrom(base, slot)))
     kept.table.setRun({ ...range, owner: replaced, epoch: 1, settledEpoch: 0 });
+  if (keyspace.shard !== null && heirOf(lost, keyspace.shard.id) === replaced)
+    inheritTransactions(kept.transactions, keyspace.shard.transactions);
   keepSlots(keyspace, kept);
   keyspace.editions = editions;
   for (const [at, path] of files.entries())

@@ -6,6 +6,7 @@ import { barArgs, surveyIn, takeoverCommand } from "../../commands/shard-entries
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { type OpenTransaction, openTransactionsIn } from "../../shard-state/in-doubt.ts";
 import { heirOf, type LostShard } from "../../shard-state/lost-shard.ts";
 import type { ShardGossip, ShardNode } from "../../shard-state/remote-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
@@ -133,6 +134,27 @@ export async function currentDefinitions(
 ): Promise<readonly (readonly string[])[]> {
   const args = [takeoverCommand.name, "definitions", takeover.shardedClusterId];
   return (await tellAll(ask, takeover, args)).map(textsIn);
+}
+
+/** The cross-shard transactions that the survivors have open with the replaced shard. A shard below feature level 12 has none. */
+export async function openTransactions(
+  ask: AskNode,
+  takeover: Takeover,
+): Promise<readonly OpenTransaction[]> {
+  const { lost, replaced, shardedClusterId } = takeover;
+  const askAnyLevel: AskNode = async (address, args) => {
+    const answer = await ask(address, args);
+    const isOld = typeof answer !== "string" && answer.kind === "error" && answer.text === errors.syntax;
+    return isOld ? { kind: "array", items: [] } : answer;
+  };
+  const answers = await tellAll(askAnyLevel, takeover, [
+    takeoverCommand.name,
+    "transactions",
+    shardedClusterId,
+  ]);
+  return answers
+    .flatMap((answer) => openTransactionsIn(textsIn(answer)))
+    .filter(({ other }) => heirOf(lost, other) === replaced);
 }
 
 /** Has all survivors record the takeover by the new shard `id`, and returns the state with which that begins. Throws RejoinError. */

@@ -1,14 +1,16 @@
 // `vlot restore --rejoin`: a restored shard takes the place of a lost one in its sharded cluster.
 
-import { featureLevel, takeoverLevel } from "../../base/version.ts";
+import { crossShardLevel, featureLevel, takeoverLevel } from "../../base/version.ts";
 import { adoptDefinitions } from "../../commands/shard-entries/definition-entries.ts";
 import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { linkEncryptionOf } from "../../config/link-encryption.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { hasTransactions } from "../../keyspace/transactions-part.ts";
 import { credentialsOf } from "../../node/configured.ts";
 import { bootstrapLevel } from "../../node/membership/feature-level.ts";
+import { type Fate, fatesOf, inheritTransactions } from "../../shard-state/in-doubt.ts";
 import { heirOf } from "../../shard-state/lost-shard.ts";
 import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
 import type { SlotFate } from "../../shard-state/takeover-plan.ts";
@@ -19,12 +21,14 @@ import { isConfirmed } from "../confirmation.ts";
 import { commandNetwork, encryptConnections } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
+import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoinData } from "./rejoin-data.ts";
 import {
   type AskNode,
   currentDefinitions,
   described,
+  openTransactions,
   prepareTakeover,
   RejoinError,
   type Takeover,
@@ -39,6 +43,13 @@ export const rejoinUsage = `  --rejoin HOST:PORT      replace a shard that is lo
                           cluster-password and TLS options as to the server
   --lost ID,ID            with --rejoin, if several shards are lost: their ids or addresses; the first is replaced
   --yes                   do not ask for confirmation`;
+
+const fateTexts: Readonly<Record<Fate, string>> = {
+  committed: "was committed. It will be completed on all its shards.",
+  partial:
+    "was committed on the other shards, but the backup lacks the lost shard's part. That part is LOST.",
+  aborted: "has no known commit. Its open parts will be dropped.",
+};
 
 /** Longer than a node without a leader keeps a command waiting by default. */
 const timeoutMs = 15_000;
@@ -66,6 +77,9 @@ export async function rejoin(
       throw new RejoinError(`the backup has none of the slots of the lost shard ${takeover.replaced}`);
     const { keyspace, point } = rejoinData(files, takeover, new Progress(flags.has("quiet")));
     console.log(consequences(takeover, sizeOf(keyspace), point.stampMs).join("\n"));
+    const { transactions } = keyspace.shard!;
+    for (const [id, fate] of fatesOf(transactions, await openTransactions(ask, takeover)))
+      console.log(`Cross-shard transaction ${printable(id)} ${fateTexts[fate]}`);
     if (flags.has("dry-run")) return 0;
     if (!flags.has("yes") && !isConfirmed("restore", "Replace the lost shard?")) return startExitStatus;
     const { pins } = keyspace;
@@ -76,11 +90,16 @@ export async function rejoin(
       tlsPort: config.get("tls-port"),
     };
     keyspace.shard = await takeOver(ask, takeover, identity.clusterId, node);
+    inheritTransactions(keyspace.shard.transactions, transactions);
     // A database was pinned or unpinned after the backup, which may have put some of its keys into other shards' slots.
     if (keyspace.pins !== pins) keepSlots(keyspace, keyspace.shard);
+    const hasCrossShardState = hasTransactions(keyspace) || keyspace.pins.epoch > 0;
     directory.create(
       identity,
-      Math.max(takeoverLevel, bootstrapLevel({ config, featureLevel })),
+      Math.max(
+        hasCrossShardState ? crossShardLevel : takeoverLevel,
+        bootstrapLevel({ config, featureLevel }),
+      ),
       stateOf(keyspace, point),
     );
     console.log(`Shard ${identity.clusterId} has taken over, with node ${node.id} at ${node.address}.`);

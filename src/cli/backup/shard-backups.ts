@@ -1,5 +1,6 @@
 // All data of a cluster of several shards: a folder with a snapshot of each, all begun at one moment. The folder is complete or not there.
 // Slots may be on their way between shards meanwhile: when one was handed over just so that no snapshot has it, all are taken anew.
+// So they are when a cross-shard transaction may be in some of them only.
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,7 +8,7 @@ import type { Address } from "../../config/option.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
-import { askNode } from "../ask-node.ts";
+import { askNode, type Unanswered } from "../ask-node.ts";
 import { isEncrypting } from "../encryption.ts";
 import type { Progress } from "../progress.ts";
 import { shardOfFile } from "./shard-of-file.ts";
@@ -17,6 +18,8 @@ import { DownloadError, type LentSnapshot } from "./snapshot-download.ts";
 
 /** A slot is handed over in milliseconds. */
 const attemptsMax = 5;
+/** For so long cross-shard writes wait while the snapshots begin; twice as long in each further attempt. */
+const firstPauseMs = 250;
 const fileEnd = ".vlot";
 
 /** The files of a folder that `backupShards` has written. */
@@ -62,7 +65,7 @@ export interface ShardBackups {
   readonly progress: Progress;
 }
 
-/** Throws DownloadError when slots keep moving, else as `copySnapshot`. */
+/** Throws DownloadError when slots keep moving or transactions stay open, else as `copySnapshot`. */
 export async function backupShards({
   nodes,
   login,
@@ -75,22 +78,41 @@ export async function backupShards({
     rmSync(partial, { recursive: true, force: true });
     mkdirSync(partial);
     try {
+      const counts = await quiesce(nodes, login, firstPauseMs * 2 ** (attempt - 1));
       const snapshots = await copyAll({ nodes, login, progress }, files);
-      const missing = slotSources(files.map(shardOfFile));
-      if (typeof missing !== "string") {
+      const shards = files.map(shardOfFile);
+      const missing = slotSources(shards);
+      const isQuiet = shards.every(({ transactions }, at) => transactions.preparedCount === counts[at]);
+      if (typeof missing !== "string" && isQuiet) {
         renameSync(partial, folder);
         new SystemDisk().syncDirectory(dirname(folder));
         return snapshots;
       }
       if (attempt === attemptsMax)
         throw new DownloadError(
-          `slots ${missing} were migrating between shards during every attempt: try again later`,
+          typeof missing === "string"
+            ? `slots ${missing} were migrating between shards during every attempt: try again later`
+            : "cross-shard transactions were open during every attempt: see vlot doctor, and try again later",
         );
     } catch (error) {
       rmSync(partial, { recursive: true, force: true });
       throw error;
     }
   }
+}
+
+/** The count of prepared parts of each shard, as in commands/cross-shard/quiesce.ts; 0 for one that does not tell, such as an older build. */
+async function quiesce(
+  nodes: readonly Address[],
+  login: Credentials | null,
+  pauseMs: number,
+): Promise<readonly number[]> {
+  const args = ["RAFT.SNAPSHOT", "QUIESCE", String(pauseMs)];
+  const askAll = (): Promise<readonly (ReplyValue | Unanswered)[]> =>
+    Promise.all(nodes.map((node) => askNode(node, login, args)));
+  // PREPAREs that a leader had admitted before the first request are applied by the second.
+  await askAll();
+  return (await askAll()).map((reply) => (reply.kind === "integer" ? Number(reply.value) : 0));
 }
 
 async function copyAll(

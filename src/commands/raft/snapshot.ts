@@ -5,6 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
+import { quiesceCommand } from "../cross-shard/quiesce.ts";
 import { raftFacts } from "./facts.ts";
 
 /** Longest piece of a snapshot in one reply, in bytes. */
@@ -38,9 +39,14 @@ const snapshot: LocalCommand = {
           ],
         },
         { name: "id", type: "string", token: "CLOSE" },
+        { name: "milliseconds", type: "integer", token: "QUIESCE" },
       ],
     },
   ],
+  forward(_context, [, word = "", ...rest]) {
+    if (word.toLowerCase() !== "quiesce" || rest.length !== 1) return null;
+    return { args: [quiesceCommand.name, ...rest], answer: ({ client }, encoded) => client.pass(encoded) };
+  },
   run(context, args) {
     const word = (args[1] as string).toLowerCase();
     if (word === "create" && args.length <= 3) runCreate(context, args[2]);

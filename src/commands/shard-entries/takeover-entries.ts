@@ -2,16 +2,18 @@
 //
 //   RAFT.TAKEOVER survey cluster                       changes nothing; answers what this shard knows, as `surveyWords`
 //   RAFT.TAKEOVER definitions cluster                  changes nothing; answers all users and functions, as RAFT.DEFINE hear takes them
+//   RAFT.TAKEOVER transactions cluster                 changes nothing; answers the open cross-shard transactions
 //   RAFT.TAKEOVER bar cluster lost successor nodes     that shard is lost; if it is this one, this one retires
 //   RAFT.TAKEOVER replace cluster lost gossip …        the first gossip is its successor's, the others tell who owns the remaining slots
 //
 // `RAFT.TAKEOVER check cluster shard` is no entry: any node answers whether it knows that shard as lost (relay.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { takeoverLevel } from "../../base/version.ts";
+import { crossShardLevel, takeoverLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { openTransactionWords } from "../../shard-state/in-doubt.ts";
 import type { LostShard } from "../../shard-state/lost-shard.ts";
 import { formatNodes, parseNodes, type ShardGossip } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
@@ -41,6 +43,8 @@ export const takeoverCommand: DataCommand = {
     if (shard.shardedClusterId !== shardedClusterId) return reply.error(shardErrors.otherShardedCluster);
     if (word === "survey") return replyWith(reply, surveyWords(surveyOf(shard)));
     if (word === "definitions") return replyWith(reply, allDefinitionWords(keyspace));
+    if (word === "transactions" && keyspace.level >= crossShardLevel)
+      return replyWith(reply, openTransactionWords(shard.transactions));
     shard.nowMs = keyspace.clockMs;
     if (word === "replace") {
       const [successor, ...owners] = gossipsOf(rest) ?? [];

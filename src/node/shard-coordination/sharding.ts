@@ -2,6 +2,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { prepareCommand } from "../../commands/cross-shard/prepare.ts";
+import { pauseMsOf, quiesceCommand } from "../../commands/cross-shard/quiesce.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { Coordinator } from "../cross-shard/coordinator.ts";
 import { LockQueue } from "../cross-shard/lock-queue.ts";
@@ -61,6 +62,8 @@ export class Sharding {
   readonly #gossip: ShardGossiper;
   readonly #messages: ShardMessages;
   readonly #siblings: SiblingShards;
+  /** Until then, on the monotonic clock, PREPAREs are refused for a backup. */
+  #quietUntilMs = 0;
 
   constructor(options: ShardingOptions) {
     const { events, files, linkOptions, member, random } = options;
@@ -163,6 +166,8 @@ export class Sharding {
   holds(request: Request): boolean {
     const { commands } = this.#options;
     const isPrepare = request.command === prepareCommand;
+    if (request.command === quiesceCommand)
+      this.#quietUntilMs = this.#options.clock.monotonicMs() + pauseMsOf(request.args);
     if (this.lostShards.isHolding && (isPrepare || slotOfCall(commands, request, this.proxy.pins) !== "none"))
       return true;
     // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
@@ -181,6 +186,8 @@ export class Sharding {
     const { command, args } = request;
     if (command.carriesClock === true)
       this.#options.member.replica.passTime(parseSafeInteger(args[1] ?? "") ?? 0);
+    if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
+      return crossShardErrors.backupBegins;
     const closed = command === prepareCommand ? this.#moves.closedSlotOf(request) : undefined;
     return closed === undefined ? this.refusalOf(request) : shardErrors.slotOnTheWay(closed);
   }

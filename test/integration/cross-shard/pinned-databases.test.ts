@@ -171,3 +171,47 @@ long(scenario)(
     ).toEqual([]);
   },
 );
+
+long(scenario)(
+  "a database that was pinned with keys stays whole when a shard is added, in any follower mode",
+  60,
+  async (place) => {
+    const clusters = await Promise.all(["a-", "b-"].map((prefix) => Cluster.form(place, 2, { prefix })));
+    const [[first, follower], [second, other]] = clusters.map(({ nodes }) => nodes) as [
+      [VlotProcess, VlotProcess],
+      [VlotProcess, VlotProcess],
+    ];
+    expect(await (await clientOf(first, 3)).ask("EVAL", fill, "0")).toBe(30);
+    expect(await first.ask("CLUSTER", "PINDB", "3")).toBe("OK");
+    expect(await second.ask("CLUSTER", "MEET", "127.0.0.1", String(first.port))).toBe("OK");
+    const migration = [
+      "CLUSTER",
+      "MIGRATESLOTS",
+      "SLOTSRANGE",
+      "0",
+      "8191",
+      "NODE",
+      String(await second.ask("CLUSTER", "MYID")),
+    ];
+    await until("the migration begins", async () => (await first.ask(...migration)) === "OK");
+    await until(
+      "the migration ends",
+      async () => ((await follower.ask("CLUSTER", "SLOTS")) as unknown[]).length === 2,
+    );
+    for (const [at, mode] of ["redirect", "auto", "proxy"].entries()) {
+      expect(await follower.ask("CONFIG", "SET", "follower-mode", mode)).toBe("OK");
+      await changePins(follower, "PINDB", String(4 + at));
+      const reply = await (await clientOf(follower, 3)).ask("MGET", ...names);
+      expect(reply).toEqual(
+        mode === "redirect" ? `-MOVED ${slot} ${second.address}` : names.map((name) => name.slice(1)),
+      );
+    }
+    await other.stop();
+    await other.start();
+    await until(
+      "the restarted node",
+      async () => ((await other.ask("CLUSTER", "PINNEDDBS")) as unknown[]).length === 4,
+    );
+    expect(new Set(await clusters[1]!.digests()).size).toBe(1);
+  },
+);

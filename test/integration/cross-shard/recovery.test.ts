@@ -1,0 +1,140 @@
+// Cross-shard transactions in backups, in restores to a point in time, and when a lost shard rejoins.
+
+import { expect } from "bun:test";
+import { Cluster } from "../../support/cluster.ts";
+import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
+import { runVlot } from "../../support/run-vlot.ts";
+import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
+import { until } from "../../support/until.ts";
+import { VlotProcess } from "../../support/vlot-process.ts";
+
+const rounds = 2;
+
+async function archived(nodes: readonly VlotProcess[]): Promise<void> {
+  for (const node of nodes)
+    await until("the archive", async () =>
+      /archive_state:archiving\r[^]*archive_lag_entries:0\r/.test(String(await node.ask("INFO", "archive"))),
+    );
+}
+
+long(scenario)("backups and points in time hold each transaction whole or not at all", 90, async (place) => {
+  const url = `file://${place.folder}/archive`;
+  const shards = await StandaloneShards.form(place, [1, 1], {
+    flags: ["--archive-url", url, "--archive-interval", "50"],
+  });
+  const target = await (await Cluster.form(place, 1, { prefix: "target-" })).leader();
+  const first = shards.nodes[0]!;
+  await until("the pin", async () => (await first.ask("CLUSTER", "PINDB", "3")) === "OK");
+  const [pinned, restored] = await Promise.all([first.connect(), target.connect()]);
+  const names = [shards.keyOn(0, "pinned"), shards.keyOn(1, "pinned")];
+  await Promise.all([
+    pinned.ask("SELECT", "3"),
+    restored.ask("SELECT", "3"),
+    pinned.ask("MSET", names[0]!, "a", names[1]!, "b"),
+  ]);
+  const pairs = Array.from(
+    { length: 30 },
+    (_, at) => [shards.keyOn(0, `p${at}`), shards.keyOn(1, `p${at}`)] as const,
+  );
+  const state = { isOver: false, count: 0 };
+  const writing = pairs.map(async ([left, right], at) => {
+    const client = await shards.nodes[at % 2]!.connect();
+    while (!state.isOver) {
+      const value = String(++state.count);
+      expect(await client.ask("MSET", left, value, right, value)).toBe("OK");
+      // Otherwise all writers are in the same step of the protocol at any time.
+      await Bun.sleep((state.count * 7) % 20);
+    }
+  });
+  const sources: string[][] = [];
+  for (let round = 0; round < rounds; round++) {
+    const before = state.count;
+    await until("more writes", () => state.count > before + 100);
+    sources.push([`backup-${round}`]);
+    expect(await runVlot(place, ["backup", first.address, `backup-${round}`])).toMatchObject({
+      status: 0,
+      errors: "",
+    });
+  }
+  state.isOver = true;
+  await Promise.all(writing);
+  await archived(shards.nodes);
+  // At the time of a COMMIT, the other shard has usually not finished.
+  const commits = (await runVlot(place, ["log", url, "--command", "raft.commit", "--json"])).output
+    .trim()
+    .split("\n");
+  for (let cut = 1; cut <= 2 * rounds; cut++)
+    sources.push([url, "--at", (JSON.parse(commits.at(-10 * cut)!) as { time: string }).time]);
+  for (const source of sources) {
+    await target.ask("FLUSHALL");
+    const restore = await runVlot(place, ["restore", ...source, "--keys", "*", "--into", target.address]);
+    expect(restore).toMatchObject({ status: 0, errors: "" });
+    const [lefts, rights] = await Promise.all(
+      [0, 1].map((side) => target.ask("MGET", ...pairs.map((pair) => pair[side]!))),
+    );
+    expect(lefts).toEqual(rights);
+    expect(lefts).not.toContain(null);
+    expect(await restored.ask("MGET", ...names)).toEqual(["a", "b"]);
+  }
+});
+
+long(scenario)("a shard that rejoins ends the transactions that were in doubt", 90, async (place) => {
+  const url = `file://${place.folder}/archive`;
+  const flags = ["--archive-url", url, "--archive-interval", "50"];
+  const shards = await StandaloneShards.form(place, [1, 1], { flags });
+  const [survivor, lost] = shards.nodes as [VlotProcess, VlotProcess];
+  const lostId = String(await lost.ask("CLUSTER", "MYSHARDID")).slice(0, 32);
+  const pairs = Array.from(
+    { length: 40 },
+    (_, at) => [shards.keyOn(0, `p${at}`), shards.keyOn(1, `p${at}`)] as const,
+  );
+  const state = { isOver: false, count: 0 };
+  const writing = pairs.map(async ([left, right], at) => {
+    const client = await shards.nodes[at % 2]!.connect(30_000);
+    while (!state.isOver) {
+      const value = String(++state.count);
+      await client.ask("MSET", left, value, right, value).catch(() => (state.isOver = true));
+      await Bun.sleep(at % 5);
+    }
+  });
+  await until("writes", () => state.count > 500);
+  // With the survivor stopped, the archive gets all that the other shard has done.
+  survivor.pause();
+  state.isOver = true;
+  await archived([lost]);
+  await lost.kill();
+  survivor.resume();
+  await Promise.all(writing);
+
+  const port = freePorts(1)[0]!;
+  const rejoin = [
+    "--from-shard",
+    lostId,
+    "--dir",
+    "new",
+    "--port",
+    String(port),
+    "--rejoin",
+    survivor.address,
+    "--yes",
+  ];
+  const { status, errors, output } = await runVlot(place, ["restore", url, ...rejoin]);
+  expect({ status, errors }).toEqual({ status: 0, errors: "" });
+  expect(output).toMatch(/^Cross-shard transaction \S+ /m);
+  expect(output).not.toContain("LOST");
+  const successor = new VlotProcess(place, { name: "new", port, flags: ["--follower-mode", "standalone"] });
+  await successor.start();
+  for (const node of [survivor, successor])
+    await until(
+      "no open transaction",
+      async () => /_prepared:0\r[^]*_decisions:0\r/.test(String(await node.ask("INFO", "crossshard"))),
+      30_000,
+    );
+  const [lefts, rights] = await Promise.all(
+    [0, 1].map((side) => survivor.ask("MGET", ...pairs.map((pair) => pair[side]!))),
+  );
+  expect(lefts).toEqual(rights);
+  expect(lefts).not.toContain(null);
+});

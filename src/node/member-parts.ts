@@ -63,11 +63,15 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     monotonicMs: () => clock.monotonicMs(),
     isWaitingKnown: () => member.level >= sessionsLevel,
     argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
-    keep: (requestId, encoded) => member.blocked.kept.keep(requestId, encoded),
-    outcomesOf(writes) {
+    keep: (origin, encoded) => member.blocked.kept.keep(origin, encoded),
+    outcomesOf(from, writes) {
       const { appliedIndex, appliedTerm } = member.replica.stateMachine;
       const term = member.level >= crossShardLevel ? member.raft.currentTerm : 0;
-      return [String(term), String(appliedIndex), ...member.blocked.kept.outcomesOf(writes, appliedTerm)];
+      return [
+        String(term),
+        String(appliedIndex),
+        ...member.blocked.kept.outcomesOf(from, writes, appliedTerm),
+      ];
     },
     writeRefusal: (request) => member.writeRefusal(request),
     holds: (request) => member.sharding.holds(request),

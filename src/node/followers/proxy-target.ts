@@ -18,9 +18,15 @@ import { databaseCount } from "../../keyspace/keyspace.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { type AdmittingLeader, obstacleTo, slotHandover, submit } from "../requests/leader-admission.ts";
-import { isOfOtherShard, originForProtocol, outcomesWord, type SentWrite } from "../requests/kept-replies.ts";
+import {
+  isOfOtherShard,
+  originInOtherShard,
+  outcomesWord,
+  type SentWrite,
+} from "../requests/kept-replies.ts";
 import { Request, type Requester } from "../requests/request.ts";
 import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts";
+import type { PassedFrom } from "../requests/batch.ts";
 import { callerOf } from "../requests/write-admission.ts";
 import { pendingHere } from "../requests/pending-work.ts";
 import { encodeReport } from "./report-codec.ts";
@@ -50,9 +56,9 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** The command that waits under this number, as it is to be asked again. */
   readonly argsOfWaiter: (waiterId: number) => readonly string[];
   /** As `KeptReplies.keep`. */
-  readonly keep: (requestId: number, encoded: Uint8Array | null) => void;
+  readonly keep: (origin: PassedFrom, encoded: Uint8Array | null) => void;
   /** This node's term, or 0 if its cluster keeps no replies yet; its applied index; and the outcome of each of the writes. */
-  readonly outcomesOf: (writes: readonly SentWrite[]) => readonly string[];
+  readonly outcomesOf: (from: NodeId, writes: readonly SentWrite[]) => readonly string[];
   /** A request that came through node `from` has been executed. */
   readonly executed?: (from: NodeId, request: Request) => void;
   /** The requester is gone: it waits for nothing any more. */
@@ -208,14 +214,14 @@ class ProxiedClient implements Requester {
   #keep({ origin }: Request, encoded: Uint8Array | null): void {
     if (origin === null || !isOfOtherShard(origin.node)) return;
     const isOpen = encoded?.[0] === errorMark && byteStringOf(encoded).startsWith("-TIMEOUT ");
-    this.#options.keep(origin.requestId, isOpen ? null : encoded);
+    this.#options.keep(origin, isOpen ? null : encoded);
   }
 
   #tellOutcomes({ requestId, args }: ProxyRequest): void {
     const writes: SentWrite[] = [];
     for (let at = 1; at + 2 < args.length; at += 3)
       writes.push({ requestId: Number(args[at]), term: Number(args[at + 1]), index: Number(args[at + 2]) });
-    answerTexts(this.reply, this.#options.outcomesOf(writes));
+    answerTexts(this.reply, this.#options.outcomesOf(this.#session.from, writes));
     this.#respond({ kind: "reply", requestId, bytes: this.reply.takeAll() });
   }
 
@@ -322,7 +328,9 @@ class ProxiedClient implements Requester {
     this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
     if (item.term !== 0 && found.isWrite) {
-      const node = this.#isOfOtherShard ? originForProtocol(item.protocol) : this.#session.from;
+      const node = this.#isOfOtherShard
+        ? originInOtherShard(this.#session.from, item.protocol)
+        : this.#session.from;
       request.origin = { node, requestId: item.requestId };
     }
     if (!submit(this.#options, request)) return false;

@@ -295,7 +295,7 @@ export class StateMachine {
     const call: Call = { command: found.command, args, dbIndex, caller, value };
     const { kept, passed } = this;
     if (origin !== null && kept !== null && isOfOtherShard(origin.node))
-      return kept.end(origin.requestId, this.run(call, kept.begin(origin.node)));
+      return kept.end(origin, this.run(call, kept.begin(origin.node)));
     if (origin === null || passed === null || origin.node !== passed.node) {
       this.run(call, noReply);
       return;

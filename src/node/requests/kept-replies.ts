@@ -6,6 +6,7 @@ import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import type { LogIndex, NodeId } from "../../raft/types.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { PassedFrom } from "./batch.ts";
 import { waitingCallBytes } from "./waiting-call.ts";
 
 /** The question on a link between shards: `raft.outcomes { request-id term index } …`. It is no command of clients. */
@@ -22,6 +23,8 @@ export interface SentWrite {
 }
 
 interface Chunk {
+  /** Of each write, as `senderOf` gives it. */
+  readonly senders: readonly number[];
   readonly ids: readonly number[];
   /** Where each outcome ends in `bytes`. An empty one is unknown. */
   readonly ends: readonly number[];
@@ -33,19 +36,24 @@ interface Chunk {
 const sizeBytesMax = 8 * 1024 * 1024;
 const chunkBytesMax = 128 * 1024;
 const chunkOverheadBytes = 256;
-const idBytes = 16;
+const idBytes = 24;
 /** A node's request ids ascend from a random start, so ids that differ by less than this are taken to be of one node. */
 const idsPerSender = 2 ** 32;
 const sendersMax = 10_000;
-/** Above all node ids: the origin of a logged write that came from another shard, to be answered in RESP2. RESP3 has the next. */
-const otherShardOrigin = 2 ** 32 - 2;
+/** Above all node ids: the lowest origin of a logged write that came from another shard. */
+const otherShardOrigin = 2 ** 31;
+const senderCount = 2 ** 30;
 
-/** What the log names as the origin of a write from another shard. */
-export function originForProtocol(protocol: 2 | 3): NodeId {
-  return otherShardOrigin + protocol - 2;
+/** What the log names as the origin of a write from node `from` of another shard: the low bits of that id, and the reply's protocol. */
+export function originInOtherShard(from: NodeId, protocol: 2 | 3): NodeId {
+  return otherShardOrigin + 2 * (from % senderCount) + protocol - 2;
 }
 
-/** Whether `originForProtocol` has made it. */
+function senderOf(origin: NodeId): number {
+  return Math.floor((origin - otherShardOrigin) / 2);
+}
+
+/** Whether `originInOtherShard` has made it. */
 export function isOfOtherShard(origin: NodeId): boolean {
   return origin >= otherShardOrigin;
 }
@@ -55,12 +63,13 @@ export class KeptReplies {
   /** Oldest first. */
   readonly #chunks: Chunk[] = [];
   #sizeBytes = 0;
+  #senders: number[] = [];
   #ids: number[] = [];
   #ends: number[] = [];
   #open = unheardBuffer();
   #isRunning = false;
   /** By their numbers as waiters. */
-  readonly #waiting = new Map<number, { readonly requestId: number; readonly protocol: 2 | 3 }>();
+  readonly #waiting = new Map<number, { readonly origin: PassedFrom; readonly protocol: 2 | 3 }>();
   readonly #waiterReply = unheardBuffer();
   /** Entries up to this one may have had writes that are not known here. */
   #sinceIndex: LogIndex = 0;
@@ -70,22 +79,22 @@ export class KeptReplies {
   /** A write from the log is about to run: where its reply goes. */
   begin(origin: NodeId): Reply {
     this.#isRunning = true;
-    this.#open.protocol = origin === otherShardOrigin ? 2 : 3;
+    this.#open.protocol = origin % 2 === 0 ? 2 : 3;
     return this.#open;
   }
 
   /** It has run; `waiterId` is its number as a waiter if its answer is yet to come, else 0. */
-  end(requestId: number, waiterId: number): void {
+  end(origin: PassedFrom, waiterId: number): void {
     this.#isRunning = false;
-    if (waiterId === 0) this.#append(requestId);
-    else this.#waiting.set(waiterId, { requestId, protocol: this.#open.protocol });
+    if (waiterId === 0) this.#append(origin);
+    else this.#waiting.set(waiterId, { origin, protocol: this.#open.protocol });
   }
 
   /** This node has answered a write as the leader; null if its outcome is open. */
-  keep(requestId: number, encoded: Uint8Array | null): void {
-    if (this.#isRunning) return this.#addOne(requestId, new Uint8Array(encoded ?? []), outcomeMarks.executed);
+  keep(origin: PassedFrom, encoded: Uint8Array | null): void {
+    if (this.#isRunning) return this.#addOne(origin, new Uint8Array(encoded ?? []), outcomeMarks.executed);
     if (encoded !== null) this.#open.appendRaw(encoded);
-    this.#append(requestId);
+    this.#append(origin);
   }
 
   /** Where the answer to a waiter goes; undefined if it is no write of another shard. */
@@ -101,8 +110,8 @@ export class KeptReplies {
     const waiter = this.#waiting.get(waiterId);
     if (waiter === undefined) return;
     this.#waiting.delete(waiterId);
-    if (rest === null) this.#addOne(waiter.requestId, this.#waiterReply.takeAll(), outcomeMarks.executed);
-    else this.#addOne(waiter.requestId, waitingCallBytes({ waiterId: -1, args: rest }), outcomeMarks.dropped);
+    if (rest === null) this.#addOne(waiter.origin, this.#waiterReply.takeAll(), outcomeMarks.executed);
+    else this.#addOne(waiter.origin, waitingCallBytes({ waiterId: -1, args: rest }), outcomeMarks.dropped);
   }
 
   /** A snapshot has taken the place of the entries up to `index`. */
@@ -111,16 +120,18 @@ export class KeptReplies {
     this.#waiting.clear();
   }
 
-  /** The outcome of each write as a byte string, by what this node has applied; the newest applied entry is of `appliedTerm`. */
-  outcomesOf(writes: readonly SentWrite[], appliedTerm: number): string[] {
+  /** The outcome of each write of node `from` as a byte string, by what this node has applied; the newest applied entry is of `appliedTerm`. */
+  outcomesOf(from: NodeId, writes: readonly SentWrite[], appliedTerm: number): string[] {
     if (writes.length === 0) return [];
     this.#seal();
     const found = new Map<number, string | null>(writes.map(({ requestId }) => [requestId, null]));
-    for (const { requestId } of this.#waiting.values())
-      if (found.has(requestId)) found.set(requestId, outcomeMarks.unknown);
-    for (const { ids, ends, bytes, mark } of this.#chunks) {
+    const sender = from % senderCount;
+    for (const { origin } of this.#waiting.values())
+      if (senderOf(origin.node) === sender && found.has(origin.requestId))
+        found.set(origin.requestId, outcomeMarks.unknown);
+    for (const { senders, ids, ends, bytes, mark } of this.#chunks) {
       for (let at = 0; at < ids.length; at++) {
-        if (!found.has(ids[at]!)) continue;
+        if (senders[at] !== sender || !found.has(ids[at]!)) continue;
         const text = byteStringOf(bytes.subarray(ends[at - 1] ?? 0, ends[at]));
         found.set(ids[at]!, text === "" ? (found.get(ids[at]!) ?? outcomeMarks.unknown) : mark + text);
       }
@@ -139,8 +150,9 @@ export class KeptReplies {
     return this.#droppedIds.get(Math.floor(requestId / idsPerSender)) ?? otherwise;
   }
 
-  #append(requestId: number): void {
+  #append({ node, requestId }: PassedFrom): void {
     const { sizeBytes } = this.#open;
+    this.#senders.push(senderOf(node));
     this.#ids.push(requestId);
     this.#ends.push(sizeBytes);
     if (sizeBytes + idBytes * this.#ids.length >= chunkBytesMax) this.#seal();
@@ -154,17 +166,19 @@ export class KeptReplies {
     // Without bytes, all outcomes of the chunk are unknown.
     const isWhole = bytes.length === this.#ends.at(-1);
     this.#add({
+      senders: this.#senders,
       ids: this.#ids,
       ends: this.#ends,
       bytes: isWhole ? bytes : bytesOf(""),
       mark: outcomeMarks.executed,
     });
+    this.#senders = [];
     this.#ids = [];
     this.#ends = [];
   }
 
-  #addOne(requestId: number, bytes: Uint8Array, mark: string): void {
-    this.#add({ ids: [requestId], ends: [bytes.length], bytes, mark });
+  #addOne({ node, requestId }: PassedFrom, bytes: Uint8Array, mark: string): void {
+    this.#add({ senders: [senderOf(node)], ids: [requestId], ends: [bytes.length], bytes, mark });
   }
 
   #add(chunk: Chunk): void {

@@ -1,15 +1,18 @@
 // What a replica can say of the writes that other shards have forwarded.
 
 import { expect, test } from "bun:test";
-import { KeptReplies, originForProtocol } from "../../../src/node/requests/kept-replies.ts";
+import { KeptReplies, originInOtherShard } from "../../../src/node/requests/kept-replies.ts";
+
+const sender = 7;
+const originOf = (requestId: number) => ({ node: originInOtherShard(sender, 2), requestId });
 
 function run(kept: KeptReplies, requestId: number, text: string): void {
-  kept.begin(originForProtocol(2)).bulk(text);
-  kept.end(requestId, 0);
+  kept.begin(originInOtherShard(sender, 2)).bulk(text);
+  kept.end(originOf(requestId), 0);
 }
 
 function outcome(kept: KeptReplies, requestId: number, appliedTerm = 4): string {
-  return kept.outcomesOf([{ requestId, term: 3, index: 10 }], appliedTerm)[0]!;
+  return kept.outcomesOf(sender, [{ requestId, term: 3, index: 10 }], appliedTerm)[0]!;
 }
 
 test("a write that is not in the log counts as not executed only after its term", () => {
@@ -36,15 +39,21 @@ test("a write whose reply was dropped for lack of space is unknown", () => {
 test("a blocked write is unknown until it is served or dropped", () => {
   const kept = new KeptReplies();
   for (const id of [1, 2]) {
-    kept.begin(originForProtocol(3));
-    kept.end(id, 100 + id);
+    kept.begin(originInOtherShard(sender, 3));
+    kept.end(originOf(id), 100 + id);
   }
   expect(outcome(kept, 1)).toBe("?");
   // It is served by another forwarded write, whose reply stays apart.
-  kept.begin(originForProtocol(2)).integer(1);
+  kept.begin(originInOtherShard(sender, 2)).integer(1);
   kept.replyToWaiter(101)!.nil();
   kept.waiterEnded(101, null);
-  kept.end(3, 0);
+  kept.end(originOf(3), 0);
   kept.waiterEnded(102, ["BLPOP", "k", "1"]);
   expect([outcome(kept, 1), outcome(kept, 2)[0], outcome(kept, 3)]).toEqual(["x_\r\n", "d", "x:1\r\n"]);
+});
+
+test("a write of another node with the same request id is a different write", () => {
+  const kept = new KeptReplies();
+  run(kept, 1, "a");
+  expect(kept.outcomesOf(sender + 1, [{ requestId: 1, term: 3, index: 10 }], 4)).toEqual(["n"]);
 });

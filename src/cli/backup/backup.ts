@@ -21,7 +21,7 @@ const usage = `Usage: vlot backup NODE FILE|URL|- [--rdb] [--quiet]
 
 Writes a snapshot of a running cluster to FILE. The snapshot includes every write acknowledged before the backup began, and
 does not block clients. Give any node: vlot finds the leader, and resumes if the connection breaks. For a sharded cluster,
-FILE is a directory with one snapshot per shard.
+FILE is a directory with one snapshot per shard, and cross-shard writes wait for a moment while the snapshots begin.
 
 With - the backup goes to standard output. With s3://bucket/name or file:///path it becomes one object, and never replaces an
 existing one. In both cases it is first written under TMPDIR, and the snapshots of several shards are sent as one tar archive.

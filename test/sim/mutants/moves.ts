@@ -58,7 +58,7 @@ export const moves: readonly Mutant[] = [
       {
         file: "commands/shard-entries/key-copies.ts",
         find: "else if (entry === undefined) piece.addGone(dbIndex, key);",
-        replace: "else if (entry === undefined) continue;",
+        replace: "else if (entry === undefined) piece.count++;",
       },
       {
         file: "commands/shard-entries/move-entries.ts",

@@ -1,14 +1,7 @@
 // The list of all commands. Each family's file exports its own.
 
 import { pinCheckCommand } from "./cluster/pinning.ts";
-import { decisionCommands } from "./cross-shard/decisions.ts";
-import { prepareCommand } from "./cross-shard/prepare.ts";
-import { changesCommand } from "./cross-shard/changes.ts";
-import { figuresCommand } from "./cross-shard/other-shards.ts";
-import { keysCommand } from "./cross-shard/key-counts.ts";
-import { quiesceCommand } from "./cross-shard/quiesce.ts";
-import { scanStepCommand } from "./cross-shard/scan.ts";
-import { crossShardReadCommands } from "./cross-shard/reads.ts";
+import { crossShardCommands } from "./cross-shard/commands.ts";
 import type { Command } from "./command.ts";
 import { aclCommands } from "./acl/container.ts";
 import { bitCombinationCommands } from "./bitmaps/combining.ts";
@@ -212,15 +205,8 @@ export const allCommands: readonly Command[] = [
   ...shardedClusterEntryCommands,
   ...takeoverEntryCommands,
   ...relayCommands,
-  prepareCommand,
+  ...crossShardCommands,
   pinCheckCommand,
-  quiesceCommand,
-  ...decisionCommands,
-  ...crossShardReadCommands,
-  changesCommand,
-  figuresCommand,
-  keysCommand,
-  scanStepCommand,
   ...shardGroupCommands,
   ...spreadingCommands,
   ...introductionCommands,

@@ -2,7 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { KeyDigest, pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
+import { pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
+import { KeyDigest } from "../../src/keyspace/key-digest.ts";
 import { partsOfPiece } from "../../src/commands/shard-entries/piece-parts.ts";
 import { CommandHarness } from "./harness.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { crossShardLevel } from "../../src/base/version.ts";
-import { crossShardReadCommands } from "../../src/commands/cross-shard/reads.ts";
+import { crossShardCommands } from "../../src/commands/cross-shard/commands.ts";
 import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/commands/command.ts";
 import { categoriesOf } from "../../src/commands/introspection/categories.ts";
 import { keysOf } from "../../src/commands/keys-of.ts";
@@ -72,7 +72,7 @@ withRedis(
         if (history === undefined) {
           // Since 0.10.0, the second number of a version is its feature level.
           // Reads are not logged, and so have no level.
-          const level = crossShardReadCommands.some(({ name }) => name === fullName)
+          const level = crossShardCommands.some(({ name }) => name === fullName)
             ? crossShardLevel
             : (command.level ?? 0);
           const since = level > 10 ? `0.${level}.0` : "0.1.0";

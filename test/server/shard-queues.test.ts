@@ -7,6 +7,7 @@ import { CommandTable } from "../../src/commands/table.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { Request } from "../../src/node/requests/request.ts";
 import type { Client } from "../../src/server/client/client.ts";
+import { noPins } from "../../src/shard-state/pins.ts";
 import { ShardQueues } from "../../src/server/client/shard-queues.ts";
 
 const get = new CommandTable(allCommands).find("get") as DataCommand;
@@ -25,6 +26,7 @@ class World {
   constructor() {
     const client = {
       protocol: 2,
+      context: {},
       isClosed: false,
       pendingProxied: 0,
       began: () => undefined,
@@ -49,7 +51,7 @@ class World {
     };
     Object.defineProperty(remoteShards, "revision", { get: () => this.revision });
     this.queues = new ShardQueues(client, {
-      node: { remoteShards } as ClusterNode,
+      node: { remoteShards, pins: noPins } as ClusterNode,
       monotonicMs: () => this.nowMs,
       patienceMs: () => 1000,
       spansShards: () => false,

@@ -43,11 +43,18 @@ function withoutValkeyOptions(command: Command): Command {
   return { ...command, arguments: command.arguments.filter(({ since }) => since?.startsWith("9.") !== true) };
 }
 
+/** One that vlot has added to a command of Redis. */
+function isOwnSubcommand({ group, since }: CommandFacts): boolean {
+  return since.startsWith("0.") && group !== "raft";
+}
+
 function commandIn72(command: Command): Command {
   if (command.scope !== "container") return asIn72(command);
   return {
     ...command,
-    subcommands: command.subcommands.filter(({ since }) => !isAfter72(since)).map(asIn72),
+    subcommands: command.subcommands
+      .filter((inner) => !isAfter72(inner.since) && !isOwnSubcommand(inner))
+      .map(asIn72),
   };
 }
 

@@ -4,12 +4,19 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Config } from "../../../src/config/config.ts";
 import { redirection } from "../../../src/node/requests/redirection.ts";
+import { noPins } from "../../../src/shard-state/pins.ts";
 
 const commands = new CommandTable(allCommands);
 const leader = { host: "10.0.0.1", port: 6380 };
 
 function moved(line: string, config = new Config()): string {
-  return redirection(commands.find(line.split(" ")[0] ?? "") as DataCommand, line.split(" "), leader, config);
+  const args = line.split(" ");
+  return redirection(
+    { command: commands.find(args[0] ?? "") as DataCommand, args, dbIndex: 0 },
+    noPins,
+    leader,
+    config,
+  );
 }
 
 test("redirection() names the slot of the first key", () => {

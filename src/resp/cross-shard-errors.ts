@@ -10,7 +10,7 @@ export const crossShardErrors = {
     "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",
   replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",
   shardTooOld: "ERR a shard runs a vlot that has no cross-shard commands: upgrade all shards",
-  needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: ${waysOut}`,
+  needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: send that command separately, or use a pinned database`,
   shardSilent: "TRYAGAIN The command was not executed: a shard did not answer in time",
   notOnAllShards:
     "TIMEOUT A shard did not answer, so the command may have reached only some shards: repeat it",
@@ -34,5 +34,5 @@ export const crossShardErrors = {
   keyOfOtherShard: (key: string): string =>
     `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is on another shard. Declare it as a key of the script, ${waysOut}`,
   keyNotDeclared: (key: string): string =>
-    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared, and the declared keys are on several shards. Declare it as a key of the script, ${waysOut}`,
+    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared in this database, and the declared keys are on several shards. Declare it as a key of the script, ${waysOut}`,
 } as const;

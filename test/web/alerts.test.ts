@@ -130,6 +130,11 @@ const cases = [
     [["VlotArchiveGap", { instance: "b1" }]],
   ],
   [
+    "a cross-shard transaction keeps its locks",
+    { b1: { vlot_cross_shard_oldest_seconds: 45 } },
+    [["VlotTransactionUnresolved", { instance: "b1" }]],
+  ],
+  [
     "a certificate expires",
     { a1: { vlot_certificate_expires_in_seconds: 86_400 } },
     [["VlotCertificateExpires", { instance: "a1" }]],

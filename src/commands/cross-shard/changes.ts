@@ -53,6 +53,7 @@ export function batchIn(texts: readonly string[]): FeedBatch {
 export const changesCommand: LocalCommand = {
   ...raftFacts,
   name: "raft.changes",
+  since: "0.12.0",
   summary: "Internal: waits for changes of keys, for the clients of another shard.",
   internal: true,
   arity: 6,

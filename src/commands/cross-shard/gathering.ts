@@ -5,6 +5,7 @@ import type { StoredKey } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../shard-state/lock-set.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { hasHiddenKeys } from "../keys-of.ts";
 import { type FoundCall, idOfKey, isScript, namedKeysOf, readsByPattern } from "./footprint.ts";
@@ -32,6 +33,20 @@ const movesValue = /^(rename|renamenx|move)$/;
 /** As `PartScope.hasPatternKeys`. Any other part with such a command locks its shard as a whole. */
 export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall[]): boolean {
   return !isWhole && calls.length === 1 && hasHiddenKeys(calls[0]!.command);
+}
+
+/** About what a write can add to its keys: its arguments, and the zeros before an offset. */
+function addedBytesOf({ command, args }: FoundCall): number {
+  const argumentBytes = args.reduce((sum, { length }) => sum + length, 0);
+  if (command.name === "setrange") return argumentBytes + (Number(args[2]) || 0);
+  if (command.name === "setbit") return (Number(args[2]) || 0) / 8;
+  if (command.name !== "bitfield") return argumentBytes;
+  // An offset follows the subcommand and the type. With # it counts fields of that type.
+  return args.reduce((most, arg, at) => {
+    if (!/^(set|incrby)$/i.test(args[at - 2] ?? "")) return most;
+    const bits = arg.startsWith("#") ? Number(arg.slice(1)) * Number(args[at - 1]!.slice(1)) : Number(arg);
+    return Math.max(most, bits / 8 || 0);
+  }, 0);
 }
 
 /** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
@@ -84,13 +99,13 @@ export class Gathering {
       return crossShardErrors.needsAllKeys;
     const keys = namedKeysOf(call);
     const foreign = keys.filter((key) => this.#versions.has(idOfKey(key)));
-    const unknown = keys.find((key) => !this.#ownNames.has(key.key) && !this.#versions.has(idOfKey(key)));
+    const unknown = keys.find((key) => !this.#versions.has(idOfKey(key)) && !this.#isOwn(key));
     if (unknown !== undefined) return crossShardErrors.keyNotDeclared(unknown.key);
     if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
     this.#measureWritten();
     this.#lastWritten = foreign;
     const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
-    return this.#writtenBytes + copiedBytes > travelBytesMax
+    return this.#writtenBytes + copiedBytes + addedBytesOf(call) > travelBytesMax
       ? crossShardErrors.valuesTooLarge(travelMegabytesMax)
       : null;
   };
@@ -130,6 +145,12 @@ export class Gathering {
     const [call, ...others] = this.#calls;
     if (call === undefined || others.length > 0 || isScript(call)) return false;
     return copiesValues.test(call.command.name) && !movesValue.test(call.command.name);
+  }
+
+  /** Locks are by name, and in a pinned database that name may be another shard's. */
+  #isOwn({ dbIndex, key }: NamedKey): boolean {
+    const { pins, shard } = this.#keyspace;
+    return this.#ownNames.has(key) && shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) === true;
   }
 
   #isMeasuredBefore({ command }: FoundCall): boolean {

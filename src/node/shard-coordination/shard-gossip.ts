@@ -15,10 +15,13 @@ import type { ClusterMember } from "../cluster-member.ts";
 import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
 /** The member that tells. */
-export type DescribedMember = Pick<ClusterMember, "id" | "lastLeaderId" | "members" | "raft" | "tlsPortOf">;
+export type DescribedMember = Pick<
+  ClusterMember,
+  "id" | "lastLeaderId" | "members" | "raft" | "replica" | "tlsPortOf"
+>;
 
 export interface ShardGossipOptions extends RemoteShardCallOptions {
-  readonly member: DescribedMember & Pick<ClusterMember, "disposition" | "replica">;
+  readonly member: DescribedMember & Pick<ClusterMember, "disposition">;
 }
 
 /** Whoever has yet to enter the sharded cluster, or to get up again, is told later: soon at first. */
@@ -63,7 +66,7 @@ export class ShardGossiper {
     const { currentTerm, membershipIndex } = member.raft;
     if (member.disposition !== "serve" || currentTerm !== this.#term) this.#told.clear();
     this.#term = currentTerm;
-    if (member.disposition !== "serve") return;
+    if (member.disposition !== "serve" || member.replica.stateMachine.isWithinEntry) return;
     const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
     const state = `${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
@@ -136,13 +139,15 @@ function wordOf({ shardedClusterId }: Shard, gossip: ShardGossip): Word {
 
 /** What a member knows of its own shard. */
 export function gossipOfMember(shard: Shard, member: DescribedMember): ShardGossip {
-  const { members, lastLeaderId, raft } = member;
+  const { members, lastLeaderId } = member;
+  // Not the commit index: the slots are those of the applied state, and a second gossip with the same index would be ignored.
+  const { appliedIndex } = member.replica.stateMachine;
   const leaderFirst = [...members].sort(
     (a, b) => Number(b.id === lastLeaderId) - Number(a.id === lastLeaderId),
   );
   return {
     id: shard.id,
-    asOf: raft.commitIndex,
+    asOf: appliedIndex,
     nodes: leaderFirst.map(({ id, host, port }) => ({
       id,
       address: formatAddress({ host, port }),

@@ -93,6 +93,11 @@ async function limitsRefuseBeforeAnyChange({ shards, client }) {
     ["BITOP", "OR", c, a, b],
   ])
     expect(await client.ask(...args)).toStartWith("-ERR the command would send more than 16 MB");
+  const small = keysOf(shards, "small");
+  // The home's own key may grow.
+  const growing =
+    "local n = 0 for _, k in ipairs(KEYS) do if type(redis.pcall('SETRANGE', k, 17e6, 'x')) == 'number' then n = n + 1 end end return n";
+  expect(await client.ask("EVAL", growing, "3", ...small)).toBe(1);
   const many = Array.from({ length: 100_001 }, (_, at) => `k${at}`);
   expect(await client.ask("DEL", a, ...many)).toContain("100000 keys at most");
   expect(

@@ -143,7 +143,8 @@ export class Router {
         return isIdle && this.#sendAway(client, args, this.#node.refusal(request, client.link));
       const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
       if (disposition === "serve" && !isElsewhere) {
-        const foreign = this.#shardRefusal(client, request);
+        // EXEC waits for the end of a slot's handover, and then goes to the new owner.
+        const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
         const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
         if (refusal !== null) return isIdle && this.#refuse(client, args, refusal);
       }

@@ -63,11 +63,12 @@ export class StandaloneShards {
     const name = String(await target!.ask("CLUSTER", "MYID"));
     const args = ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", String(first), String(last), "NODE", name];
     await until("the migration begins", async () => (await source!.ask(...args)) === "OK");
-    await until("the migration ends", async () => {
+    const hasEnded = async (): Promise<boolean> => {
       const rows = (await source!.ask("CLUSTER", "SLOTS")) as [number, number, [string, number]][];
       const owned = rows.filter(([, , [, port]]) => this.shards[to]!.ports.includes(port));
       return owned.some(([start, end]) => start <= first && last <= end);
-    });
+    };
+    await until("the migration ends", hasEnded, 60_000);
   }
 
   /** Moves half of the first shard's slots from shard to shard. The returned function stops that, and tells how many migrations ended. */

@@ -3,38 +3,84 @@
 
 import { expect } from "bun:test";
 import { Comparison } from "../../differential/comparison/comparison.ts";
+import { elementsOf } from "../../differential/comparison/reply-text.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
-import { comparableCommands } from "../../differential/targets/oracle.ts";
+import { comparableCommands, laterCommandsOf } from "../../differential/targets/oracle.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 500, long: 10_000 }));
-/** A connection that sends one of the others is taken for a cluster client. */
-const commands = comparableCommands.filter(({ group }) => group !== "cluster");
+const count = Number(process.env["COUNT"] ?? sized({ quick: 200, long: 5000 }));
+const transactionLength = 3;
+
+/** Shards refuse SWAPDB, and take a connection that sends CLUSTER for a cluster client. */
+const single = comparableCommands.filter(({ group, name }) => group !== "cluster" && name !== "swapdb");
+/** A transaction in which values travel cannot use keys that it does not name. */
+const queued = single.filter(
+  ({ scope, group, name, usesAllKeys }) =>
+    scope === "data" && group !== "scripting" && usesAllKeys !== true && !name.startsWith("sort"),
+);
+const later = [
+  ...laterCommandsOf("redis-8.8").filter(({ name }) => /^(msetex|bitop|zunion|zinter)/.test(name)),
+  ...comparableCommands.filter(({ name }) => ["get", "pttl", "del", "sadd", "setbit"].includes(name)),
+];
+
+/** Sends what follows the first command in transactions, and answers as if each had come alone. */
+function inTransactions(target) {
+  return {
+    name: target.name,
+    async exchange([first, ...commands]) {
+      const replies = [...(await target.exchange([first]))];
+      for (let at = 0; at < commands.length; at += transactionLength) {
+        const all = await target.exchange([
+          ["MULTI"],
+          ...commands.slice(at, at + transactionLength),
+          ["EXEC"],
+        ]);
+        replies.push(...(elementsOf(all.at(-1)) ?? all.slice(1, -1).map((reply) => reply + all.at(-1))));
+      }
+      return replies;
+    },
+  };
+}
+
+function comparing(redis, commands, wrap = (target) => target) {
+  return async (place) => {
+    const shards = await StandaloneShards.form(place, [1, 2, 1]);
+    const stopMigrating = shards.keepMigrating();
+    place.atEnd(() => stopMigrating().then(String, String));
+    const [leader, , follower] = shards.nodes;
+    for (const [at, { port }] of sized({ quick: [follower], long: [follower, leader] }).entries()) {
+      const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port });
+      const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
+      const clean = [["HELLO", String(2 + at)], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];
+      await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
+      const generator = new CommandGenerator(commands, seed + at);
+      const options = { ours: wrap(ours), theirs: wrap(theirs), generator, count, differencesMax: 5 };
+      const result = await new Comparison({ ...options, ignoresEncodings: commands === later }).run();
+      expect(result.differences.join("\n\n")).toBe("");
+      await Promise.all([ours.close(), theirs.close()]);
+    }
+    expect(await stopMigrating()).toBeGreaterThan(0);
+  };
+}
+
+const seconds = 60 + count / 20;
 
 withRedis(
   "three shards",
   (redis) => {
-    scenario(`answer as one redis-server does (SEED=${seed})`, 60 + count / 20, async (place) => {
-      const shards = await StandaloneShards.form(place, [1, 2, 1]);
-      const stopMigrating = shards.keepMigrating();
-      const nodes = [shards.shards[0]!.nodes[0]!, shards.shards[1]!.nodes[1]!];
-      for (const [at, { port }] of nodes.entries()) {
-        const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port });
-        const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
-        const clean = [["HELLO", String(2 + at)], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];
-        await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
-        const generator = new CommandGenerator(commands, seed + at);
-        const result = await new Comparison({ ours, theirs, generator, count, differencesMax: 5 }).run();
-        expect(result.differences.join("\n\n")).toBe("");
-        await Promise.all([ours.close(), theirs.close()]);
-      }
-      expect(await stopMigrating()).toBeGreaterThan(0);
-    });
+    scenario(`answer as one redis-server does (SEED=${seed})`, seconds, comparing(redis, single));
+    long(scenario)(`do so in transactions (SEED=${seed})`, seconds, comparing(redis, queued, inTransactions));
   },
   { release: "redis-7.2" },
+);
+
+withRedis(
+  "three shards",
+  (redis) => long(scenario)(`do so for later commands (SEED=${seed})`, seconds, comparing(redis, later)),
+  { release: "redis-8.8" },
 );

@@ -1,6 +1,7 @@
 // Commands with keys on several shards, on the built executable, together with the features that they meet.
 
 import { expect } from "bun:test";
+import { freePorts } from "../../support/free-ports.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -128,7 +129,9 @@ async function permissionsAndMemoryRefuseAllParts({ shards, client }) {
 }
 
 scenario("commands on three shards, through a follower", 60, async (place) => {
-  const shards = await StandaloneShards.form(place, [1, 2, 1], { password: "shared secret" });
+  const [metricsPort] = freePorts(1);
+  const envOf = (name) => (name === "s1-n2" ? { VLOT_METRICS_PORT: String(metricsPort) } : {});
+  const shards = await StandaloneShards.form(place, [1, 2, 1], { password: "shared secret", envOf });
   const follower = shards.shards[1].nodes[1];
   const given = { shards, client: await follower.connect(20_000), other: await shards.nodes[0].connect() };
   await readsWriteNoEntry(given);
@@ -141,6 +144,10 @@ scenario("commands on three shards, through a follower", 60, async (place) => {
   await permissionsAndMemoryRefuseAllParts(given);
   expect(Number(await fieldOf(follower, "commits"))).toBeGreaterThan(3);
   expect(Number(await fieldOf(follower, "reads"))).toBeGreaterThan(2);
+  const headers = { authorization: `Basic ${btoa("default:shared secret")}` };
+  const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`, { headers })).text();
+  expect(metrics).toContain(`\nvlot_cross_shard_commits_total ${await fieldOf(follower, "commits")}\n`);
+  expect(metrics).toContain("\nvlot_cross_shard_oldest_seconds ");
 });
 
 long(scenario)(

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { commandsIn, escapedBytes, isMatch } from "../../src/cli/archive/logged-commands.ts";
 import { parseMoment } from "../../src/cli/archive/moment.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
+import { openingWriter } from "../../src/commands/cross-shard/messages.ts";
 import { nobody } from "../../src/commands/execution.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
@@ -50,6 +51,25 @@ function listed(...calls) {
   for (const args of calls) batch.add({ args, dbIndex: 0, caller: nobody });
   return commandsIn(batch.record(), new CommandTable(allCommands));
 }
+
+const prepare = (calls, checked) => {
+  const opening = { keys: [], isWhole: false, watched: [], protocol: 2, calls, checked };
+  return openingWriter("raft.prepare", 0, opening).texts;
+};
+const call = (...args) => ({ args, dbIndex: 2 });
+
+test("commandsIn() shows the commands in the PREPARE of a cross-shard transaction", () => {
+  const commands = listed(
+    prepare([call("del", "a")], [call("DEL", "a", "b")]),
+    prepare([], [call("SMOVE", "a", "b", "m")]),
+    prepare([], []),
+  );
+  expect(commands.map(({ fullName, keys, dbIndex }) => [fullName, keys, dbIndex])).toEqual([
+    ["del", ["a"], 2],
+    ["smove", ["a", "b"], 2],
+    ["raft.prepare", [], 0],
+  ]);
+});
 
 test("commandsIn() shows no password, wherever the log has one", () => {
   const commands = listed(

@@ -2,9 +2,11 @@
 
 import { matchesGlob } from "../../base/glob.ts";
 import { defaultUserName } from "../../commands/acl/user.ts";
+import { readOpening } from "../../commands/cross-shard/messages.ts";
+import { TextReader } from "../../commands/cross-shard/text-lists.ts";
 import { keysOf } from "../../commands/keys-of.ts";
 import type { CommandTable } from "../../commands/table.ts";
-import { callsIn, transactionOf } from "../../commands/transactions/execute.ts";
+import { callsIn, type InnerCall, transactionOf } from "../../commands/transactions/execute.ts";
 import { forEachCommand } from "../../node/requests/batch.ts";
 import { shownArguments } from "../../server/messaging/shown-arguments.ts";
 
@@ -31,7 +33,8 @@ export function commandsIn(body: Uint8Array, commands: CommandTable): LoggedComm
     const { fullName } = commands.lookup(args);
     const transaction = fullName === "raft.exec" ? transactionOf(args) : null;
     const imported = fullName === "raft.follow" && args[1] === "RUN" ? callsIn(args, 5) : null;
-    for (const call of transaction?.calls ?? imported ?? [{ dbIndex, args }]) {
+    const prepared = fullName === "raft.prepare" ? preparedCalls(args) : null;
+    for (const call of transaction?.calls ?? imported ?? prepared ?? [{ dbIndex, args }]) {
       const command = commands.lookup(call.args);
       const isOfNodes = command.fullName.startsWith("raft.");
       found.push({
@@ -47,6 +50,12 @@ export function commandsIn(body: Uint8Array, commands: CommandTable): LoggedComm
     }
   });
   return found;
+}
+
+/** This shard's part of a cross-shard transaction; or, at its home, the client's command if the parts are decided later. Null for neither. */
+function preparedCalls(args: readonly string[]): readonly InnerCall[] | null {
+  const { calls, checked } = readOpening(new TextReader(args, 2));
+  return [calls, checked].find(({ length }) => length > 0) ?? null;
 }
 
 /** Their arguments are encoded, and may contain users with their password hashes, so only the operation is shown. */

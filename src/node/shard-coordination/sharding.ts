@@ -33,6 +33,7 @@ import { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import { ShardMoves, type ShardMovesOptions } from "./shard-moves.ts";
 import { ShardMessages } from "./shard-messages.ts";
 import { SiblingShards } from "./sibling-shards.ts";
+import { AbandonedMoves } from "./abandoned-moves.ts";
 import { ShardGossiper, type ShardGossipOptions } from "./shard-gossip.ts";
 
 export interface ShardingOptions
@@ -59,6 +60,7 @@ export class Sharding {
   readonly #resolver: Resolver;
   readonly #options: ShardingOptions;
   readonly #moves: ShardMoves;
+  readonly #abandoned: AbandonedMoves;
   readonly #gossip: ShardGossiper;
   readonly #messages: ShardMessages;
   readonly #siblings: SiblingShards;
@@ -104,6 +106,7 @@ export class Sharding {
     });
     this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
     this.#moves = new ShardMoves({ ...options, isInformed: (id) => this.definitions.isInformed(id) });
+    this.#abandoned = new AbandonedMoves(options);
     this.lostShards = new LostShardWatch(options);
     this.#gossip = new ShardGossiper(options);
     this.#messages = new ShardMessages(options);
@@ -132,6 +135,7 @@ export class Sharding {
   look(): void {
     this.lostShards.look();
     this.#moves.look();
+    this.#abandoned.look();
     this.#gossip.look();
     this.definitions.look();
     this.proxy.look();

@@ -54,3 +54,34 @@ test(
   },
   limitMs,
 );
+
+test(
+  "a target that was silent while a migration was cancelled drops it afterwards",
+  () => {
+    const whole = new VirtualWorld({ seed: 1, machines: 0 });
+    const [one, two] = ["a", "b"].map(
+      (prefix, at) => new VirtualWorld({ seed: at, machines: 1, within: { world: whole, prefix } }),
+    ) as [VirtualWorld, VirtualWorld];
+    for (const world of [one, two]) world.formCluster();
+    const [source, target] = [one, two].map(({ leader }) => leader!);
+    const mover = new MoveMaker([one, two], new SeededRandom(1), []);
+    mover.uniteWithFirst();
+    const shardOf = (machine: typeof source) => machine!.process!.node.keyspace!.shard!;
+    whole.network.cut(target!.name, source!.name);
+    const { id, shardedClusterId } = shardOf(source);
+    // What the source has sent arrives, and no answer does.
+    const prepare = ["raft.move", "prepare", "m1", id, "7", "2", shardedClusterId];
+    target!.process!.run(() => target!.process!.node.ask({ args: prepare, dbIndex: 0 }, () => undefined));
+    mover.move(one, two, [7]);
+    whole.runUntil(
+      "both have begun",
+      () => shardOf(source).departures.size + shardOf(target).arrivals.size === 2,
+    );
+    one.call(source!.name, ["CLUSTER", "CANCELSLOTMIGRATIONS"]);
+    whole.runUntil("the source has given up", () => shardOf(source).departures.size === 0, 120_000);
+    expect(shardOf(target).arrivals.get("m1")?.stage).toBe("staging");
+    whole.network.heal();
+    whole.runUntil("the target has dropped it", () => shardOf(target).arrivals.size === 0);
+  },
+  limitMs,
+);

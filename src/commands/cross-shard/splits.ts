@@ -34,6 +34,8 @@ export interface Layout {
 /** A command for one shard. */
 export interface Step extends InnerCall {
   readonly shardId: ShardId;
+  /** Its encoded reply, if that is the same whatever the shard holds. */
+  readonly knownReply?: string;
 }
 
 export interface Split {
@@ -101,7 +103,10 @@ export function settingPairs(call: FoundCall, layout: Layout): Split {
     "mset",
     ...positions.flatMap((at) => [args[at]!, args[at + 1]!]),
   ]);
-  return { steps, merge: firstErrorOrFirst };
+  return {
+    steps: steps.map((step) => Object.assign(step, { knownReply: "+OK\r\n" })),
+    merge: firstErrorOrFirst,
+  };
 }
 
 /** XREAD and XREADGROUP, one stream at a time. */

@@ -123,7 +123,7 @@ export class LockQueue {
     return false;
   }
 
-  /** Forgets the PREPAREs that were applied, refused or taken back: each has a requester of its own. True if there were any. */
+  /** Forgets the PREPAREs that were applied, refused or taken back: a requester has one request at a time. True if there were any. */
   #dropAnswered(): boolean {
     const { size } = this.#proposed;
     for (const [request, footprint] of this.#proposed) {

@@ -34,6 +34,7 @@ export interface ShardCall {
 export type ShardReply = string | null;
 
 const retryMs = 10;
+const idlePerShardMax = 64;
 const unknownOutcome = /^-TIMEOUT /;
 const notExecuted = /^-(MOVED|TRYAGAIN|CLUSTERDOWN|LOADING) /;
 
@@ -52,6 +53,8 @@ export class ShardCalls {
   readonly #options: ShardCallsOptions;
   /** Those that could not be sent, oldest first. */
   readonly #waiting = new Set<OpenCall>();
+  /** By shard. A leader keeps state for each client, and would have to be told of the end of each. */
+  readonly #idle = new Map<ShardId, CallClient[]>();
   #timer: Timer | null = null;
   #isStopped = false;
 
@@ -61,7 +64,12 @@ export class ShardCalls {
 
   /** `done` is called once, in a later turn, unless the returned function is called before. */
   ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
-    const open = new OpenCall(call, done, (request, reply) => this.#heard(open, request, reply));
+    const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
+    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null };
+    client.user = call.user ?? "";
+    client.noTouch = call.noTouch ?? false;
+    client.reply.protocol = call.protocol ?? 2;
+    client.heard = (request, reply) => this.#heard(open, request, reply);
     this.#send(open);
     return () => this.#close(open);
   }
@@ -84,8 +92,8 @@ export class ShardCalls {
     member.wake();
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
-    const request = new Request(open, found.command, args, dbIndex, found.isWrite);
-    if (found.command.runsOthers === true) request.caller = callerOf(open.user, request);
+    const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
+    if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request);
     const { proxy } = member.sharding;
     const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
       (slot) => proxy.shardOfSlot(slot) !== shardId,
@@ -111,7 +119,7 @@ export class ShardCalls {
     return true;
   }
 
-  /** `executed` is the request if it has run here. `reply` is null if it came back. */
+  /** As `CallClient.heard`. */
   #heard(open: OpenCall, executed: Request | null, reply: string | null): void {
     const { clock, executedFor, member } = this.#options;
     if (executed !== null) executedFor?.(member.id, executed);
@@ -141,64 +149,69 @@ export class ShardCalls {
   #end(open: OpenCall, reply: ShardReply): void {
     this.#options.clock.endOfTurn(() => {
       if (open.isClosed || this.#isStopped) return;
-      this.#close(open);
+      if (reply === null || reply.startsWith("-") || !this.#keepClient(open)) this.#close(open);
       open.done(reply);
     });
+  }
+
+  /** Closes a call that has its reply, and keeps its client for another; false if enough are kept. */
+  #keepClient(open: OpenCall): boolean {
+    const idle = this.#idle.get(open.call.shardId) ?? [];
+    if (idle.length >= idlePerShardMax) return false;
+    open.isClosed = true;
+    idle.push(open.client);
+    this.#idle.set(open.call.shardId, idle);
+    return true;
   }
 
   #close(open: OpenCall): void {
     if (open.isClosed) return;
     open.isClosed = true;
+    open.client.isClosed = true;
     this.#waiting.delete(open);
     this.#forget(open);
   }
 
-  #forget(open: OpenCall): void {
+  #forget({ client }: OpenCall): void {
     const { proxyOrigin, replica, sharding } = this.#options.member;
     if (this.#isStopped) return;
-    sharding.proxy.forget(open);
-    proxyOrigin.forget(open);
-    replica.forget(open);
+    sharding.proxy.forget(client);
+    proxyOrigin.forget(client);
+    replica.forget(client);
   }
 }
 
-class OpenCall implements Requester {
-  readonly reply = new ReplyBuffer();
+interface OpenCall {
   readonly call: ShardCall;
   readonly done: (reply: ShardReply) => void;
-  readonly user: string;
-  readonly noTouch: boolean;
-  isClosed = false;
+  readonly client: CallClient;
+  isClosed: boolean;
   /** The error of an earlier attempt whose outcome is unknown. */
-  lostReply: string | null = null;
+  lostReply: string | null;
+}
+
+/** What a leader sees as the client of a call. It makes one call at a time. */
+class CallClient implements Requester {
+  readonly reply = new ReplyBuffer();
+  user = "";
+  noTouch = false;
+  isClosed = false;
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
   pendingProxied = 0;
-  readonly #heard: (executed: Request | null, reply: string | null) => void;
-
-  constructor(
-    call: ShardCall,
-    done: OpenCall["done"],
-    heard: (executed: Request | null, reply: string | null) => void,
-  ) {
-    this.call = call;
-    this.done = done;
-    this.user = call.user ?? "";
-    this.noTouch = call.noTouch ?? false;
-    this.reply.protocol = call.protocol ?? 2;
-    this.#heard = heard;
-  }
+  /** `executed` is the request if it has run here. `reply` is null if it came back. */
+  heard: (executed: Request | null, reply: string | null) => void = () => undefined;
 
   answered(request: Request): void {
-    this.#heard(request, byteStringOf(this.reply.takeAll()));
+    this.heard(request, byteStringOf(this.reply.takeAll()));
   }
 
   answeredByLeader(_request: Request, encoded: Uint8Array): void {
-    this.#heard(null, byteStringOf(encoded));
+    this.heard(null, byteStringOf(encoded));
   }
 
   takeBack(): void {
-    this.#heard(null, null);
+    this.heard(null, null);
   }
 }

@@ -1,7 +1,7 @@
 // The coordinator's side of one attempt to commit a transaction. It keeps nothing that matters: if this node dies at any point, the
 // participants ask the home (resolver.ts).
 
-import type { Task } from "../../archive/task.ts";
+import { startTask, type Task } from "../../archive/task.ts";
 import { randomHex } from "../../base/random.ts";
 import type { Verdict } from "../../commands/cross-shard/conditions.ts";
 import { errorReply, nilArrayReply } from "../../commands/cross-shard/encoded-replies.ts";
@@ -19,6 +19,7 @@ import {
   readOutcome,
   readPrepared,
 } from "../../commands/cross-shard/messages.ts";
+import type { Step } from "../../commands/cross-shard/splits.ts";
 import { travelBytesMax, travelMegabytesMax } from "../../commands/cross-shard/travelling-values.ts";
 import { needsMemory } from "../../commands/memory-guard.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -175,8 +176,11 @@ export class TwoPhaseCommit {
     if (decided?.outcome !== "committed") return { reply: errorReply(errors.timeoutNoReply) };
     this.#hear(decided.clockMs);
     session.counts.commits++;
-    const byShard = yield* this.#finish(decided, endings);
     const steps = verdict.runsSteps ? [...plan.steps, ...verdict.late] : verdict.late;
+    const known = knownReplies(steps, plan.home, decided);
+    // The keys stay locked until their shard has finished, so the client need not wait for that.
+    if (known !== null) startTask(this.#finishUnheard(decided, endings));
+    const byShard = known ?? (yield* this.#finish(decided, endings));
     const isLost = steps.some(({ shardId }) => !byShard.has(shardId));
     return {
       reply: isLost ? errorReply(crossShardErrors.replyLost) : verdict.merge(repliesOf(steps, byShard)),
@@ -203,6 +207,10 @@ export class TwoPhaseCommit {
         pieces,
         existing,
       }));
+  }
+
+  *#finishUnheard(decided: Outcome, endings: ReadonlyMap<ShardId, Ending>): Task<void> {
+    yield* this.#finish(decided, endings);
   }
 
   /** Returns the replies of each shard that has told them. */
@@ -255,4 +263,19 @@ export class TwoPhaseCommit {
   #hear(clockMs: number): void {
     this.#findings.clockMs = Math.max(this.#findings.clockMs, clockMs);
   }
+}
+
+/** The replies of `steps` by shard, if no shard but the home has to be asked for them; else null. */
+function knownReplies(
+  steps: readonly Step[],
+  home: ShardId,
+  { replies }: Outcome,
+): ReadonlyMap<ShardId, readonly string[]> | null {
+  const others = steps.filter(({ shardId }) => shardId !== home);
+  if (replies === null || others.some(({ knownReply }) => knownReply === undefined)) return null;
+  const byShard = [...Map.groupBy(others, ({ shardId }) => shardId)];
+  return new Map([
+    [home, replies],
+    ...byShard.map(([id, own]) => [id, own.map(({ knownReply }) => knownReply!)] as const),
+  ]);
 }

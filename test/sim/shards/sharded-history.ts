@@ -197,6 +197,10 @@ class ShardedHistory {
     this.#checkKeys();
     // Who has just given up has yet to be missed.
     whole.run(200);
+    // Word that a client has gone may still be on a link between shards that was cut.
+    this.#until(() =>
+      whole.running.every(({ process }) => (process?.node.keyspace?.waiters.count ?? 0) === 0),
+    );
     // A node that has joined meanwhile has an old state at first.
     this.#until(() => whole.isAtRest);
     load.check();

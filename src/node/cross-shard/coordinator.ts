@@ -71,6 +71,8 @@ export class Coordinator {
   spans(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
     const { pins } = member.sharding.proxy;
+    // Most commands end here.
+    if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
     if (changesPins(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
@@ -181,6 +183,10 @@ export class Coordinator {
       calls.ask({ shardId: home, args, untilMs: patienceEndOf(this.#options) }, () => undefined);
     });
   }
+}
+
+function usesNamedKeysOnly({ group, internal, needsOneShard, usesAllKeys }: SlottedCall["command"]): boolean {
+  return internal !== true && usesAllKeys !== true && needsOneShard === undefined && group !== "scripting";
 }
 
 /** SORT with patterns that may name keys of other slots. */

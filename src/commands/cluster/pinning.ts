@@ -88,7 +88,7 @@ function change(context: DataContext, indexText: string, isWanted: boolean): voi
   const isPart = !context.mayWait;
   if (!isPart && !isOnlyShard(keyspace)) return reply.error(crossShardErrors.pinsWhileShardsChange);
   if (isPinned(keyspace.pins, dbIndex) !== isWanted) keyspace.pins = toggled(keyspace.pins, dbIndex);
-  // Blocked commands are routed anew, also where gossip has brought the change before this part ran.
+  // Blocked commands are routed again, even if gossip delivered the change before this part ran.
   for (const waiter of isPart ? keyspace.waiters.all() : [])
     if (waiter.dbIndex === dbIndex) context.end(waiter.id, null);
   reply.ok();

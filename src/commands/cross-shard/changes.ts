@@ -30,7 +30,7 @@ export interface FeedBatch {
 }
 
 export interface FeedPort {
-  /** Why this node cannot tell of changes now; null when it can. */
+  /** The error reply while this node cannot report changes; else null. */
   refusal(): string | null;
   /** Calls `done` once: when there are changes after `cursor`, or after `feedWaitMs`. */
   read(kind: FeedKind, cursor: FeedCursor, done: (batch: FeedBatch) => void): void;

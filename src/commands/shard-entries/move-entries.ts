@@ -163,7 +163,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       adoptPins(keyspace, parsePins(pinsText) ?? noPins);
       shard.accept(id);
       keyspace.stagings.delete(id);
-      // Nobody has heard of these keys here, so nobody is told of them.
+      // Migrated keys cause no notifications or invalidations.
       unobserved(keyspace, () => keys.moveTo(keyspace));
     }
     return true;

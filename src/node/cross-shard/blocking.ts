@@ -59,7 +59,7 @@ export function* runBlocking(session: Session, call: FoundCall, blocking: Blocki
   for (let isFirst = true; ; isFirst = false) {
     const reply = yield* taker.attempt();
     const { deadlineMs } = taker;
-    // A command that has begun to wait goes on waiting through a failover.
+    // A blocked command stays blocked during a failover.
     const isPassing = !isFirst && reply.startsWith("-TRYAGAIN ");
     if (deadlineMs === null || (!isNilReply(reply) && !isPassing)) return reply;
     if (requester.isClosed) return timeout;

@@ -105,7 +105,7 @@ export class KeptReplies {
     return this.#waiterReply;
   }
 
-  /** A waiter has its answer; or, with `rest`, it waits no more and can be asked anew as that. */
+  /** A blocked command was answered; or it was dropped, and can be resent as `rest`. */
   waiterEnded(waiterId: number, rest: readonly string[] | null): void {
     const waiter = this.#waiting.get(waiterId);
     if (waiter === undefined) return;

@@ -112,7 +112,7 @@ export const raftOptions = [
     default: "200",
     when: "runtime",
     raft: true,
-    help: "Heartbeat interval of the leader (doubled while idle), and the time after which an unanswered message is resent. Keep it several times lower than election-timeout.",
+    help: "Heartbeat interval of the leader (doubled while idle). Unacknowledged entries are resent after three intervals, and less often on a slow link. Keep it several times lower than election-timeout.",
   },
   {
     name: "election-timeout",

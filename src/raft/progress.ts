@@ -24,6 +24,8 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /** An answer that comes so much later than usual is overdue. */
 const echoPatienceMs = 4;
+/** The most by which the wait before entries are sent again is multiplied. */
+const resendFactorMax = 64;
 
 export class Progress {
   readonly id: NodeId;
@@ -58,6 +60,13 @@ export class Progress {
   #inflightCount = 0;
   /** Since when messages with entries have been out without any progress. */
   #waitingSinceMs = 0;
+  /**
+   * Multiplies the wait before entries are sent again. A link on which one message takes longer than that wait would
+   * otherwise fill with copies faster than it drains.
+   */
+  #resendFactor = 1;
+  /** Entries have been sent again since the last progress, so the next acknowledgement may be for an earlier copy. */
+  #hasResent = false;
 
   constructor(id: NodeId, voting: boolean, nextIndex: LogIndex, nowMs: number) {
     this.id = id;
@@ -112,6 +121,8 @@ export class Progress {
     if (advanced) {
       this.matchIndex = matchIndex;
       this.#waitingSinceMs = nowMs;
+      if (!this.#hasResent) this.#resendFactor = Math.max(1, this.#resendFactor / 2);
+      this.#hasResent = false;
       while (this.#inflightCount > 0 && (this.#inflight[this.#inflightStart] ?? 0) <= matchIndex) {
         this.#inflightStart = (this.#inflightStart + 1) % this.#inflight.length;
         this.#inflightCount--;
@@ -162,14 +173,24 @@ export class Progress {
     return hasRoomAgain;
   }
 
-  /** Whether entries have been out for `resendAfterMs` and nothing came of it. */
+  /** Whether entries have been out for `resendAfterMs`, or longer after earlier resends, and nothing came of it. */
   isOverdue(nowMs: number, resendAfterMs: number): boolean {
-    return this.#inflightCount > 0 && nowMs - this.#waitingSinceMs >= resendAfterMs;
+    return this.#inflightCount > 0 && nowMs - this.#waitingSinceMs >= resendAfterMs * this.#resendFactor;
+  }
+
+  /** Entries are overdue and will be sent again. If the follower answers heartbeats, its link or disk is probably slow. */
+  timedOut(): void {
+    const isSlow = this.heardMs > this.#waitingSinceMs && !this.full;
+    const factor = isSlow ? Math.min(resendFactorMax, 2 * this.#resendFactor) : 1;
+    this.lost();
+    this.#resendFactor = factor;
+    this.#hasResent = true;
   }
 
   /** What was on its way counts as lost: starts again right behind what is certain, or repeats its guess. */
   lost(): void {
     this.echoMs = Infinity;
+    this.#resendFactor = 1;
     if (this.state !== "probe") this.becomeProbe();
     this.#inflightCount = 0;
   }

@@ -44,7 +44,7 @@ export function tickLeader(state: RaftState): void {
   const resendAfterMs = resendAfterHeartbeats * state.heartbeatIntervalMs;
   for (const progress of peers.all) {
     if (progress.isOverdue(nowMs, resendAfterMs)) {
-      progress.lost();
+      progress.timedOut();
       state.replicationDue = true;
     }
     // With nothing else to send, a follower still learns by the next tick what is committed.

@@ -56,6 +56,7 @@ export class Coordinator {
   /** A requester has one command here at a time. */
   readonly #open = new Map<Requester, Blocking>();
   readonly #time = { offsetMs: 0 };
+  readonly #locking = { orderedUntilMs: 0 };
   /** By home. */
   readonly #finished = new Map<ShardId, { readonly ids: string[]; clockMs: number }>();
 
@@ -103,7 +104,7 @@ export class Coordinator {
     return !this.scripts.has(first === "none" ? own : member.sharding.proxy.shardOfSlot(first), sha);
   }
 
-  /** The reply comes in a later turn, through `answeredByLeader`. */
+  /** The reply comes through `answeredByLeader`, possibly before this returns. */
   submit(request: Request): void {
     const { requester } = request;
     const { clock } = this.#options;
@@ -114,7 +115,7 @@ export class Coordinator {
     };
     const blocking: Blocking = { began, interrupt: null };
     this.#open.set(requester, blocking);
-    clock.endOfTurn(() => startTask(this.#answer(request, blocking, timing)));
+    startTask(this.#answer(request, blocking, timing));
   }
 
   /** Ends the waiting of the requester's command; false if it does not wait just now. */
@@ -131,6 +132,7 @@ export class Coordinator {
       requester,
       counts: this.counts,
       time: this.#time,
+      locking: this.#locking,
       layout: () => this.#layout(),
       shards: () => this.#shards(),
       scripts: this.scripts,

@@ -23,6 +23,8 @@ export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands"
   readonly scripts: ScriptPlaces;
   /** The shards' time as far as this node can tell, which new transactions begin at. */
   readonly time: { offsetMs: number };
+  /** Until when this node's transactions lock shards one after another, on the monotonic clock. */
+  readonly locking: { orderedUntilMs: number };
   /** All participants have finished a transaction. */
   finished(home: ShardId, id: string, clockMs: number): void;
 }

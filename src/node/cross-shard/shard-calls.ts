@@ -62,7 +62,7 @@ export class ShardCalls {
     this.#options = options;
   }
 
-  /** `done` is called once, in a later turn, unless the returned function is called before. */
+  /** `done` is called once, after this has returned, unless the returned function is called before. */
   ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
     const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
     const open: OpenCall = { call, done, client, isClosed: false, lostReply: null };
@@ -124,6 +124,8 @@ export class ShardCalls {
     const { clock, executedFor, member } = this.#options;
     if (executed !== null) executedFor?.(member.id, executed);
     if (open.isClosed) return;
+    // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
+    if (executed === null && reply?.startsWith("-") === false) return this.#finish(open, reply);
     const { isRepeatable = false, untilMs } = open.call;
     const [, slot, address] = /^-MOVED (\d+) (\S+)\r\n/.exec(reply?.slice(0, 400) ?? "") ?? [];
     if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
@@ -147,11 +149,13 @@ export class ShardCalls {
   }
 
   #end(open: OpenCall, reply: ShardReply): void {
-    this.#options.clock.endOfTurn(() => {
-      if (open.isClosed || this.#isStopped) return;
-      if (reply === null || reply.startsWith("-") || !this.#keepClient(open)) this.#close(open);
-      open.done(reply);
-    });
+    this.#options.clock.endOfTurn(() => this.#finish(open, reply));
+  }
+
+  #finish(open: OpenCall, reply: ShardReply): void {
+    if (open.isClosed || this.#isStopped) return;
+    if (reply === null || reply.startsWith("-") || !this.#keepClient(open)) this.#close(open);
+    open.done(reply);
   }
 
   /** Closes a call that has its reply, and keeps its client for another; false if enough are kept. */

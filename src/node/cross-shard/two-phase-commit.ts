@@ -26,8 +26,9 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
+import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { ask, askAll, decoded, patienceEndOf } from "./session.ts";
-import { isTransient } from "./shard-calls.ts";
+import { isTransient, type ShardCall, type ShardReply } from "./shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
 export interface Findings {
@@ -62,23 +63,48 @@ export class TwoPhaseCommit {
   }
 
   *run(): Task<AttemptResult> {
-    for (const shardId of this.#attempt.plan.shares.keys()) {
-      const failure = yield* this.#prepare(shardId);
-      if (failure !== null) return this.#abort(failure);
-    }
-    const objection = this.#objection();
+    const { session, plan } = this.#attempt;
+    // How many bytes a shard may send depends on what the shards before it have sent.
+    const isParallel = plan.shares.size > 1 && plan.gathering === null && mayPrepareInParallel(session);
+    const failure = isParallel ? yield* this.#prepareInParallel() : yield* this.#prepareInOrder();
+    const objection = failure ?? this.#objection();
     return objection === null ? yield* this.#commit() : this.#abort(objection);
   }
 
+  /** Null when all shards are prepared. */
+  *#prepareInOrder(): Task<AttemptResult | null> {
+    const { session, plan } = this.#attempt;
+    for (const shardId of plan.shares.keys()) {
+      const prepare = this.#prepareOf(shardId);
+      const failure = this.#takeReply(shardId, prepare, yield* ask(session, this.#callOf(shardId, prepare)));
+      if (failure !== null) return failure;
+    }
+    return null;
+  }
+
+  /** Null when all shards are prepared. */
+  *#prepareInParallel(): Task<AttemptResult | null> {
+    const { session, plan } = this.#attempt;
+    const prepares = Array.from(plan.shares.keys(), (id) => [id, this.#prepareOf(id)] as const);
+    const calls = prepares.map(([shardId, prepare]) => this.#callOf(shardId, prepare));
+    const replies = yield* prepareInParallel(session, calls);
+    if (replies === null) {
+      this.#asked.push(...plan.shares.keys());
+      return "again";
+    }
+    const failures = prepares.map(([shardId, prepare], at) =>
+      this.#takeReply(shardId, prepare, replies[at]!),
+    );
+    return failures.find((failure) => failure !== null) ?? null;
+  }
+
+  #callOf(shardId: ShardId, prepare: Prepare): ShardCall {
+    return { shardId, args: prepareArgs(this.#findings.clockMs, prepare), untilMs: this.#attempt.untilMs };
+  }
+
   /** Null when the shard is prepared. */
-  *#prepare(shardId: ShardId): Task<AttemptResult | null> {
-    const { session, untilMs } = this.#attempt;
-    const prepare = this.#prepareOf(shardId);
-    const reply = yield* ask(session, {
-      shardId,
-      args: prepareArgs(this.#findings.clockMs, prepare),
-      untilMs,
-    });
+  #takeReply(shardId: ShardId, prepare: Prepare, reply: ShardReply): AttemptResult | null {
+    const { session } = this.#attempt;
     const prepared = decoded(reply, readPrepared);
     if (prepared === null ? reply !== null : prepared.outcome === "prepared") this.#asked.push(shardId);
     if (prepared === null) return afterRefusal(reply);

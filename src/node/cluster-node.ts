@@ -39,7 +39,7 @@ import { executeOn } from "./own-data.ts";
 import { gossipOfMember } from "./shard-coordination/shard-gossip.ts";
 import type { RemoteShardProxy } from "./shard-coordination/remote-shard-proxy.ts";
 import { pushDefinitions } from "./shard-coordination/definition-push.ts";
-import { slotRefusal } from "./shard-coordination/slot-admission.ts";
+import { isForOwnSlot, slotRefusal } from "./shard-coordination/slot-admission.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
 import type { Done, Request, Requester } from "./requests/request.ts";
@@ -198,6 +198,12 @@ export class ClusterNode implements ClusterPort, StatusSource {
   shardRefusal(request: SlottedCall, link: ClientLink): string | null {
     const { keyspace } = this;
     return keyspace === null ? null : slotRefusal(keyspace, request, this.#options, link);
+  }
+
+  /** True if the command surely concerns no other shard. */
+  isForOwnSlot(request: SlottedCall): boolean {
+    const { keyspace } = this;
+    return keyspace === null || isForOwnSlot(keyspace, request, this.#options.commands);
   }
 
   get pins(): Pins {

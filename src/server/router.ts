@@ -190,11 +190,13 @@ export class Router {
     const here = pendingHere(client);
     if (command.runsOthers === true) request.caller = callerOf(client.user, request);
     client.inbox.tracking?.prepare(request);
-    const isTaken = node.remoteShards === null ? null : this.#takeIntoQueues(client, requester, request);
+    const isOwn = node.isForOwnSlot(request);
+    const mayUseQueues = (!isOwn || this.#queues.size > 0) && node.remoteShards !== null;
+    const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") {
       if (client.pendingProxied > 0) return false;
-      const obstacle = this.#shardRefusal(client, request) ?? obstacleTo(node, request);
+      const obstacle = (isOwn ? null : this.#shardRefusal(client, request)) ?? obstacleTo(node, request);
       if (obstacle === slotHandover)
         return this.#hold(client, sentArgs(requester, request), node.holdRefusal());
       if (obstacle !== null)

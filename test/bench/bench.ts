@@ -12,6 +12,7 @@ import { millions } from "./parts/millions.ts";
 import { fourShards } from "./parts/four-shards.ts";
 import { largeMoves } from "./parts/large-moves.ts";
 import { moves } from "./parts/moves.ts";
+import { ownSlot } from "./parts/own-slot.ts";
 import { failover, restart } from "./parts/recovery.ts";
 import { replicated } from "./parts/replicated.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
@@ -30,6 +31,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   "large-moves": largeMoves,
   shards: fourShards,
   "cross-shard": crossShard,
+  "own-slot": ownSlot,
   nodes,
   failover,
   restart,

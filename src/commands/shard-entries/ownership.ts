@@ -62,6 +62,16 @@ export function slotsOfCall(commands: CommandTable, call: SlottedCall, pins: Pin
   return slots;
 }
 
+/** True if the slots of the keys in its arguments are all that decides where the command runs. */
+export function usesNamedKeysOnly({
+  group,
+  internal,
+  needsOneShard: needs,
+  usesAllKeys,
+}: DataCommand): boolean {
+  return internal !== true && usesAllKeys !== true && needs === undefined && group !== "scripting";
+}
+
 /** False if the names of the call's keys alone decide their slots. */
 function mayUsePins({ command, dbIndex }: SlottedCall, pins: Pins): boolean {
   if (pins.mask === 0) return false;

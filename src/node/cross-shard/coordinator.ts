@@ -9,7 +9,12 @@ import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-sha
 import { forgetArgs } from "../../commands/cross-shard/messages.ts";
 import { pinnedDatabaseOf } from "../../commands/cross-shard/plan.ts";
 import { clusterWideSplitterOf, type Layout } from "../../commands/cross-shard/splits.ts";
-import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import {
+  slotOfCall,
+  slotsOfCall,
+  type SlottedCall,
+  usesNamedKeysOnly,
+} from "../../commands/shard-entries/ownership.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -72,7 +77,6 @@ export class Coordinator {
   spans(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
     const { pins } = member.sharding.proxy;
-    // Most commands end here.
     if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
     if (changesPins(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
@@ -185,10 +189,6 @@ export class Coordinator {
       calls.ask({ shardId: home, args, untilMs: patienceEndOf(this.#options) }, () => undefined);
     });
   }
-}
-
-function usesNamedKeysOnly({ group, internal, needsOneShard, usesAllKeys }: SlottedCall["command"]): boolean {
-  return internal !== true && usesAllKeys !== true && needsOneShard === undefined && group !== "scripting";
 }
 
 /** SORT with patterns that may name keys of other slots. */

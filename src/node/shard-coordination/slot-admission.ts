@@ -6,6 +6,7 @@ import {
   slotOfCall,
   type SlotOwners,
   type SlottedCall,
+  usesNamedKeysOnly,
 } from "../../commands/shard-entries/ownership.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
@@ -16,6 +17,17 @@ import type { ClientLink } from "../../shard-state/client-address.ts";
 export interface SlotAdmissionOptions {
   readonly commands: CommandTable;
   readonly config: Config;
+}
+
+/** True for most calls: one that needs nothing but one slot of this shard, or any call while there is no other shard. */
+export function isForOwnSlot(
+  { pins, shard }: SlotOwners,
+  call: SlottedCall,
+  commands: CommandTable,
+): boolean {
+  if (shard === null) return true;
+  const slot = slotOfCall(commands, call, pins);
+  return typeof slot === "number" && shard.table.isOwn(slot) && usesNamedKeysOnly(call.command);
 }
 
 /** The error reply to a call with keys of another shard's slot, or of several slots; null for any other. */

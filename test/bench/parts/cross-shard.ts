@@ -3,6 +3,7 @@
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import type { Options, Report } from "./options.ts";
 import { newPlace, remove } from "./servers.ts";
+import { median } from "./statistics.ts";
 import { digits, ratioText, table } from "./table.ts";
 
 interface Case {
@@ -68,8 +69,4 @@ async function medianMs(port: number, args: readonly string[], requests: number)
   const output = await new Response(Bun.spawn(["redis-benchmark", ...flags, ...args]).stdout).text();
   // Each row ends with p50, p95, p99 and the maximum.
   return Number(output.trim().replaceAll('"', "").split(",").at(-4));
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((one, other) => one - other)[values.length >> 1]!;
 }

@@ -1,6 +1,6 @@
 // The command line of `bun run bench`.
 
-import { basename } from "node:path";
+import { basename, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { vlotExecutable } from "../../support/executable.ts";
 import { MachineLock } from "./lock.ts";
@@ -27,6 +27,8 @@ export const sections = {
   shards: "processor time of a command on four shards beside one; status 1 when it is a tenth more",
   "cross-shard":
     "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
+  "own-slot":
+    "CPU time of commands for a node's own shard, for each --vlot beside the first; status 1 when it is 3 % more",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",
@@ -150,7 +152,8 @@ function buildsIn(texts: readonly string[]): Build[] {
     if (builds.filter((build) => build.name === name).length > 1)
       throw new Error(`--vlot: two executables are called ${name}`);
   }
-  return builds;
+  // Servers run in their own directories.
+  return builds.map(({ name, path }) => ({ name, path: resolve(Bun.which(path)!) }));
 }
 
 function positive(name: string, text: string): number {

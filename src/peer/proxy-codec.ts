@@ -79,6 +79,7 @@ export function requestSizeBytes(request: ProxyRequest): number {
 export const responseHeadBytes = 1 + 8 + 4;
 
 const batchBytesMin = 4096;
+const copiedBytesMax = 512;
 
 /** Collects items for one frame. */
 export class ProxyBatch {
@@ -135,8 +136,11 @@ export class ProxyBatch {
 
   /** The items' bytes, which are the caller's now; the batch is empty afterwards. */
   take(): Uint8Array {
-    const taken = this.#buffer.subarray(0, this.#size);
-    this.#buffer = noBytes;
+    // Copying a small batch is cheaper than a new buffer for the next one, which took 5 % of the time of a forwarded command.
+    const isCopied = this.#size <= copiedBytesMax && this.#buffer.length === batchBytesMin;
+    const items = this.#buffer.subarray(0, this.#size);
+    const taken = isCopied ? new Uint8Array(items) : items;
+    if (!isCopied) this.#buffer = noBytes;
     this.#size = 0;
     this.count = 0;
     return taken;

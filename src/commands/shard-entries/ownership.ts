@@ -152,7 +152,16 @@ export function refusalByShard(
   sight: Sight,
 ): string | null {
   const slot = keyspace.shard === null ? "none" : slotOfCall(commands, call, keyspace.pins);
-  if (slot !== "several") return slot === "none" ? null : refusalOfSlot(keyspace, slot, sight);
+  if (typeof slot === "number") return refusalOfSlot(keyspace, slot, sight);
+  return slot === "none" ? null : refusalOfSlots(keyspace, commands, call, sight);
+}
+
+function refusalOfSlots(
+  keyspace: SlotOwners & Pick<Keyspace, "level">,
+  commands: CommandTable,
+  call: SlottedCall,
+  sight: Sight,
+): string | null {
   if (keyspace.level < crossShardLevel && call.command.usedKeys === undefined) return shardErrors.crossSlot;
   for (const each of slotsOfCall(commands, call, keyspace.pins)) {
     const refusal = refusalOfSlot(keyspace, each, sight);

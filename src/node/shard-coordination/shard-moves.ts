@@ -107,7 +107,10 @@ export class ShardMoves {
 
   /** A slot of the command for which it has to wait until another shard has decided whose it is; undefined if there is none. */
   closedSlotOf(request: Request): number | undefined {
-    if (this.#closed.size === 0) return undefined;
+    return this.#closed.size === 0 ? undefined : this.#findClosedSlot(request);
+  }
+
+  #findClosedSlot(request: Request): number | undefined {
     const shard = this.#shard;
     if (request.command.usedKeys?.(request.args).isWhole === true)
       return [...this.#closed].map((id) => shard?.departures.get(id)?.slots[0]?.first)[0];

@@ -15,6 +15,8 @@ const loads = [
   { name: "SET, pipeline 16", args: ["SET", key, "x".repeat(128)], requestsPerSecond: 300_000 },
   { name: "GET, pipeline 16", args: ["GET", key], requestsPerSecond: 600_000 },
 ] as const;
+/** During the first million commands, the compiler threads take a tenth of the CPU time or more. */
+const warmUpSeconds = 4;
 const ratioMax = 1.03;
 
 type Load = (typeof loads)[number];
@@ -35,7 +37,7 @@ export async function ownSlot({ alone, builds, rounds, seconds }: Options): Prom
     const run = (load: Load, length: number): Promise<number[]> =>
       Promise.all(clusters.map((cluster) => cpuUsPerCommand(cluster, load, length)));
     await alone(async () => {
-      for (const load of loads) await run(load, 0.3);
+      for (const load of loads) await run(load, warmUpSeconds);
       times.push([await run(loads[0], seconds), await run(loads[1], seconds)]);
     });
     await Promise.all(places.map(remove));

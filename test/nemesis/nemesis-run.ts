@@ -141,6 +141,10 @@ export class NemesisRun {
       this.findings.add(`no recovery after the faults of chapter ${number}: ${told(error)}`);
     }
     await load.stop();
+    if (this.findings.isClean && this.#options.isOneServer === true)
+      await mover?.awaitUnlocked().catch((error: unknown) => {
+        this.findings.add(`locks are left after chapter ${number}: ${told(error)}`);
+      });
     if (this.findings.isClean) await this.#compare(fleets, load, families);
     this.#judge(families);
   }

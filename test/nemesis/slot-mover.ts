@@ -80,6 +80,12 @@ export class SlotMover {
     if (wrong >= 0) throw new Error(`slot ${wrong} has ${owners[wrong]} owners`);
   }
 
+  /** Waits until no cross-shard transaction holds a lock or has a decision left, when the load has stopped. */
+  async awaitUnlocked(): Promise<void> {
+    for (const fleet of this.#options.fleets)
+      await until("all cross-shard transactions to end", () => soon(() => isUnlocked(fleet)), settleMs);
+  }
+
   async #isAtRest(): Promise<boolean> {
     for (const fleet of this.#options.fleets) {
       const leader = await fleet.leader();
@@ -166,6 +172,11 @@ async function ask({ process }: Machine, ...args: readonly string[]): Promise<un
   } finally {
     client.close();
   }
+}
+
+async function isUnlocked(fleet: Fleet): Promise<boolean> {
+  const info = await (await fleet.leader())?.process.ask("INFO", "crossshard");
+  return /^cross_shard_prepared:0\r\ncross_shard_decisions:0\r$/m.test(String(info));
 }
 
 /** What comes of `work`; null when a node did not answer. */

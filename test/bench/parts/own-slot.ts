@@ -17,6 +17,8 @@ const loads = [
 ] as const;
 /** During the first million commands, the compiler threads take a tenth of the CPU time or more. */
 const warmUpSeconds = 4;
+/** Without snapshots: whether one falls into a measurement changes its result by a tenth. */
+const serverFlags = ["--log-segment-size", "64mb", "--log-max-file-size", "0"];
 const ratioMax = 1.03;
 
 type Load = (typeof loads)[number];
@@ -30,7 +32,7 @@ export async function ownSlot({ alone, builds, rounds, seconds }: Options): Prom
       builds.map(({ path }, at) =>
         StandaloneShards.form(places[at]!, [1, 1], {
           executable: path,
-          flags: ["--log-segment-size", "64mb"],
+          flags: serverFlags,
         }),
       ),
     );

@@ -2,6 +2,10 @@
 // while slots migrate.
 
 import { expect } from "bun:test";
+import { allCommands } from "../../../src/commands/all-commands.ts";
+import { routingKeysOf } from "../../../src/commands/cross-shard/named-keys.ts";
+import { CommandTable } from "../../../src/commands/table.ts";
+import { noPins } from "../../../src/shard-state/pins.ts";
 import { Comparison } from "../../differential/comparison/comparison.ts";
 import { elementsOf } from "../../differential/comparison/reply-text.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
@@ -23,6 +27,11 @@ const queued = single.filter(
   ({ scope, group, name, usesAllKeys }) =>
     scope === "data" && group !== "scripting" && usesAllKeys !== true && !name.startsWith("sort"),
 );
+/** Nor can such a script, and it declares its keys in one database. */
+const scriptable = queued.filter(
+  ({ flags, name }) => !flags.includes("noscript") && name !== "move" && name !== "copy",
+);
+const commandTable = new CommandTable(allCommands);
 const later = [
   ...laterCommandsOf("redis-8.8").filter(({ name }) => /^(msetex|bitop|zunion|zinter)/.test(name)),
   ...comparableCommands.filter(({ name }) => ["get", "pttl", "del", "sadd", "setbit"].includes(name)),
@@ -44,6 +53,22 @@ function inTransactions(target) {
       }
       return replies;
     },
+  };
+}
+
+/** The call, made by a script that declares its keys. In a script, a call without keys would cover one shard, so it stays as it is. */
+function scripted(args) {
+  const { kind, command } = commandTable.lookup(args);
+  const named = kind === "command" ? routingKeysOf({ command, args, dbIndex: 0 }, noPins) : [];
+  const keys = named.map(({ key }) => key);
+  if (keys.length === 0) return args;
+  return ["EVAL", "return redis.pcall(unpack(ARGV))", String(keys.length), ...keys, ...args];
+}
+
+function inScripts(target) {
+  return {
+    name: target.name,
+    exchange: (calls) => target.exchange(calls.map(scripted)),
   };
 }
 
@@ -75,6 +100,7 @@ withRedis(
   (redis) => {
     scenario(`answer as one redis-server does (SEED=${seed})`, seconds, comparing(redis, single));
     long(scenario)(`do so in transactions (SEED=${seed})`, seconds, comparing(redis, queued, inTransactions));
+    long(scenario)(`do so in scripts (SEED=${seed})`, seconds, comparing(redis, scriptable, inScripts));
   },
   { release: "redis-7.2" },
 );

@@ -4,7 +4,7 @@
 declare const VLOT_COMMIT: string | undefined;
 
 /** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/upgrades.md has a row for each. */
-export const vlotVersion = "0.12.0";
+export const vlotVersion = "0.13.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */
 export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unknown";
@@ -29,11 +29,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   10   the commands of Redis 8 and Valkey 9, subscriber counts that all replicas share, corrected results of some older commands
  *   11   a restored shard that takes over the slots of a lost one, scripts that take fewer steps to start and to call commands
  *   12   commands and transactions on the keys of several slots and shards
+ *   13   a replication stream for Redis replicas, change feeds, members that are never promoted, leader priorities
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
  */
-export const featureLevel = 12;
+export const featureLevel = 13;
 
 /** The first level at which all members take a snapshot in the place of entries. */
 export const snapshotLevel = 2;
@@ -97,6 +98,12 @@ export const directScriptsLevel = 11;
 
 /** The first level at which a shard runs commands on keys of several slots, and takes part in cross-shard transactions. */
 export const crossShardLevel = 12;
+
+/** The first level with a replication stream for Redis replicas, and with change feeds. */
+export const effectsLevel = 13;
+
+/** The first level at which a member can stay non-voting, and members have priorities as leaders. */
+export const memberRolesLevel = 13;
 
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;

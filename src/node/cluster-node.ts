@@ -4,13 +4,8 @@
 import { assert } from "../base/assert.ts";
 import { crossShardLevel, sharedSettingsLevel } from "../base/version.ts";
 import { viewFor } from "../commands/cluster/members.ts";
-import type {
-  ClusterNodeView,
-  ClusterPort,
-  LentSnapshot,
-  PeerHello,
-  SentElsewhere,
-} from "../commands/context.ts";
+import type { ClusterNodeView, ClusterPort, LentSnapshot, SentElsewhere } from "../commands/cluster-port.ts";
+import type { PeerHello } from "../commands/context.ts";
 import type { HaltPort } from "../commands/raft/halt.ts";
 import type { Address } from "../config/option.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";

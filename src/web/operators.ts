@@ -1,7 +1,8 @@
 // What a node shows to its operators, put together.
 
 import type { Logger } from "../base/logger.ts";
-import type { ClusterPort, ServerPort } from "../commands/context.ts";
+import type { ClusterPort } from "../commands/cluster-port.ts";
+import type { ServerPort } from "../commands/context.ts";
 import type { Config } from "../config/config.ts";
 import type { StatusSource } from "../node/status.ts";
 import { leadership, readiness } from "./health.ts";

@@ -5,9 +5,9 @@ import type {
   ClusterNodeView,
   ClusterPort,
   LentSnapshot,
-  PeerHello,
   SentElsewhere,
-} from "../../src/commands/context.ts";
+} from "../../src/commands/cluster-port.ts";
+import type { PeerHello } from "../../src/commands/context.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";

@@ -147,6 +147,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/hello.ts",
       "node/status.ts",
       "node/requests/remote-call.ts",
+      "commands/cluster-port.ts",
       "commands/context.ts",
       "commands/cluster/state.ts",
       "commands/diagnosis/ports.ts",

@@ -7,7 +7,8 @@ import { addressParts, type RemoteShard } from "../../shard-state/remote-shard.t
 import type { Shard } from "../../shard-state/shard.ts";
 import { isAlone, mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { LocalCommand } from "../command.ts";
-import type { ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { shardedClusterCommand } from "../shard-entries/sharded-cluster-entries.ts";
 import { memberNamed, nameIn, nodeIdArgument, nodeName, shardIdOf, steeringFacts } from "./members.ts";

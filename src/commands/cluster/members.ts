@@ -1,7 +1,8 @@
 // What the subcommands of CLUSTER share: their common facts, and the members under the names that cluster clients know.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { addressFor, type ClientLink } from "../../shard-state/client-address.ts";
 
 export const slotCount = 16384;

@@ -2,7 +2,8 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { CommandFacts, LocalCommand } from "../command.ts";
-import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { clusterFacts, memberNamed, membersOf, nameIn, nodeIdArgument, nodeName } from "./members.ts";
 import { shardsOf, type ShardView } from "./shard-views.ts";
 

@@ -4,7 +4,8 @@
 import { announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
 import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
-import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { membersOf, nameIn, viewFor } from "./members.ts";
 
 export interface ShardView {

@@ -15,7 +15,8 @@ import {
   slotsOf,
 } from "../../shard-state/slots.ts";
 import type { LocalCommand } from "../command.ts";
-import type { ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { moveCommand } from "../shard-entries/move-entries.ts";
 import { steeringFacts } from "./members.ts";

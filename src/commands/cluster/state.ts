@@ -2,7 +2,8 @@
 
 import { errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../command.ts";
-import type { ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { clusterFacts, nameIn, shardIdOf, slotCount } from "./members.ts";
 import { shardsAround } from "./shard-views.ts";
 

@@ -2,7 +2,8 @@
 // ever empty: a client that is shown no node drops all its connections or gives up.
 
 import type { LocalCommand } from "../command.ts";
-import type { ClusterNodeView, ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { clusterFacts, nameIn } from "./members.ts";
 import { shardsOf } from "./shard-views.ts";
 

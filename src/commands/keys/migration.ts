@@ -7,7 +7,8 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, LocalCommand } from "../command.ts";
-import type { ClusterPort, LaterReply, LocalContext, SentElsewhere } from "../context.ts";
+import type { ClusterPort, SentElsewhere } from "../cluster-port.ts";
+import type { LaterReply, LocalContext } from "../context.ts";
 import { changedSince, copiesArgs, copiesIn, handoverArgs, type KeyCopy } from "./handover.ts";
 
 const defaultTimeoutMs = 1000;

@@ -4,7 +4,8 @@
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../command.ts";
 import { isPrintableName } from "../connection.ts";
-import type { ClientPort, ClusterPort, LocalContext } from "../context.ts";
+import type { ClusterPort } from "../cluster-port.ts";
+import type { ClientPort, LocalContext } from "../context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { isWord, parseAddress, parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";

@@ -6,7 +6,8 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, CommandFacts, LocalCommand } from "../command.ts";
-import type { ClusterNodeView, LocalContext } from "../context.ts";
+import type { ClusterNodeView } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 import { nodeName } from "../cluster/members.ts";
 import { helpSubcommand } from "../help.ts";
 import { outcomeLater } from "../outcome-later.ts";

@@ -4,7 +4,8 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
-import type { ClusterNodeView, LocalContext } from "../context.ts";
+import type { ClusterNodeView } from "../cluster-port.ts";
+import type { LocalContext } from "../context.ts";
 
 const facts = { group: "server", complexity: "O(1)", keySpecs: [], scope: "local" } as const;
 

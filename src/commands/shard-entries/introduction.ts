@@ -6,7 +6,7 @@ import { founderOf, isAlone, isFounder, noShardedCluster } from "../../shard-sta
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { LocalCommand } from "../command.ts";
-import type { ClusterPort } from "../context.ts";
+import type { ClusterPort } from "../cluster-port.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
 import { mayJoin, gossipArgs, gossipOf, shardCommand } from "./shard-entries.ts";

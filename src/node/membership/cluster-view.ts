@@ -1,7 +1,7 @@
 // The members as cluster clients are shown them.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterNodeView } from "../../commands/context.ts";
+import type { ClusterNodeView } from "../../commands/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Raft } from "../../raft/raft.ts";

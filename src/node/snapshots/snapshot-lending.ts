@@ -11,7 +11,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { LentSnapshot } from "../../commands/context.ts";
+import type { LentSnapshot } from "../../commands/cluster-port.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";

@@ -7,7 +7,8 @@
 // index are checked again when the users change.
 
 import type { LocalCommand } from "../../commands/command.ts";
-import type { ClusterPort, LocalContext } from "../../commands/context.ts";
+import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { LocalContext } from "../../commands/context.ts";
 import type { Client } from "./client.ts";
 
 /** The clients of one node that wait for it to catch up. */

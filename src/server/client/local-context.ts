@@ -1,6 +1,7 @@
 // What local commands see of the client that has sent them, and of the server around it.
 
-import type { ClusterPort, LocalContext, ServerPort } from "../../commands/context.ts";
+import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { LocalContext, ServerPort } from "../../commands/context.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { Client } from "./client.ts";

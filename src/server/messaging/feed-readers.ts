@@ -1,7 +1,7 @@
 // Polls one node of every other shard for one kind of changes (change-feed.ts), while clients of this node want them.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterPort } from "../../commands/context.ts";
+import type { ClusterPort } from "../../commands/cluster-port.ts";
 import {
   batchIn,
   changesArgs,

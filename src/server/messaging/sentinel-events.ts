@@ -7,7 +7,7 @@
 // All but the first tell of `<role> <its name> <host> <port> @ <master's name> <host> <port>`, of a master without what follows
 // the @. Every node says what it sees itself, and nothing of it goes through the log.
 
-import type { ClusterNodeView, ClusterPort } from "../../commands/context.ts";
+import type { ClusterNodeView, ClusterPort } from "../../commands/cluster-port.ts";
 import { nodeName, viewFor } from "../../commands/cluster/members.ts";
 import {
   isDown,

@@ -2,7 +2,8 @@
 // this has an end.
 
 import { keySlot } from "../../base/key-slot.ts";
-import type { ClientPort, ClusterPort, SubscriptionsPort } from "../../commands/context.ts";
+import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { ClientPort, SubscriptionsPort } from "../../commands/context.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 
 export interface ShardChannelsOptions {

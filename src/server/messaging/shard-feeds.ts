@@ -2,7 +2,8 @@
 // polls those shards while it has clients that want their changes.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterPort, SubscriptionKind } from "../../commands/context.ts";
+import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { SubscriptionKind } from "../../commands/context.ts";
 import type { FeedBatch, FeedCursor, FeedKind, FeedPort } from "../../commands/cross-shard/changes.ts";
 import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";

@@ -7,7 +7,8 @@
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { redis8Level } from "../../base/version.ts";
-import type { ClusterPort, SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
+import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
 import { type SubscriberCounts, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 

@@ -19,7 +19,8 @@ import type { ClusterPort } from "./cluster-port.ts";
 import type { DataCommand, LocalCommand } from "./command.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./diagnosis/ports.ts";
 import type { DenialLog } from "./acl/denial-log.ts";
-import type { ScriptStops } from "./execution.ts";
+import type { ScriptStops } from "./execution-events.ts";
+import type { EffectRecorder } from "./effects/recorder.ts";
 import type { InnerCalls } from "./inner-calls.ts";
 import type { User } from "./acl/user.ts";
 import type { CommandTable } from "./table.ts";
@@ -41,6 +42,8 @@ export interface DataContext {
   /** The same on every replica for a write. */
   readonly caller: Caller;
   readonly commands: CommandTable;
+  /** For a command whose `effects` are a function or "from-handler". */
+  readonly effects: EffectRecorder;
   /** For a command with a `valuePlace`: unless this is null, it is that argument. */
   readonly value: ValueBytes | null;
   /**

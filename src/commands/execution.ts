@@ -32,7 +32,9 @@ import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { isLocked } from "./cross-shard/footprint.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
-import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
+import { EffectRecorder } from "./effects/recorder.ts";
+import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
+import { unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { runWatched } from "./shard-entries/departure-watcher.ts";
@@ -52,59 +54,6 @@ export const nobody: Caller = { user: "", noMemory: false, mayRunLong: false };
 
 const ownLink = {};
 
-/** The way from commands that wait to those who asked for them. Most are connected to other nodes: nothing is known here then. */
-export interface WaitingAnswers {
-  /** Where the answer to the waiting command `waiterId` goes. */
-  replyTo(waiterId: number): Reply;
-  /** Its user may not run it any more; the error is about to be written. */
-  denied(waiterId: number, call: DeniedCall): void;
-  /** The waiting command has its answer, written to that reply. */
-  resolved(waiterId: number): void;
-  /** The command waits no more, though nothing came of it: it can be asked anew, as `args`. */
-  dropped(waiterId: number, args: readonly string[]): void;
-  /** The wall clock of this node. How long is left to wait only it can say: the replicated clock stands while nobody writes. */
-  wallMs(): number;
-}
-
-/** The scripts that were stopped on this node lately, by their ids. */
-export interface ScriptStops {
-  add(id: string): void;
-  has(id: string): boolean;
-}
-
-/** What running commands means to this node beyond the state; other replicas do other things then. */
-export interface ExecutionEvents {
-  readonly waiting: WaitingAnswers;
-  /** A message was published; returns how many subscribers of this node got it. */
-  published(channel: string, message: string, isSharded: boolean, isRelayed: boolean): number;
-  /** The cluster was told something else of its options: all that it was told, by name. */
-  settingsChanged(settings: ReadonlyMap<string, string>): void;
-  /** A script has something to say in the diagnostic log. */
-  logged(level: LogLevel, text: string): void;
-  /** A command that runs others gets on with it, which may take long. Called for each of them. */
-  progressed(): void;
-  /** Who hears of the commands that run within one whose answer is heard here. */
-  innerCalls(): InnerCalls;
-  readonly stoppedScripts: ScriptStops;
-}
-
-/** For a node, or a tool, that has no clients. */
-export const noEvents: ExecutionEvents = {
-  waiting: {
-    replyTo: () => noReply,
-    denied: () => undefined,
-    resolved: () => undefined,
-    dropped: () => undefined,
-    wallMs: () => 0,
-  },
-  published: () => 0,
-  settingsChanged: () => undefined,
-  logged: () => undefined,
-  progressed: () => undefined,
-  innerCalls: () => unheardCalls,
-  stoppedScripts: { add: () => undefined, has: () => false },
-};
-
 /** Below feature level 9, a command's seed and waiter id are `index * commandsPerEntryMax + ordinal`. */
 export const commandsPerEntryMax = 0x10_0000;
 
@@ -112,6 +61,7 @@ export const commandsPerEntryMax = 0x10_0000;
 export class Execution implements DataContext {
   readonly keyspace: Keyspace;
   readonly commands: CommandTable;
+  readonly effects: EffectRecorder;
   reply: Reply = noReply;
   db: Database;
   dbIndex = 0;
@@ -159,6 +109,7 @@ export class Execution implements DataContext {
     this.keyspace = keyspace;
     this.commands = commands;
     this.#events = events;
+    this.effects = new EffectRecorder(keyspace);
     this.#memory = new MemoryGuard(keyspace);
     this.db = keyspace.db(0);
   }
@@ -179,7 +130,9 @@ export class Execution implements DataContext {
     const { waiters } = this.keyspace;
     this.#index = index;
     this.#ordinal = 0;
+    this.effects.beginStep();
     this.keyspace.beginEntry(stampMs);
+    if (this.effects.isOn) this.effects.endStep();
     if (term !== waiters.term) {
       waiters.term = term;
       for (const waiter of [...waiters.shared()]) this.#drop(waiter);
@@ -216,6 +169,7 @@ export class Execution implements DataContext {
     if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
     else this.#performWithinLimit(call);
+    if (this.effects.isOn) this.effects.endStep();
     const report = this.#readsReport;
     this.#endReport();
     const waiterId = this.#waiterId;
@@ -235,6 +189,7 @@ export class Execution implements DataContext {
     this.nowMs = nowMs;
     this.#isFollowing = true;
     this.#perform(call.command, call.args);
+    this.effects.endStep();
     // It did not wait there.
     if (this.#waiterId !== 0) this.end(this.#waiterId, null);
   }
@@ -418,11 +373,15 @@ export class Execution implements DataContext {
   #perform(command: DataCommand, args: readonly string[]): void {
     if (someCollectionsAreLarge() && !hasRoomForArguments(this.db, command, args))
       return this.reply.error(errors.collectionTooLarge);
+    const isRecorded = this.effects.isOn && !this.#isRead;
+    if (isRecorded) this.effects.beginCommand();
     try {
       if (this.keyspace.watchers.size === 0) command.run(this, args);
       else runWatched(this, command, args);
+      if (isRecorded) this.effects.endCommand(this, command, args);
     } catch (error) {
       if (!(error instanceof CollectionFullError)) throw error;
+      if (isRecorded) this.effects.endWithResults();
       this.reply.error(errors.collectionTooLarge);
     }
   }
@@ -478,7 +437,11 @@ export class Execution implements DataContext {
   }
 
   #beginCommand(call: Call, reply: Reply): void {
+    const { effects } = this;
+    effects.beginStep();
     this.keyspace.beginCommand();
+    // The keys that were freed just now are a step of their own.
+    if (effects.isOn) effects.endStep();
     this.#ordinal++;
     this.#isRead = false;
     this.#begin(call, reply);
@@ -539,6 +502,7 @@ export class Execution implements DataContext {
     if (waiter.isShared) {
       this.#beginCommand(call, reply);
       this.#perform(call.command, call.args);
+      this.effects.endStep();
     } else this.read(call, reply, { nowMs: this.keyspace.clockMs });
     this.#retried = null;
     if (this.#waiterId !== 0) return;

@@ -560,8 +560,10 @@ export class Database {
     const hash = entry?.object;
     if (entry === null || !(hash instanceof HashValue)) return;
     if (this.#frozen !== null) this.#frozen.keep(entry);
-    hash.delete(fields.earliestField);
+    const field = fields.earliestField;
+    hash.delete(field);
     this.changed(entry, "hexpired");
+    this.#timeline.noteExpiredField(this.index, entry.key, field);
   }
 
   /** Puts the deadlines of a changed hash where they belong now. */

@@ -25,6 +25,7 @@ import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shard-state/shard.ts";
+import type { ChangeRecorder } from "./change-recorder.ts";
 import type { ChangeWatcher } from "./change-watcher.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
@@ -168,6 +169,11 @@ export class Keyspace {
 
   set observer(observer: KeyspaceObserver | null) {
     this.#timeline.observer = observer;
+  }
+
+  /** Null, which costs nothing, while nobody needs effects. */
+  set recorder(recorder: ChangeRecorder | null) {
+    this.#timeline.recorder = recorder;
   }
 
   /** Judges on this node how often keys are used; null while only the time of the last access is noted. */

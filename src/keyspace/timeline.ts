@@ -2,6 +2,7 @@
 
 import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
+import type { ChangeRecorder } from "./change-recorder.ts";
 import type { ChangeWatcher, WatchedChange } from "./change-watcher.ts";
 import type { Following } from "./following.ts";
 import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
@@ -43,6 +44,8 @@ export class Timeline {
   readonly waiters = new Waiters();
   /** Who listens on this node; null when nobody does. */
   observer: KeyspaceObserver | null = null;
+  /** Null while nobody needs effects. */
+  recorder: ChangeRecorder | null = null;
   /** Judges how often keys are used; null while no policy goes by it, and only the time of the last access is noted. */
   frequency: AccessFrequency | null = null;
   /** Of the incoming stepwise slot migrations, by their ids. */
@@ -75,7 +78,7 @@ export class Timeline {
     this.dueMs = this.following === null ? clockMs : 0;
   }
 
-  /** Tells whom it concerns what has happened to a key. Costs three looks while nobody waits or listens. */
+  /** Tells whom it concerns what has happened to a key. Costs four looks while nobody waits or listens. */
   note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
     if (this.shard !== null) {
       const departure = this.shard.keyChanged(dbIndex, key, this.revision, this.pins);
@@ -90,6 +93,13 @@ export class Timeline {
     }
     if (this.waiters.count > 0) this.waiters.signal(dbIndex, key);
     if (this.observer !== null) this.observer.keyChanged(change, dbIndex, key, event);
+    if (this.recorder !== null && event !== "hexpired") this.recorder.keyChanged(change, dbIndex, key);
+  }
+
+  /** Follows the `note` of the hash. */
+  noteExpiredField(dbIndex: number, key: string, field: string): void {
+    if (this.recorder !== null && !this.#isStaged(dbIndex, key))
+      this.recorder.fieldExpired(dbIndex, key, field);
   }
 
   /** As {@link note} for all keys of a database. */
@@ -99,6 +109,7 @@ export class Timeline {
     restartStagings(this, dbIndex);
     if (this.waiters.count > 0) this.waiters.signalAll(dbIndex);
     if (this.observer !== null) this.observer.databaseChanged(dbIndex);
+    this.recorder?.databaseChanged();
   }
 }
 

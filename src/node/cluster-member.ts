@@ -3,7 +3,7 @@
 // member-parts.ts builds the larger parts, and member-reactions.ts passes events on to them.
 
 import { explainedWaitsLevel, snapshotLevel } from "../base/version.ts";
-import type { ExecutionEvents } from "../commands/execution.ts";
+import type { ExecutionEvents } from "../commands/execution-events.ts";
 import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
 import { levelOf, type Member, type Message, type NodeId, noNode } from "../raft/types.ts";

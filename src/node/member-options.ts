@@ -4,7 +4,7 @@ import type { Archive } from "../archive/shard-archive.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
-import type { ExecutionEvents } from "../commands/execution.ts";
+import type { ExecutionEvents } from "../commands/execution-events.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import type { Address } from "../config/option.ts";

@@ -5,7 +5,8 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import { refusalOfCalls } from "../commands/call-refusal.ts";
-import type { Call, ScriptStops } from "../commands/execution.ts";
+import type { Call } from "../commands/execution.ts";
+import type { ScriptStops } from "../commands/execution-events.ts";
 import { refusedAfterStopMs } from "../commands/scripting/run.ts";
 import { scriptIdOf } from "../commands/scripting/script-id.ts";
 import type { CommandTable } from "../commands/table.ts";

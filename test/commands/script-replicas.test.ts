@@ -4,7 +4,8 @@
 
 import { expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
-import { type Call, Execution, nobody, noEvents } from "../../src/commands/execution.ts";
+import { type Call, Execution, nobody } from "../../src/commands/execution.ts";
+import { noEvents } from "../../src/commands/execution-events.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";

@@ -3,14 +3,8 @@
 // the same state bit for bit. It knows no clients: whoever wants a reply says where it goes.
 
 import { assert } from "../../base/assert.ts";
-import {
-  type Call,
-  Execution,
-  type ExecutionEvents,
-  isFutureWaiter,
-  noEvents,
-  type ReadOptions,
-} from "../../commands/execution.ts";
+import { type Call, Execution, isFutureWaiter, type ReadOptions } from "../../commands/execution.ts";
+import { type ExecutionEvents, noEvents } from "../../commands/execution-events.ts";
 import type { Invocation } from "../../commands/call-refusal.ts";
 import { isLocked } from "../../commands/cross-shard/footprint.ts";
 import type { CommandTable } from "../../commands/table.ts";

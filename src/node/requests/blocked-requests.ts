@@ -3,7 +3,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { type DeniedCall, reportDenial } from "../../commands/call-report.ts";
-import type { WaitingAnswers } from "../../commands/execution.ts";
+import type { WaitingAnswers } from "../../commands/execution-events.ts";
 import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";

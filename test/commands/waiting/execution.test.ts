@@ -1,13 +1,8 @@
 // Commands that wait, as the state machine knows them: who is served, when it ends, and that all replicas do the same.
 
 import { describe, expect, test } from "bun:test";
-import {
-  type Call,
-  Execution,
-  type ExecutionEvents,
-  nobody,
-  noEvents,
-} from "../../../src/commands/execution.ts";
+import { type Call, Execution, nobody } from "../../../src/commands/execution.ts";
+import { type ExecutionEvents, noEvents } from "../../../src/commands/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";

@@ -1,7 +1,8 @@
 // Waiter ids and random seeds at log indexes where `index * 2^20 + ordinal` is no longer exact.
 
 import { expect, test } from "bun:test";
-import { Execution, isFutureWaiter, nobody, noEvents } from "../../../src/commands/execution.ts";
+import { Execution, isFutureWaiter, nobody } from "../../../src/commands/execution.ts";
+import { noEvents } from "../../../src/commands/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";

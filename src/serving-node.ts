@@ -14,6 +14,7 @@ import { pendingCount } from "./node/requests/pending-work.ts";
 import { PastEntries } from "./node/replica/past-entries.ts";
 import { leaveIfAsked } from "./server/leave-on-shutdown.ts";
 import { Router } from "./server/router.ts";
+import { hasFinalRole } from "./raft/types.ts";
 import { Server } from "./server/server.ts";
 import type { ServerOptions } from "./server/server-options.ts";
 import { Shutdown } from "./server/shutdown.ts";
@@ -153,7 +154,7 @@ export class ServingNode {
   /** Once this node knows the users of its cluster. */
   #compareUsers(): void {
     const member = this.#member;
-    const isCurrent = member?.leader !== undefined && member.memberOf(member.id)?.voting === true;
+    const isCurrent = member?.leader !== undefined && hasFinalRole(member.memberOf(member.id));
     if (this.#hasComparedUsers || !isCurrent || this.node.stateError() !== null) return;
     this.#hasComparedUsers = true;
     const { definitions } = member.replica.stateMachine.keyspace;

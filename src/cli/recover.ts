@@ -152,12 +152,18 @@ function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
   const { index, stampMs } = lastOf(node);
   const keptIndex = toIndex ?? index;
   const openCount = keptIndex - Math.max(hardState?.securedIndex ?? 0, snapshot?.point.index ?? 0);
-  const others = (membership?.membership.members ?? []).filter(({ id }) => id !== identity?.nodeId);
+  const members = membership?.membership.members ?? [];
+  const others = members.filter(({ id }) => id !== identity?.nodeId);
   return [
     `Node ${identity?.nodeId} of cluster ${identity?.clusterId} has entries up to ${index}, the last written at ${new Date(stampMs).toISOString()}.`,
     keptIndex < index
       ? `Only the entries up to ${keptIndex} are kept. All writes after that are lost, acknowledged or not.`
       : "Any write that the other nodes acknowledged after that index is lost.",
+    ...(members.some(({ id, staysLearner }) => id === identity?.nodeId && staysLearner === true)
+      ? [
+          "This node is a non-voting replica: no write waited for it, so it may lack acknowledged writes. Prefer a voter if one is left.",
+        ]
+      : []),
     openCount > 0
       ? `This node does not know whether the last ${counted(openCount, "entry was", "entries were")} committed. They are kept: a write that failed may take effect.`
       : "All kept entries are known to be committed.",

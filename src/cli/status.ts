@@ -9,6 +9,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { archiveIn, archiveLines, archiveSummary, type ArchiveView } from "../health/archive-view.ts";
+import { roleIn, roleWithPriority } from "../health/node-view.ts";
 import { shardSummaries } from "../health/shard-summary.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 
@@ -16,8 +17,10 @@ import type { WholeView } from "../health/shards-poller.ts";
 export interface NodeStatus {
   readonly address: string;
   readonly id: number | null;
-  /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, a state such as `uninitialized`, or `unreachable`. */
+  /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, `non-voting`, a state such as `uninitialized`, or `unreachable`. */
   readonly role: string;
+  /** Its `leader-priority`. */
+  readonly priority: number;
   readonly term: number | null;
   readonly index: number | null;
   readonly commitIndex: number | null;
@@ -121,11 +124,12 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
   // Builds of level 1 do not tell theirs.
   const levelIn = (field: string): number | null =>
     problem === null ? (numberOf(report, field) ?? 1) : null;
-  const role = fields.get("raft_is_voting") === "no" ? "learner" : (fields.get("raft_role") ?? state);
+  const role = roleIn((field) => fields.get(field) ?? "") || state;
   return {
     address: formatAddress(address),
     id: numberOf(report, "raft_node_id"),
     role: state === "up" ? role : state,
+    priority: numberOf(report, "raft_leader_priority") ?? 0,
     term: numberOf(report, "raft_current_term"),
     index,
     commitIndex: numberOf(report, "raft_commit_index"),
@@ -150,7 +154,7 @@ function table(nodes: readonly NodeStatus[]): string {
     ...nodes.map((node) => [
       shown(node.id),
       node.address,
-      node.role,
+      roleWithPriority(node),
       shown(node.term),
       shown(node.index),
       shown(node.commitIndex),

@@ -1,7 +1,7 @@
 // `vlot top`: a cluster on one screen of a terminal, renewed every second: who leads, what each node does, and what is wrong.
 
 import { systemClock } from "../node/system-clock.ts";
-import type { NodeView } from "../health/node-view.ts";
+import { type NodeView, roleWithPriority } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
@@ -87,7 +87,7 @@ type Column = readonly [title: string, of: (node: NodeView) => string];
 
 const columns: readonly Column[] = [
   ["NODE", ({ address }) => address],
-  ["ROLE", ({ role }) => role],
+  ["ROLE", roleWithPriority],
   ["COMMANDS/S", ({ commandsPerSecond }) => shown(commandsPerSecond, (value) => String(Math.round(value)))],
   ["CLIENTS", ({ clients }) => shown(clients, String)],
   ["LAG", ({ lag }) => shown(lag, String)],

@@ -62,16 +62,16 @@ export interface ClusterPort {
   levelError(level: number): string | null;
   /** `id` 0 picks a random one. To be asked of any node; the error of one that does not lead says why. */
   addNode(
-    id: number,
-    host: string,
-    port: number,
+    newcomer: NewNode,
     done: (result: { readonly id: number; readonly clusterId: string } | { readonly error: string }) => void,
   ): void;
+  /** Makes a member a non-voting replica, or lets it vote as soon as it has caught up. */
+  setVoting(id: number, mayVote: boolean, done: (error: string | null) => void): void;
   removeNode(id: number, done: (error: string | null) => void): void;
   /** Node `id` goes and node `by` comes in its place, as a learner; `by` 0 picks a random id. */
   replaceNode(
     id: number,
-    by: { readonly id: number; readonly host: string; readonly port: number },
+    by: NewNode,
     done: (result: { readonly id: number; readonly clusterId: string } | { readonly error: string }) => void,
   ): void;
   /**
@@ -175,6 +175,15 @@ export interface ClusterPort {
   slots(link?: ClientLink): readonly ClusterNodeView[];
 }
 
+/** A node that is to become a member. */
+export interface NewNode {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  /** It is to be a non-voting replica. */
+  readonly staysLearner?: true;
+}
+
 /** A snapshot that a client may read. */
 export interface LentSnapshot {
   readonly id: string;
@@ -199,8 +208,10 @@ export interface ClusterNodeView {
   readonly leader: boolean;
   readonly myself: boolean;
   readonly connected: boolean;
-  /** Votes, and may be elected; else it has yet to catch up. */
+  /** Votes, and may be elected; else it has yet to catch up, or is a non-voting replica. */
   readonly voting: boolean;
+  /** It is a non-voting replica. */
+  readonly staysLearner: boolean;
   /** How long the link to it has been there, and what waits to be sent on it. */
   readonly connectedForMs: number;
   readonly queuedBytes: number;

@@ -299,6 +299,8 @@ function conflictIn(config: Config): string | null {
     return "init bootstraps a new cluster and join joins an existing one: give only one of them";
   if (init && expect > 0)
     return "with bootstrap-expect the nodes choose the bootstrap node themselves: remove init";
+  if (config.get("init") && !config.get("voting"))
+    return "a node with voting no can only join a cluster: replace init with join";
   if (expect > 1 && joinCount === 0)
     return "bootstrap-expect needs join, the addresses of the nodes to expect";
   if (expect > 0 && joinCount >= expect * 2)

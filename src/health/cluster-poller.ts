@@ -99,7 +99,13 @@ export class ClusterPoller {
       const id = member?.id ?? null;
       // The others know what it does not say.
       const leads = answer.isRefusal && answers.some(({ info }) => info.get("raft_leader_id") === String(id));
-      return { ...view, id, isVoter: member?.isVoter ?? true, role: leads ? "leader" : view.role };
+      return {
+        ...view,
+        id,
+        isVoter: member?.isVoter ?? true,
+        isNonVoting: member?.isNonVoting ?? false,
+        role: leads ? "leader" : view.role,
+      };
     });
     nodes.sort((a, b) => Number(b.role === "leader") - Number(a.role === "leader"));
     return { nodes, findings: findingsIn(nodes, answers), elections: electionsIn(answers, nodes) };
@@ -132,6 +138,7 @@ export class ClusterPoller {
           address: { host, port: Number(port) },
           id: Number(parts.get("id")),
           isVoter: parts.get("voting") !== "no",
+          isNonVoting: parts.get("promotable") === "no",
         });
     }
     return members;
@@ -143,6 +150,7 @@ interface NamedMember {
   readonly address: Address;
   readonly id: number;
   readonly isVoter: boolean;
+  readonly isNonVoting: boolean;
 }
 
 /** The answer from a member's address; none, if it is another node's. */

@@ -6,7 +6,14 @@ import { formatAddress } from "../config/parse-value.ts";
 import { accessProblem } from "./access-problems.ts";
 import { archiveProblems } from "./archive-rules.ts";
 import { unresolvedTransactions } from "./cross-shard-rules.ts";
-import { evenVoters, levelHeld, nodesAway, selfRedirects } from "./membership-rules.ts";
+import {
+  evenVoters,
+  leaderNotPreferred,
+  levelHeld,
+  nodesAway,
+  nonVotingReplicas,
+  selfRedirects,
+} from "./membership-rules.ts";
 import type { Finding, Severity } from "./finding.ts";
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
@@ -43,6 +50,8 @@ const clusterRules: readonly ClusterRule[] = [
   writesWaiting,
   majorityFull,
   evenVoters,
+  (nodes) => nonVotingReplicas(nodes, isBehind),
+  leaderNotPreferred,
   archiveProblems,
   unresolvedTransactions,
 ];
@@ -53,8 +62,8 @@ export const recoverAdvice = "If their disks are gone for good, see vlot recover
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
-  const members = nodes.filter(({ role }) => role !== "uninitialized");
-  if (members.length === 0)
+  const members = nodes.filter(({ role, isNonVoting }) => role !== "uninitialized" && !isNonVoting);
+  if (members.length === 0 && !nodes.some(({ isNonVoting }) => isNonVoting))
     return [
       {
         severity: "down",
@@ -170,19 +179,21 @@ const lagMax = 20_000;
 
 function followersBehind(nodes: readonly NodeView[]): readonly Finding[] {
   const isNeeded = lacksMajority(nodes, (node) => !node.isAway && !isBehind(node));
-  return nodes.filter(isBehind).map(({ address, lag, syncMs }) => {
-    const disk = syncMs === null ? "" : ` Its disk sync takes ${syncMs.toFixed(1)} ms.`;
-    return {
-      severity: isNeeded ? "down" : "risk",
-      text: isNeeded
-        ? `Writes wait for ${address}, which is too slow: it is ${lag} log entries behind, and there is no majority without it.${disk}`
-        : `${address} is too slow: it is ${lag} log entries behind. If another node goes down, writes will wait for this one.${disk}`,
-      advice: isNeeded
-        ? "Restart the nodes that are down. Then check the slow node's disk, CPU and network."
-        : "Check the node's disk, CPU and network. A new node catches up in seconds.",
-      command: "iostat -x 1",
-    };
-  });
+  return nodes
+    .filter((node) => isBehind(node) && !node.isNonVoting)
+    .map(({ address, lag, syncMs }) => {
+      const disk = syncMs === null ? "" : ` Its disk sync takes ${syncMs.toFixed(1)} ms.`;
+      return {
+        severity: isNeeded ? "down" : "risk",
+        text: isNeeded
+          ? `Writes wait for ${address}, which is too slow: it is ${lag} log entries behind, and there is no majority without it.${disk}`
+          : `${address} is too slow: it is ${lag} log entries behind. If another node goes down, writes will wait for this one.${disk}`,
+        advice: isNeeded
+          ? "Restart the nodes that are down. Then check the slow node's disk, CPU and network."
+          : "Check the node's disk, CPU and network. A new node catches up in seconds.",
+        command: "iostat -x 1",
+      };
+    });
 }
 
 function isBehind({ lag }: NodeView): boolean {
@@ -192,7 +203,7 @@ function isBehind({ lag }: NodeView): boolean {
 /** Space on the leader alone does not do. A full leader is told of by a rule about nodes. */
 function majorityFull(nodes: readonly NodeView[]): readonly Finding[] {
   const leader = nodes.find(({ role }) => role === "leader");
-  const full = nodes.filter(({ isDiskFull }) => isDiskFull);
+  const full = nodes.filter(({ isDiskFull, isNonVoting }) => isDiskFull && !isNonVoting);
   if (leader === undefined || leader.isDiskFull || full.length === 0) return [];
   if (!lacksMajority(nodes, ({ isAway, isDiskFull }) => !isAway && !isDiskFull)) return [];
   const places = full.map(({ address }) => address).join(" and ");
@@ -207,7 +218,8 @@ function majorityFull(nodes: readonly NodeView[]): readonly Finding[] {
 }
 
 function lacksMajority(nodes: readonly NodeView[], isWell: (node: NodeView) => boolean): boolean {
-  return nodes.filter(isWell).length * 2 <= nodes.length;
+  const voters = nodes.filter(({ isNonVoting }) => !isNonVoting);
+  return voters.filter(isWell).length * 2 <= voters.length;
 }
 
 /** They decide together how a cluster behaves, whoever leads. */

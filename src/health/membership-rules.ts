@@ -17,7 +17,7 @@ export function nodesAway(
   const outlook =
     spare > 0 ? "The cluster can tolerate one more failure." : "If one more node fails, writes fail.";
   return nodes
-    .filter(({ isAway }) => isAway)
+    .filter(({ isAway, isNonVoting }) => isAway && !isNonVoting)
     .map((node) => ({
       severity: "risk",
       text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
@@ -30,8 +30,44 @@ export function nodesAway(
     }));
 }
 
+/** Non-voting replicas that do not answer, or are far behind. Writes do not wait for them. */
+export function nonVotingReplicas(
+  nodes: readonly NodeView[],
+  isBehind: (node: NodeView) => boolean,
+): readonly Finding[] {
+  return nodes
+    .filter((node) => node.isNonVoting && (node.isAway || isBehind(node)))
+    .map(({ address, isAway, lag, problem }) => ({
+      severity: "risk",
+      text: `The non-voting replica ${address} ${isAway ? `does not answer (${problem})` : `is ${lag} log entries behind`}. Writes do not depend on it, but a recovery from it would lose what it has not received.`,
+      advice: isAway
+        ? "Restart the node; it catches up automatically. If it is permanently gone, remove it with RAFT.NODE REMOVE, or it keeps the feature level from rising."
+        : "Check the node's disk and CPU, and the bandwidth between it and the leader.",
+      command: "",
+    }));
+}
+
+/** A voter that answers has a higher `leader-priority` than the leader. */
+export function leaderNotPreferred(nodes: readonly NodeView[]): readonly Finding[] {
+  const leader = nodes.find(({ role, problem }) => role === "leader" && problem === null);
+  const preferred = nodes.find(
+    ({ isVoter, priority }) => isVoter && priority > (leader?.priority ?? Infinity),
+  );
+  if (leader === undefined || preferred === undefined) return [];
+  return [
+    {
+      severity: "hint",
+      text: `The leader ${leader.address} has leader-priority ${leader.priority}, and ${preferred.address} has ${preferred.priority}.`,
+      advice:
+        "The preferred node takes over a few seconds after it has caught up, and later after failed attempts; see its log. To transfer leadership now:",
+      command: `redis-cli ${cliAddress(leader)} RAFT.TRANSFER_LEADER ${preferred.id}`,
+    },
+  ];
+}
+
 /** An even number of voters survives no more failures than one voter less, and two survive none. */
-export function evenVoters(nodes: readonly NodeView[]): readonly Finding[] {
+export function evenVoters(all: readonly NodeView[]): readonly Finding[] {
+  const nodes = all.filter(({ isNonVoting }) => !isNonVoting);
   const count = nodes.filter(({ isVoter }) => isVoter).length;
   // A node that is joining is about to make the number odd.
   if (count === 0 || count % 2 === 1 || count < nodes.length || nodes.some(({ isAway }) => isAway)) return [];

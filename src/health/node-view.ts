@@ -50,10 +50,14 @@ export interface NodeView {
   readonly isAway: boolean;
   /** Of one that gives no answer as the others know it. */
   readonly id: number | null;
-  /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, a state such as `loading`, or `unreachable`. */
+  /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, `non-voting`, a state such as `loading`, or `unreachable`. */
   readonly role: string;
   /** Of one that gives no answer, as the others know it. */
   readonly isVoter: boolean;
+  /** It is a non-voting replica; of one that gives no answer, as the others know it. */
+  readonly isNonVoting: boolean;
+  /** Its `leader-priority`. */
+  readonly priority: number;
   /** Its option `processes`; null when its options are not known. */
   readonly processes: number | null;
   readonly version: string;
@@ -105,14 +109,16 @@ export function nodeView(
   const number = (field: string): number | null => numberOf(info.get(field));
   const index = number("raft_current_index");
   const state = info.get("raft_state") || "unreachable";
-  const role = info.get("raft_is_voting") === "no" ? "learner" : info.get("raft_role") || state;
+  const role = roleIn((field) => info.get(field)) || state;
   return {
     address: formatAddress(answer.address),
     problem,
     isAway: problem !== null && !isRefusal,
     id: number("raft_node_id"),
     role: state === "up" ? role : state,
-    isVoter: role !== "learner" && state !== "uninitialized",
+    isVoter: info.get("raft_is_voting") !== "no" && state !== "uninitialized",
+    isNonVoting: role === nonVotingRole,
+    priority: number("raft_leader_priority") ?? 0,
     processes: numberOf(answer.settings?.get("processes") ?? ""),
     version: info.get("vlot_version"),
     heldLevel: info.get("raft_feature_level_held") === "yes" ? number("raft_cluster_feature_level") : null,
@@ -139,6 +145,19 @@ export function nodeView(
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };
+}
+
+const nonVotingRole = "non-voting";
+
+/** The role of a member by its INFO, as people are shown it; "" if it tells none. */
+export function roleIn(field: (name: string) => string): string {
+  if (field("raft_is_promotable") === "no") return nonVotingRole;
+  return field("raft_is_voting") === "no" ? "learner" : field("raft_role");
+}
+
+/** The role, with the node's `leader-priority` if it has one. */
+export function roleWithPriority({ role, priority }: Pick<NodeView, "priority" | "role">): string {
+  return priority === 0 ? role : `${role} (priority ${priority})`;
 }
 
 function slowSyncsIn(text: string): SlowSyncsView | null {

@@ -26,6 +26,7 @@ export function shardSummaries(
   return shards.map(({ slots, nodes }, at) => {
     const leader = nodes.find(({ role, problem }) => role === "leader" && problem === null);
     const answering = nodes.filter(({ problem }) => problem === null).length;
+    const voters = nodes.filter(({ isNonVoting }) => !isNonVoting);
     return {
       number: at + 1,
       slots,
@@ -33,7 +34,7 @@ export function shardSummaries(
       keys: leader?.keys ?? null,
       memoryBytes: leader?.memoryBytes ?? null,
       answering,
-      hasMajority: answering * 2 > nodes.length,
+      hasMajority: voters.filter(({ problem }) => problem === null).length * 2 > voters.length,
       others: nodes.filter((node) => node !== leader),
     };
   });

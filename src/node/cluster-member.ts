@@ -331,6 +331,11 @@ export class ClusterMember {
     else this.transport.send(message);
   }
 
+  /** The node is shutting down: it must not ask for leadership again. */
+  stopSeekingLeadership(): void {
+    this.#reactions.leaderPriority.withdraw();
+  }
+
   /** Entries and proxied requests of this node whose answers are open. */
   get openRequests(): number {
     const passedOn = this.proxyOrigin.outstandingCount + this.sharding.proxy.counts.outstandingCount;

@@ -40,6 +40,7 @@ import { redirection } from "./requests/redirection.ts";
 import type { Done, Request, Requester } from "./requests/request.ts";
 import type { SnapshotFormat } from "./snapshots/snapshot-maker.ts";
 import type { KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
+import type { Newcomer } from "../raft/types.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keyspaceStatusOf, raftStatusOf } from "./status-of.ts";
 import { NodeLife, type Prospect } from "./node-life.ts";
@@ -324,10 +325,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return level < needed ? refusals.level(level, needed) : null;
   }
 
-  addNode(id: number, host: string, port: number, done: (result: AddResult) => void): void {
+  addNode(newcomer: Newcomer, done: (result: AddResult) => void): void {
     const member = this.#present();
     const error = this.leaderError();
-    if (error === null) return member.administration.addNode(id, host, port, done);
+    if (error === null) return member.administration.addNode(newcomer, done);
     done({ error: error === errors.clusterDown ? (noMajority(member) ?? error) : error });
   }
 
@@ -339,12 +340,16 @@ export class ClusterNode implements ClusterPort, StatusSource {
     else done({ error });
   }
 
-  replaceNode(id: number, by: Omit<Member, "voting">, done: (result: AddResult) => void): void {
+  replaceNode(id: number, by: Newcomer, done: (result: AddResult) => void): void {
     this.#present().administration.replaceNode(id, by, done);
   }
 
   removeNode(id: number, done: Done): void {
     this.#present().administration.removeNode(id, done);
+  }
+
+  setVoting(id: number, mayVote: boolean, done: Done): void {
+    this.#present().administration.setVoting(id, mayVote, done);
   }
 
   transferLeadership(target: number, done: Done): void {

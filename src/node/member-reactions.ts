@@ -4,6 +4,7 @@ import type { DataLoading } from "./replica/data-loading.ts";
 import type { LeaderLimits } from "./leader-limits.ts";
 import { LostSubscribers } from "./lost-subscribers.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
+import { LeaderPriority } from "./membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { type Loading, loadState } from "./replica/state-loader.ts";
 import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
@@ -22,6 +23,7 @@ export interface MemberReactionsOptions extends ClusterMemberOptions {
 export class MemberReactions {
   /** The loading of this node's own snapshot at its start; null if it has none. */
   loading: Loading | null = null;
+  readonly leaderPriority: LeaderPriority;
   readonly #member: ClusterMember;
   readonly #options: MemberReactionsOptions;
   readonly #users: UsersInForce;
@@ -33,6 +35,7 @@ export class MemberReactions {
     this.#options = options;
     this.#users = new UsersInForce({ ...options.files, ...options.events, logger: options.logger });
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
+    this.leaderPriority = new LeaderPriority({ ...options, member });
     this.#lostSubscribers = new LostSubscribers(member);
   }
 
@@ -104,6 +107,7 @@ export class MemberReactions {
     member.administration.tick();
     member.haltRecovery.look();
     member.ownSettings.look();
+    this.leaderPriority.tick();
     member.compactor.tick();
     member.lending.tick();
     member.archiver?.look();

@@ -16,7 +16,7 @@ import { LeaderHistory } from "./leader-history.ts";
 import { assert } from "../base/assert.ts";
 import { randomHex } from "../base/random.ts";
 import type { Address } from "../config/option.ts";
-import { type LogIndex, type NodeId, noNode } from "../raft/types.ts";
+import { hasFinalRole, type LogIndex, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
 import { DataDirectory, type NodeFiles } from "../storage/data-directory.ts";
@@ -137,7 +137,9 @@ export class NodeLife {
   /** Hands leadership to another voter if this node leads and there is one; `done` is called in any case. */
   prepareShutdown(done: () => void): void {
     const member = this.#member;
-    if (member === null || member.raft.role !== "leader" || member.members.length < 2) return done();
+    member?.stopSeekingLeadership();
+    if (member === null || member.raft.role !== "leader") return done();
+    if (member.members.filter(({ staysLearner }) => staysLearner !== true).length < 2) return done();
     member.administration.transferLeadership(noNode, (error) => {
       if (error !== null)
         this.#options.logger.warning(
@@ -206,7 +208,7 @@ export class NodeLife {
     if (member !== null)
       this.leaders.note(member.raft.currentTerm, member.raft.leaderId, this.#options.clock.wallMs());
     const own = member?.memberOf(member.id);
-    if (this.#joined !== null && own?.voting === true && member?.raft.leaderId !== noNode) this.#answerJoin();
+    if (this.#joined !== null && hasFinalRole(own) && member?.raft.leaderId !== noNode) this.#answerJoin();
     this.#options.events.changed();
   }
 
@@ -292,6 +294,7 @@ export class NodeLife {
     slots: readonly SlotRange[] | null,
   ): { readonly clusterId: string } | { readonly error: string } {
     if (this.#state !== "uninitialized") return { error: errors.clusterAlreadyMember };
+    if (!this.#options.config.get("voting")) return { error: errors.nonVotingFounder };
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null) return { error: errorFor.dataNearby(misplaced.message) };
     return { clusterId: this.#found(clusterId, slots) };
@@ -408,6 +411,7 @@ export class NodeLife {
     return {
       // A node that waits to be replaced belongs to a cluster: nobody is to found another with it.
       member: this.#member !== null || this.#state === "replacing",
+      isNonVoting: !this.#options.config.get("voting"),
       address: formatAddress(this.#options.advertised(null)),
       nonce: this.#nonce,
       clusterName: this.#options.config.get("cluster-name"),

@@ -1,5 +1,5 @@
 // What this node keeps in the replicated settings under a name of its own, because all nodes have to know it: the address that it
-// announces to clients, and the end of its CLIENT PAUSE.
+// announces to clients, its leader-priority, and the end of its CLIENT PAUSE.
 // It writes a value whenever the applied state has another one, so the value is right again after a restart.
 // Builds from feature level 5 on store settings whose names they do not know, and ignore them.
 
@@ -10,6 +10,7 @@ import { announcementPrefix, formatAnnounced } from "../shard-state/client-addre
 import type { ClusterMember } from "./cluster-member.ts";
 import { announcedOf, announcingOptions } from "./configured.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
+import { prioritySettingOf } from "./membership/leader-priority.ts";
 import { ownClientOf, writeAs } from "./requests/own-call.ts";
 
 export interface OwnSettingsOptions extends Pick<
@@ -31,15 +32,14 @@ export class OwnSettings {
 
   constructor(options: OwnSettingsOptions) {
     const { clusterId, nodeId } = options.files.identity;
-    const announce = (): void =>
-      void this.#wanted.set(
-        announcementPrefix(clusterId) + nodeId,
-        formatAnnounced(announcedOf(options.config)),
-      );
+    const announce = (): void => {
+      this.#wanted.set(announcementPrefix(clusterId) + nodeId, formatAnnounced(announcedOf(options.config)));
+      this.#wanted.set(prioritySettingOf(nodeId), String(options.config.get("leader-priority") || ""));
+    };
     this.#options = options;
     this.#wanted.set(pauseSettingOf(nodeId), "");
     announce();
-    for (const name of announcingOptions) {
+    for (const name of [...announcingOptions, "leader-priority"] as const) {
       options.config.onChange(name, () => {
         announce();
         this.look();

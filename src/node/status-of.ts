@@ -3,6 +3,7 @@
 import { scriptStatusOf } from "../commands/scripting/status.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { ClusterMember } from "./cluster-member.ts";
+import { priorityOf } from "./membership/leader-priority.ts";
 import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus } from "./status.ts";
 
 /** What INFO tells of a member. */
@@ -45,6 +46,8 @@ export function raftStatusOf(
     state,
     role: raft?.role ?? null,
     voting: member === null ? null : own?.voting === true,
+    staysLearner: own?.staysLearner === true,
+    priority: member === null ? 0 : priorityOf(member.replica.stateMachine.keyspace.settings, member.id),
     votedFor: raft?.votedFor ?? 0,
     leaderId: raft?.leaderId ?? 0,
     currentTerm: raft?.currentTerm ?? 0,
@@ -141,7 +144,7 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
   const full = new Set(member.raft.peers().flatMap((peer) => (peer.full ? [peer.id] : [])));
   const heardAt = new Map(member.raft.peers().map(({ id, heardMs }) => [id, heardMs]));
   heardAt.set(member.raft.leaderId, member.raft.leaderHeardMs);
-  member.members.forEach(({ id, host, port, voting }, position) => {
+  member.members.forEach(({ id, host, port, voting, staysLearner = false }, position) => {
     if (id === member.id) return;
     const link = member.transport.statistics(id);
     const connectedMs = link?.lastConnectedMs ?? null;
@@ -155,6 +158,8 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
       tlsPort: member.tlsPortOf(id),
       state: link?.state ?? "disconnected",
       voting,
+      staysLearner,
+      priority: priorityOf(member.replica.stateMachine.keyspace.settings, id),
       lastConnectedSeconds: connectedMs === null ? -1 : Math.floor((nowMs - connectedMs) / 1000),
       connectErrors: link?.connectErrors ?? 0,
       connects: link?.connectOks ?? 0,

@@ -26,6 +26,9 @@ export interface PeerStatus {
   /** Of the link to it. */
   readonly state: LinkState;
   readonly voting: boolean;
+  /** It is a non-voting replica. */
+  readonly staysLearner: boolean;
+  readonly priority: number;
   /** Seconds since the link was last made, -1 when it never was. */
   readonly lastConnectedSeconds: number;
   /** Seconds since the last Raft message between it and the leader, if this node is the other of the two; else -1. */
@@ -48,6 +51,10 @@ export interface RaftStatus {
   readonly role: Role | null;
   /** Null while the node is not part of a cluster. */
   readonly voting: boolean | null;
+  /** It is a non-voting replica. */
+  readonly staysLearner: boolean;
+  /** Its `leader-priority`, as the other members know it. */
+  readonly priority: number;
   /** 0 for nobody. */
   readonly votedFor: NodeId;
   /** 0 when unknown. */

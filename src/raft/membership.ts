@@ -1,23 +1,36 @@
 // Who belongs to the cluster and who votes (dissertation §4.1). A node uses the newest configuration in its log, whether
 // committed or not, and falls back to the one before when that entry is overwritten; so the core keeps a short history.
-// Each change adds, promotes or removes a single voter: any majority before and any majority after it share a node. To
+// Each change adds, promotes, demotes or removes a single voter: any majority before and any majority after it share a node. To
 // replace a member removes one voter too: who takes its place begins as a learner, and learners count for nothing.
 
 import { assert } from "../base/assert.ts";
-import type { CommandPosition, LogIndex, Member, Membership, MembershipRecord, NodeId } from "./types.ts";
+import type {
+  CommandPosition,
+  LogIndex,
+  Member,
+  Membership,
+  MembershipRecord,
+  Newcomer,
+  NodeId,
+} from "./types.ts";
 import { emptyMembership, hostLengthMax, isNodeId, levelOf } from "./types.ts";
 
 export type MembershipChange =
-  | { readonly kind: "add-learner"; readonly id: NodeId; readonly host: string; readonly port: number }
+  | ({ readonly kind: "add-learner" } & Newcomer)
   | { readonly kind: "promote"; readonly id: NodeId }
+  /** Node `id` becomes a non-voting replica. */
+  | { readonly kind: "demote"; readonly id: NodeId }
+  /** A non-voting replica becomes an ordinary learner, which is promoted when it has caught up. */
+  | { readonly kind: "allow-promotion"; readonly id: NodeId }
   | { readonly kind: "remove"; readonly id: NodeId }
-  /** Node `id` goes, node `by` comes as a learner, in one entry: no state between in which neither belongs. */
+  /** Node `id` goes, node `by` comes as a learner, in one entry: no state between in which neither belongs. It inherits `staysLearner`. */
   | {
       readonly kind: "replace";
       readonly id: NodeId;
       readonly by: NodeId;
       readonly host: string;
       readonly port: number;
+      readonly staysLearner?: true;
     }
   /**
    * Node `id` is reached elsewhere. A member that is listed there gets the address that `id` gives up: so two nodes that
@@ -48,29 +61,31 @@ export function changeMembership(before: Membership, change: MembershipChange): 
   if (member === undefined) return "unknown-id";
   if (change.kind === "remove" || change.kind === "replace") {
     const rest = { ...current, members: current.members.filter((candidate) => candidate !== member) };
-    const after = change.kind === "remove" ? rest : withLearner(rest, change.by, change);
+    const after = change.kind === "remove" ? rest : withLearner(rest, change.by, { ...member, ...change });
     if (typeof after === "string") return after;
     const { members } = after;
     return members.length > 0 && !members.some((candidate) => candidate.voting) ? "last-voter" : after;
   }
   if (change.kind === "update-address") return withAddress(current, member, change);
-  if (member.voting) return "already-voter";
-  const promoted: Member = { ...member, voting: true };
-  if (!isMember(promoted)) return "bad-member";
-  return {
-    ...current,
-    members: current.members.map((candidate) => (candidate === member ? promoted : candidate)),
-  };
+  if (member.voting && change.kind !== "demote") return "already-voter";
+  const { id, host, port } = member;
+  const changed: Member =
+    change.kind === "demote"
+      ? { id, host, port, voting: false, staysLearner: true }
+      : { id, host, port, voting: change.kind === "promote" };
+  if (!isMember(changed)) return "bad-member";
+  const members = current.members.map((candidate) => (candidate === member ? changed : candidate));
+  return members.some(({ voting }) => voting) ? { ...current, members } : "last-voter";
 }
 
 function withLearner(
   current: Membership,
   id: NodeId,
-  { host, port }: Pick<Member, "host" | "port">,
+  { host, port, staysLearner }: Omit<Newcomer, "id">,
 ): Membership | ChangeRefusal {
   const { members, usedIds } = current;
   if (usedIds.includes(id)) return "id-used";
-  const learner: Member = { id, host, port, voting: false };
+  const learner: Member = { id, host, port, voting: false, ...(staysLearner && { staysLearner }) };
   if (!isMember(learner)) return "bad-member";
   return { ...current, members: [...members, learner], usedIds: [...usedIds, id] };
 }
@@ -130,6 +145,7 @@ function votersOf({ members }: Membership): Set<NodeId> {
 
 function isMember(member: Member): boolean {
   const { host, port } = member;
+  if (member.voting && member.staysLearner === true) return false;
   if (host.length === 0 || host.length > hostLengthMax) return false;
   return isNodeId(member.id) && Number.isInteger(port) && port >= 1 && port <= 65535;
 }

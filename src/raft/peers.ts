@@ -30,6 +30,7 @@ export class Peers {
   #learners: Progress[] = [];
   readonly #byId = new Map<NodeId, Progress>();
   #selfVotes = false;
+  #nonVotingIds: readonly NodeId[] = [];
   /** One value per voter, to pick the majority's from. */
   #scratch = new Float64Array(8);
 
@@ -41,6 +42,7 @@ export class Peers {
     return this.#all;
   }
 
+  /** Those that are promoted when they have caught up. */
   get learners(): readonly Progress[] {
     return this.#learners;
   }
@@ -67,6 +69,7 @@ export class Peers {
       if (known !== undefined) known.voting = voting;
       else if (id !== this.#selfId) this.#byId.set(id, new Progress(id, voting, nextIndex, nowMs));
     }
+    this.#nonVotingIds = membership.members.filter(({ staysLearner }) => staysLearner).map(({ id }) => id);
     this.#selfVotes = members.get(this.#selfId) === true;
     this.#regroup();
   }
@@ -215,7 +218,10 @@ export class Peers {
   #regroup(): void {
     this.#all = [...this.#byId.values()];
     this.#voters = this.#all.filter((progress) => progress.voting);
-    this.#learners = this.#all.filter((progress) => !progress.voting && progress.leavingIndex === 0);
+    this.#learners = this.#all.filter(
+      (progress) =>
+        !progress.voting && progress.leavingIndex === 0 && !this.#nonVotingIds.includes(progress.id),
+    );
     if (this.#scratch.length <= this.#voters.length)
       this.#scratch = new Float64Array(this.#voters.length * 2);
   }

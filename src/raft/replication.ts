@@ -258,7 +258,7 @@ export function advanceCommitIndex(state: RaftState): void {
     if (state.peers.learners.length > 0) promoteLearner(state);
     return;
   }
-  if (!state.memberships.isMember(state.id)) {
+  if (!state.memberships.selfIsVoter) {
     leaveOffice(state);
     return;
   }
@@ -268,7 +268,7 @@ export function advanceCommitIndex(state: RaftState): void {
   promoteLearner(state);
 }
 
-/** The removal of this leader has committed: it hands over and steps down (§4.2.2). */
+/** The removal or demotion of this leader has committed: it hands over and steps down (§4.2.2). */
 function leaveOffice(state: RaftState): void {
   const successor = successorOf(state);
   if (successor !== undefined) tellToTakeOver(state, successor.id);

@@ -31,7 +31,19 @@ export interface Member {
   readonly host: string;
   readonly port: number;
   readonly voting: boolean;
+  /** A non-voting replica: a learner that is not promoted when it has caught up. From feature level 13 on. */
+  readonly staysLearner?: true;
 }
+
+/** False for a learner that has yet to catch up and be promoted, and for a node that is no member. */
+export function hasFinalRole(
+  member: { readonly voting: boolean; readonly staysLearner?: boolean } | undefined,
+): boolean {
+  return member !== undefined && (member.voting || member.staysLearner === true);
+}
+
+/** A node that is to become a member. */
+export type Newcomer = Omit<Member, "voting">;
 
 /** The whole configuration of the cluster, as one log entry carries it (dissertation §4.1). */
 export interface Membership {

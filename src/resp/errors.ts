@@ -333,10 +333,11 @@ export const errors = {
   nodeIdUnknown: "ERR node id does not exist",
   nodeIdRemoved: "ERR node id has been removed from this cluster",
   founderRefused: "ERR this node gave its bootstrap vote to another node, or is already in a cluster",
-  lastVoter: "ERR the last voting node cannot be removed while learners are waiting for promotion",
+  lastVoter: "ERR the last voting node cannot be removed or demoted while the cluster has other members",
+  nonVotingFounder: "ERR this node has voting no, so it can only join a cluster",
   linkNotEncrypted:
     "ERR tls-cluster: this node accepts peer connections only over TLS, with a certificate from a trusted CA",
-  nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE only",
+  nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE / PROMOTE / DEMOTE only",
   transferTargetInvalid: "ERR invalid target node id",
   invalidArgument: "ERR invalid argument",
   compactAsyncInvalid: "ERR invalid compact async value",

@@ -6,6 +6,7 @@ import { applications } from "./parts/applications.ts";
 import { largeValues } from "./parts/large-values.ts";
 import { archiving, restoring } from "./parts/archive.ts";
 import { crossShard } from "./parts/cross-shard.ts";
+import { distantReplica } from "./parts/distant-replica.ts";
 import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
 import { millions } from "./parts/millions.ts";
@@ -32,6 +33,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   shards: fourShards,
   "cross-shard": crossShard,
   "own-slot": ownSlot,
+  "distant-replica": distantReplica,
   nodes,
   failover,
   restart,

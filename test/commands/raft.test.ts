@@ -131,7 +131,7 @@ describe("RAFT.NODE", () => {
     [["MOVE", "0", "h:1"], "-ERR invalid node id"],
     [["MOVE", "3", "h"], "-ERR invalid node address"],
     [["MOVE", "3", "h:1", "another"], "-ERR this cluster has a different id"],
-    [["FOO"], "-ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE only"],
+    [["FOO"], "-ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE / PROMOTE / DEMOTE only"],
   ])("RAFT.NODE %j", async (args, expected) => {
     expect(await ask("RAFT.NODE", ...args)).toBe(expected);
     expect(cluster.asked).toEqual([]);

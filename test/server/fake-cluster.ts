@@ -73,9 +73,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
   }
 
   addNode(
-    id: number,
-    host: string,
-    port: number,
+    { id, host, port }: { readonly id: number; readonly host: string; readonly port: number },
     done: (result: { readonly id: number; readonly clusterId: string } | { readonly error: string }) => void,
   ): void {
     const { clusterId } = this;

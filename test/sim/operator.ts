@@ -12,6 +12,7 @@ import type { VirtualWorld } from "./world/virtual-world.ts";
 type IsOthers = (nodeId: number) => boolean;
 
 const retryMs = 60;
+const demotedMsMax = 1000;
 const callTimeoutMs = 800;
 const joinTimeoutMs = 4000;
 /** How often it is looked whether a removed node has left. */
@@ -54,6 +55,11 @@ export class Operator {
 
   remove(machine: VirtualMachine, nodeId: number): void {
     this.#run(machine, "remove", this.#remove(nodeId));
+  }
+
+  /** Makes the node on `machine` a non-voting replica, and a voter again a little later. */
+  demoteAndPromote(machine: VirtualMachine, nodeId: number): void {
+    this.#run(machine, "demote and promote", this.#demoteAndPromote(nodeId));
   }
 
   /** Removes the node on `machine`, and lets the machine join again, as another node, once it has left. */
@@ -125,14 +131,25 @@ export class Operator {
     return answer === "OK";
   }
 
-  *#remove(nodeId: number): Procedure {
+  *#demoteAndPromote(nodeId: number): Procedure {
+    yield* this.#changeMember("DEMOTE", nodeId);
+    yield { kind: "pause", forMs: this.#random.below(demotedMsMax) };
+    yield* this.#changeMember("PROMOTE", nodeId);
+  }
+
+  #remove(nodeId: number): Procedure {
+    return this.#changeMember("REMOVE", nodeId);
+  }
+
+  *#changeMember(change: "REMOVE" | "DEMOTE" | "PROMOTE", nodeId: number): Procedure {
     let target: string | null = null;
     for (;;) {
       target ??= this.#shuffled(this.#world.running)[0]?.name ?? null;
       if (target !== null) {
-        const args = ["RAFT.NODE", "REMOVE", String(nodeId)];
+        const args = ["RAFT.NODE", change, String(nodeId)];
         const answer: string | null = yield { kind: "call", target, args, timeoutMs: callTimeoutMs };
         if (answer === "OK" || answer === "-ERR node id does not exist") return;
+        if (change === "DEMOTE" && answer?.includes("needs feature level") === true) return;
         const leaderAt: string = /^-MOVED \d+ (\w+):/.exec(answer ?? "")?.[1] ?? "";
         target = this.#world.network.machineAt(leaderAt) || null;
         if (target !== null) continue;

@@ -74,7 +74,10 @@ function isGone({ cluster }: LocalContext, name: string): boolean {
 
 /** This node has just joined its shard, and knows little of the cluster yet: at first not even that it is a member. */
 function isCatchingUp(cluster: ClusterPort): boolean {
-  return cluster.isLoading || !cluster.slots().some(({ myself, voting }) => myself && voting);
+  return (
+    cluster.isLoading ||
+    !cluster.slots().some(({ myself, voting, staysLearner }) => myself && (voting || staysLearner))
+  );
 }
 
 function isMember(cluster: ClusterPort, name: string): boolean {

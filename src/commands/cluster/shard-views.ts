@@ -67,6 +67,7 @@ const strangerView = {
   myself: false,
   connected: true,
   voting: true,
+  staysLearner: false,
   connectedForMs: 0,
   queuedBytes: 0,
   matchIndex: 0,

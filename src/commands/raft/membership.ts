@@ -81,7 +81,7 @@ function runJoin(context: LocalContext, args: readonly string[]): void {
 const node: LocalCommand = {
   ...raftFacts,
   name: "raft.node",
-  summary: "Adds, removes or replaces a node, or updates a node's address.",
+  summary: "Adds, removes, replaces, promotes or demotes a node, or updates a node's address.",
   arity: -2,
   arguments: [
     {
@@ -100,6 +100,8 @@ const node: LocalCommand = {
           ],
         },
         { name: "node-id", type: "integer", token: "REMOVE" },
+        { name: "promoted-id", type: "integer", token: "PROMOTE" },
+        { name: "demoted-id", type: "integer", token: "DEMOTE" },
         {
           name: "replace",
           type: "block",
@@ -131,12 +133,13 @@ const node: LocalCommand = {
     const stateError = port.stateError();
     if (stateError !== null) return reply.error(stateError);
     // These two have something to say to a node that does not lead, too.
-    if (isWord(word, "add")) return runAdd(context, args);
+    if (isWord(word, "add") || isWord(word, "add-nonvoting")) return runAdd(context, args);
     if (isWord(word, "move")) return runMove(context, args);
     const error = port.leaderError(client.encryption !== null);
     if (error !== null) return reply.error(error);
     if (isWord(word, "remove")) runRemove(context, args);
-    else if (isWord(word, "replace")) runReplace(context, args);
+    else if (isWord(word, "promote") || isWord(word, "demote")) runSetVoting(context, args);
+    else if (isWord(word, "replace") || isWord(word, "replace-nonvoting")) runReplace(context, args);
     else reply.error(errors.nodeSupports);
   },
 };
@@ -154,7 +157,19 @@ function runAdd(context: LocalContext, args: readonly string[]): void {
   if (address === null) return reply.error(errors.nodeAddressInvalid);
   const error = joinerError(context, args.slice(4));
   if (error !== null) return reply.error(error);
-  context.cluster.addNode(id, address.host, address.port, placeLater(context.client));
+  context.cluster.addNode({ id, ...address, ...roleIn(args) }, placeLater(context.client));
+}
+
+/** A node with `voting no` asks by ADD-NONVOTING or REPLACE-NONVOTING, which older builds refuse. */
+function roleIn(args: readonly string[]): { readonly staysLearner?: true } {
+  return args[1]!.includes("-") ? { staysLearner: true } : {};
+}
+
+function runSetVoting({ client, cluster: port, reply }: LocalContext, args: readonly string[]): void {
+  if (args.length !== 3) return reply.error(errorFor.wrongArity("raft.node"));
+  const id = parseNodeId(args[2]!, 1);
+  if (id === null) return reply.error(errors.nodeIdInvalid);
+  port.setVoting(id, isWord(args[1]!, "promote"), outcomeLater(client));
 }
 
 function runRemove(context: LocalContext, args: readonly string[]): void {
@@ -186,7 +201,7 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
   if (address === null) return reply.error(errors.nodeAddressInvalid);
   const error = joinerError(context, args.slice(5));
   if (error !== null) return reply.error(error);
-  port.replaceNode(id, { id: by, ...address }, placeLater(context.client));
+  port.replaceNode(id, { id: by, ...address, ...roleIn(args) }, placeLater(context.client));
 }
 
 /** As for REPLACE: a node that asks for itself names the cluster that it means. */
@@ -204,7 +219,8 @@ function runMove(context: LocalContext, args: readonly string[]): void {
 const transferLeader: LocalCommand = {
   ...raftFacts,
   name: "raft.transfer_leader",
-  summary: "Hands leadership to another node, by default to the most caught-up one.",
+  summary:
+    "Hands leadership to another node, by default to the one with the highest priority that has caught up most.",
   arity: -1,
   arguments: [{ name: "node-id", type: "integer", optional: true }],
   run(context, args) {
@@ -232,7 +248,7 @@ const timeoutNow: LocalCommand = {
 };
 
 /** Lets the client wait; the function returned answers the id and the cluster's id, or the error. */
-function placeLater(client: ClientPort): Parameters<ClusterPort["addNode"]>[3] {
+function placeLater(client: ClientPort): Parameters<ClusterPort["addNode"]>[1] {
   const later = client.answerLater();
   return (result) =>
     later.answer((out) => {

@@ -1,26 +1,29 @@
-// What an operator asks of the cluster through this node: to add, remove, replace and move nodes, to hand leadership over,
+// What an operator asks of the cluster through this node: to add, remove, replace, move, promote and demote nodes, to hand leadership over,
 // to hold an election. Each is answered when it is done and committed, or when it is certain that it will not be.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Random } from "../../base/random.ts";
+import { memberRolesLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
 import type { CampaignRefusal, Raft } from "../../raft/raft.ts";
-import type { CommandPosition, LogIndex, Member, NodeId } from "../../raft/types.ts";
-import { nodeIdMax, noNode } from "../../raft/types.ts";
+import type { CommandPosition, LogIndex, Member, Newcomer, NodeId } from "../../raft/types.ts";
+import { levelOf, nodeIdMax, noNode } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Log } from "../../storage/log/log.ts";
 import { needOf, type Onlooker } from "./majority.ts";
 import type { Done } from "../requests/request.ts";
+import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { PendingChanges } from "./pending-changes.ts";
 
 /** The member that is administered. */
 export interface AdministeredMember extends Onlooker {
   readonly raft: Raft;
+  readonly replica: ReplicaState;
   /** Something was done to the core from outside: goes on from there. */
   settle(): void;
 }
@@ -63,7 +66,8 @@ export class Administration {
    * A node that asks from the address of a member which is gone takes its place: it has lost its files, and with them its
    * id. Only one voter leaves by that, and the change takes a majority of the others: as safe as in replacement.ts.
    */
-  addNode(id: NodeId, host: string, port: number, done: (result: AddResult) => void): void {
+  addNode(newcomer: Newcomer, done: (result: AddResult) => void): void {
+    const { id, host, port } = newcomer;
     const { raft } = this.#options.member;
     const { members, usedIds } = raft.membership;
     const nodeId = id === noNode ? this.#unusedId(usedIds) : id;
@@ -76,12 +80,12 @@ export class Administration {
     }
     if (usedIds.includes(nodeId)) return added(errors.nodeIdUsed);
     if (sameAddress === undefined)
-      return this.#change({ kind: "add-learner", id: nodeId, host, port }, added);
+      return this.#change({ ...newcomer, kind: "add-learner", id: nodeId }, added);
     if (this.#isAtItsAddress(sameAddress)) return added(errorFor.addressInUse(sameAddress.id));
     // It may only have been restarted. A learner has nothing yet that would be missed.
     if (sameAddress.voting && !this.#isSilent(sameAddress.id))
       return added(errorFor.addressInDoubt(sameAddress.id));
-    this.#replace(sameAddress.id, { id: nodeId, host, port }, (error) => {
+    this.#replace(sameAddress.id, { ...newcomer, id: nodeId }, (error) => {
       const gone = `Node ${sameAddress.id} at ${formatAddress(sameAddress)} is gone`;
       if (error === null)
         this.#options.logger.warning(`${gone}: node ${nodeId}, which joined from there, has taken its place`);
@@ -94,7 +98,7 @@ export class Administration {
    * `id`, and `id` is gone for good; `by.id` 0 draws one. Asking again for what is done already is answered alike, until
    * `by` has taken part.
    */
-  replaceNode(id: NodeId, by: Omit<Member, "voting">, done: (result: AddResult) => void): void {
+  replaceNode(id: NodeId, by: Newcomer, done: (result: AddResult) => void): void {
     const { member } = this.#options;
     const { raft } = member;
     const { members, usedIds } = raft.membership;
@@ -114,8 +118,8 @@ export class Administration {
     this.#replace(id, { ...by, id: nodeId }, placed);
   }
 
-  #replace(id: NodeId, by: Omit<Member, "voting">, done: Done): void {
-    this.#change({ kind: "replace", id, by: by.id, host: by.host, port: by.port }, (error) => {
+  #replace(id: NodeId, by: Newcomer, done: Done): void {
+    this.#change({ ...by, kind: "replace", id, by: by.id }, (error) => {
       if (error === null) this.#tellRemoved(id);
       done(error);
     });
@@ -166,6 +170,16 @@ export class Administration {
     });
   }
 
+  /** Makes member `id` a non-voting replica, or lets it vote as soon as it has caught up. Asking for what is so already is answered alike. */
+  setVoting(id: NodeId, mayVote: boolean, done: Done): void {
+    const { raft } = this.#options.member;
+    const member = raft.membership.members.find((each) => each.id === id);
+    if (member === undefined) return done(errors.nodeIdUnknown);
+    if ((member.staysLearner === true) !== mayVote)
+      return done(raft.membershipIndex <= raft.commitIndex ? null : errors.votingChangeInProgress);
+    this.#change({ kind: mayVote ? "allow-promotion" : "demote", id }, done);
+  }
+
   /** Appends the skip of a command; the caller has made sure that no member has applied it. */
   skipCommand(command: CommandPosition, done: Done): void {
     this.#change({ kind: "skip", command }, done);
@@ -176,12 +190,16 @@ export class Administration {
     if (id !== member.id) member.transport.sendRemovedNotice(id, member.raft.commitIndex);
   }
 
-  /** `target` `noNode` picks the most caught-up voter. */
+  /** `target` `noNode` picks the voter with the highest priority, and among equals the most caught-up one. */
   transferLeadership(target: NodeId, done: Done): void {
     const { member, clock, config } = this.#options;
     if (this.#transfer !== null) return done(errors.transferInProgress);
     const nowMs = clock.monotonicMs();
-    const refusal = member.raft.transferLeadership(target, nowMs);
+    const { settings } = member.replica.stateMachine.keyspace;
+    const refusal = member.raft.transferLeadership(
+      target || preferredSuccessor(member.raft, settings, nowMs),
+      nowMs,
+    );
     if (refusal !== null) return done(transferRefusals[refusal]);
     this.#transfer = new LeadershipTransfer(member.id, target, nowMs + config.get("election-timeout"), done);
     member.settle();
@@ -223,7 +241,12 @@ export class Administration {
 
   #change(change: MembershipChange, done: Done): void {
     const { member, clock } = this.#options;
-    if (member.raft.role === "leader" && (change.kind === "remove" || change.kind === "replace")) {
+    const needsLevel = change.kind === "demote" || "staysLearner" in change;
+    const level = levelOf(member.raft.membership);
+    if (needsLevel && level < memberRolesLevel)
+      return done(errorFor.levelTooLow("voting no", memberRolesLevel, level));
+    const losesVoter = change.kind === "remove" || change.kind === "replace" || change.kind === "demote";
+    if (member.raft.role === "leader" && losesVoter) {
       // It takes effect before it is committed: there would be no way back.
       const need = needOf(change.id, member);
       if (need !== null) return done(need);

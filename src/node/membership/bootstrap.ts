@@ -25,6 +25,8 @@ import type { Credentials } from "../../peer/hello.ts";
 /** What a node says of itself to one that wants to found or join. */
 export interface BootstrapState {
   readonly member: boolean;
+  /** It has `voting no`: it neither bootstraps a cluster nor counts among the expected nodes. */
+  readonly isNonVoting?: boolean;
   /** Where it is reached, `host:port`. */
   readonly address: string;
   /** Drawn at start: tells a node that it is talking to itself. */
@@ -132,11 +134,14 @@ export class Bootstrap {
       return this.#again();
     }
     // A node may be listed under several addresses, and this one among them.
-    const byNonce = new Map(kin.map((node) => [node.state.nonce, node]));
+    const byNonce = new Map(
+      kin.filter(({ state }) => state.isNonVoting !== true).map((node) => [node.state.nonce, node]),
+    );
     byNonce.delete(self.nonce);
     const others = [...byNonce.values()];
     const { expect } = this.#options;
-    if (expect === 0) return this.#wait(`no reachable node in --join is in a cluster yet`);
+    if (expect === 0 || self.isNonVoting === true)
+      return this.#wait(`no reachable node in --join is in a cluster yet`);
     if (others.length + 1 < expect)
       return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable`);
     const states = others.map(({ state }) => state);
@@ -205,14 +210,22 @@ export class Bootstrap {
 /** The fields of RAFT.BOOTSTRAP STATE's answer, in this order. */
 export function bootstrapFields(state: BootstrapState): readonly string[] {
   const { member, address, nonce, clusterName, promisedTo } = state;
-  return [member ? "member" : "empty", address, nonce, clusterName, promisedTo];
+  const empty = state.isNonVoting === true ? "non-voting" : "empty";
+  return [member ? "member" : empty, address, nonce, clusterName, promisedTo];
 }
 
 function stateOf(value: ReplyValue | null): BootstrapState | null {
   if (value?.kind !== "array" || value.items.length !== 5) return null;
   const texts = value.items.map((item) => (item.kind === "bulk" ? item.text : ""));
   const [standing = "", address = "", nonce = "", clusterName = "", promisedTo = ""] = texts;
-  return { member: standing === "member", address, nonce, clusterName, promisedTo };
+  return {
+    member: standing === "member",
+    isNonVoting: standing === "non-voting",
+    address,
+    nonce,
+    clusterName,
+    promisedTo,
+  };
 }
 
 /** Whether a node will never found: it has promised to join one with a lower address. */

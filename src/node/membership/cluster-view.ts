@@ -38,7 +38,7 @@ export function clusterNodeViews(
   { clock, config, advertised, clusterId, settings }: Surroundings,
 ): readonly ClusterNodeView[] {
   if (member === null || member.members.length === 0) {
-    const alone = { leader: true, myself: true, connected: true, voting: true };
+    const alone = { leader: true, myself: true, connected: true, voting: true, staysLearner: false };
     const address = advertised(null);
     return [
       {
@@ -55,7 +55,7 @@ export function clusterNodeViews(
     ];
   }
   const nowMs = clock.monotonicMs();
-  const views = member.members.map(({ id, host, port, voting }) => {
+  const views = member.members.map(({ id, host, port, voting, staysLearner = false }) => {
     const myself = id === member.id;
     const link = member.transport.statistics(id);
     return {
@@ -69,6 +69,7 @@ export function clusterNodeViews(
       myself,
       connected: myself || link?.state === "connected",
       voting,
+      staysLearner,
       connectedForMs: nowMs - (link?.lastConnectedMs ?? nowMs),
       queuedBytes: link?.queuedBytes ?? 0,
       matchIndex: myself ? member.raft.stableIndex : member.raft.matchIndexOf(id),
@@ -82,6 +83,7 @@ export function clusterNodeViews(
 }
 
 /** A member as the log names it. */
-export function describeMember({ id, host, port, voting }: Member): string {
-  return `${id} at ${formatAddress({ host, port })}${voting ? "" : " (learner)"}`;
+export function describeMember({ id, host, port, voting, staysLearner }: Member): string {
+  const role = staysLearner === true ? " (non-voting)" : " (learner)";
+  return `${id} at ${formatAddress({ host, port })}${voting ? "" : role}`;
 }

@@ -33,7 +33,8 @@ export function newNodeId({ config, random }: { readonly config: Config; readonl
 /** Asks for a place for `nodeId`, which is reached at `self`: a new one, or that of `replacedId` unless that is `noNode`. */
 export function placeRequest(config: Config, nodeId: NodeId, self: Address, replacedId: NodeId): string[] {
   const place = [String(nodeId), formatAddress(self)];
+  const suffix = config.get("voting") ? "" : "-NONVOTING";
   return replacedId === noNode
-    ? ["RAFT.NODE", "ADD", ...place, config.get("cluster-name")]
-    : ["RAFT.NODE", "REPLACE", String(replacedId), ...place, anyCluster];
+    ? ["RAFT.NODE", `ADD${suffix}`, ...place, config.get("cluster-name")]
+    : ["RAFT.NODE", `REPLACE${suffix}`, String(replacedId), ...place, anyCluster];
 }

@@ -4,7 +4,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import { hasFinalRole, type LogIndex } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { StateMachine } from "./state-machine.ts";
 
@@ -81,9 +81,9 @@ export class DataLoading {
     const { raft, stateMachine } = this.#options;
     const { appliedIndex } = stateMachine;
     if (this.isReplaying) return false;
-    // A node votes once it has caught up.
+    // A node votes once it has caught up. A non-voting replica has when it has applied the newest membership.
     const own = raft.membership.members.find(({ id }) => id === raft.id);
-    if (own?.voting !== true || appliedIndex < raft.membershipIndex) return false;
+    if (!hasFinalRole(own) || appliedIndex < raft.membershipIndex) return false;
     // The end of the log may never have been committed, and be gone by now.
     return appliedIndex >= this.#foundIndex || raft.commitIndex > this.#knownIndex;
   }

@@ -132,9 +132,10 @@ export class LogSync {
     const { log, raft } = this.#options;
     if (log.isNaming || this.isSlow) return false;
     if (raft.role !== "leader") return sizeBytes <= syncedAtOnceBytesMax;
-    return (
-      raft.membership.members.length === 1 && this.#lastMs < fastDiskMs && sizeBytes <= syncedAloneBytesMax
-    );
+    if (this.#lastMs >= fastDiskMs || sizeBytes > syncedAloneBytesMax) return false;
+    for (const { id, staysLearner } of raft.membership.members)
+      if (id !== raft.id && staysLearner !== true) return false;
+    return true;
   }
 
   /** Syncs on the loop, and tells the core until it has nothing left to store. */

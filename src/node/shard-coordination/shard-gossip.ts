@@ -142,9 +142,10 @@ export function gossipOfMember(shard: Shard, member: DescribedMember): ShardGoss
   const { members, lastLeaderId } = member;
   // Not the commit index: the slots are those of the applied state, and a second gossip with the same index would be ignored.
   const { appliedIndex } = member.replica.stateMachine;
-  const leaderFirst = [...members].sort(
-    (a, b) => Number(b.id === lastLeaderId) - Number(a.id === lastLeaderId),
-  );
+  // Other shards take half of these nodes for the copies that a write surely has (WAIT), and should not forward to a distant replica.
+  const leaderFirst = members
+    .filter(({ id, staysLearner }) => staysLearner !== true || id === lastLeaderId)
+    .sort((a, b) => Number(b.id === lastLeaderId) - Number(a.id === lastLeaderId));
   return {
     id: shard.id,
     asOf: appliedIndex,

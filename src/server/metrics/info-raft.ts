@@ -52,6 +52,8 @@ function general(status: RaftStatus): readonly Field[] {
     ["raft_state", status.state],
     ["raft_role", status.role ?? "(none)"],
     ["raft_is_voting", status.voting === null ? "-" : yesNo(status.voting)],
+    ["raft_is_promotable", yesNo(!status.staysLearner)],
+    ["raft_leader_priority", status.priority],
     ["raft_voted_for", orMinusOne(status.votedFor)],
     ["raft_leader_id", orMinusOne(status.leaderId)],
     ["raft_current_term", status.currentTerm],
@@ -87,6 +89,8 @@ function describePeer(peer: PeerStatus): string {
     `id=${peer.id},state=${peer.state},voting=${yesNo(peer.voting)},addr=${peer.host},port=${peer.port},` +
     `last_conn_secs=${peer.lastConnectedSeconds},conn_errors=${peer.connectErrors},conn_oks=${peer.connects}` +
     (peer.tlsPort === 0 ? "" : `,tls_port=${peer.tlsPort}`) +
+    (peer.staysLearner ? ",promotable=no" : "") +
+    (peer.priority === 0 ? "" : `,priority=${peer.priority}`) +
     (peer.isFull ? ",full=yes" : "")
   );
 }

@@ -1,7 +1,7 @@
 // The body of a `membership` record: msgpackr of `[[[id, host, port, voting], …], [used id, …], feature level]`. Arrays
 // rather than objects, so that the bytes depend on nothing but the membership. Level 1 is left out: the builds that know no
 // other do not know the third element either. An entry that skips a command, from level 9 on, has a fourth:
-// `[high half of the index, low half, position]`.
+// `[high half of the index, low half, position]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
 // arrays that claim four thousand million elements). So it only sees bytes that `isPlain` has walked through:
@@ -23,7 +23,9 @@ const unpackr = new Unpackr({ useRecords: false });
 
 /** The body of a record that carries `membership`; the caller's to keep. */
 export function encodeMembership(membership: Membership): Uint8Array {
-  const members = membership.members.map((member) => [member.id, member.host, member.port, member.voting]);
+  const members = membership.members.map(({ id, host, port, voting, staysLearner }) =>
+    staysLearner === true ? [id, host, port, voting, true] : [id, host, port, voting],
+  );
   const level = levelOf(membership);
   const { skip } = membership;
   if (skip !== undefined) {
@@ -62,12 +64,12 @@ function skipOf(raw: unknown): CommandPosition | null {
 }
 
 function memberOf(raw: unknown): Member | null {
-  if (!Array.isArray(raw) || raw.length !== 4) return null;
+  if (!Array.isArray(raw) || (raw.length !== 4 && !(raw.length === 5 && raw[4] === true))) return null;
   const [id, host, port, voting]: unknown[] = raw;
   if (!isNodeId(id) || typeof host !== "string" || typeof port !== "number" || typeof voting !== "boolean")
     return null;
   if (host.length > hostLengthMax || !Number.isInteger(port) || port < 0 || port > 65535) return null;
-  return { id, host, port, voting };
+  return raw.length === 5 ? { id, host, port, voting, staysLearner: true } : { id, host, port, voting };
 }
 
 /** Whether `bytes` are exactly one value of our subset of msgpack. */

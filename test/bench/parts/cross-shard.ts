@@ -1,6 +1,7 @@
 // What commands on several shards cost one client, beside commands that are forwarded to one other shard.
 
 import { StandaloneShards } from "../../support/standalone-shards.ts";
+import { medianLatencyMs } from "./latency.ts";
 import type { Options, Report } from "./options.ts";
 import { newPlace, remove } from "./servers.ts";
 import { median } from "./statistics.ts";
@@ -41,10 +42,10 @@ export async function crossShard({ alone, builds, rounds, seconds }: Options): P
   const { port } = shards.nodes[0]!;
   const times = new Map(cases.map(({ name }): [string, number[]] => [name, []]));
   await alone(async () => {
-    for (const { args } of cases) await medianMs(port, args(keys), warmUpRequests);
+    for (const { args } of cases) await medianLatencyMs(port, args(keys), warmUpRequests);
     for (let round = 0; round < rounds; round++)
       for (const { name, args } of cases)
-        times.get(name)!.push(await medianMs(port, args(keys), seconds * requestsPerSecond));
+        times.get(name)!.push(await medianLatencyMs(port, args(keys), seconds * requestsPerSecond));
   });
   await remove(place);
   const rows = cases.map(({ name, limit: [base, most] = [name, 1] }) => {
@@ -62,11 +63,4 @@ export async function crossShard({ alone, builds, rounds, seconds }: Options): P
     figures: Object.fromEntries(times),
     areKept: !rows.some(([name]) => name!.startsWith("MISSED")),
   };
-}
-
-async function medianMs(port: number, args: readonly string[], requests: number): Promise<number> {
-  const flags = ["-p", String(port), "-c", "1", "-n", String(Math.ceil(requests)), "--csv"];
-  const output = await new Response(Bun.spawn(["redis-benchmark", ...flags, ...args]).stdout).text();
-  // Each row ends with p50, p95, p99 and the maximum.
-  return Number(output.trim().replaceAll('"', "").split(",").at(-4));
 }

@@ -29,6 +29,8 @@ export const sections = {
     "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
   "own-slot":
     "CPU time of commands for a node's own shard, for each --vlot beside the first; status 1 when it is 3 % more",
+  "distant-replica":
+    "write latency with a non-voting replica 100 ms away; status 1 when it is a quarter more",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",
@@ -75,7 +77,7 @@ export const help = `bun run bench [flags]: vlot beside redis-server on this mac
 
   --only SECTIONS     some of these, separated by commas; applications and values without it:
 ${Object.entries(sections)
-  .map(([name, text]) => `                        ${name.padEnd(14)}${text}`)
+  .map(([name, text]) => `                        ${name.padEnd(17)}${text}`)
   .join("\n")}
   --vlot NAME=PATH    another executable than that of these sources; several are compared side by side
   --rounds N          how often each server is measured under each load; 3

@@ -70,6 +70,7 @@ export const membershipFaultKinds = [
   "remove",
   "remove-leader",
   "re-add",
+  "demote",
   "transfer",
   "election",
 ] as const;

@@ -15,6 +15,7 @@ export function membershipFaults(context: FaultContext): Readonly<Record<Members
     remove: () => remove(context, context.pick(context.world.running), false),
     "remove-leader": () => remove(context, context.world.leader, false),
     "re-add": () => joinAgain(context) || remove(context, context.victim(), true),
+    demote: () => demote(context),
     transfer: () => tell(context, context.world.leader, "RAFT.TRANSFER_LEADER"),
     election: () => tell(context, context.pick(context.world.running), "RAFT.TIMEOUT_NOW"),
   };
@@ -50,6 +51,16 @@ function remove(context: FaultContext, machine: VirtualMachine | undefined, come
   if (memberCount(context) <= votersMin) return false;
   if (comesBack) operator.removeAndReAdd(machine, nodeId);
   else operator.remove(machine, nodeId);
+  return true;
+}
+
+/** For a while. Like a removal, it leaves fewer voters with each write. */
+function demote(context: FaultContext): boolean {
+  const machine = context.victim();
+  const nodeId = machine?.process?.node.nodeId ?? 0;
+  if (machine === undefined || nodeId === 0 || !context.budget.allowsRemoval) return false;
+  if (memberCount(context) <= votersMin) return false;
+  context.operator.demoteAndPromote(machine, nodeId);
   return true;
 }
 

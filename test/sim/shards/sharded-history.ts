@@ -52,6 +52,7 @@ const kindsLeftOut: readonly FaultKind[] = [
   "remove",
   "remove-leader",
   "re-add",
+  "demote",
   ...slowKinds,
 ];
 

@@ -75,8 +75,8 @@ export function hasLeader({ nodes }: ConsoleView): boolean {
   return nodes.some(({ role }) => role === "leader");
 }
 
-function roleText({ role, problem, isAway }: NodeView): string {
-  if (problem === null) return role;
+function roleText({ role, priority, problem, isAway }: NodeView): string {
+  if (problem === null) return priority === 0 ? role : `${role} (priority ${priority})`;
   if (!isAway) return `${role === "leader" ? "leader, " : ""}state unknown`;
   return problem === "ECONNREFUSED" ? "not running" : `does not answer: ${problem}`;
 }

@@ -116,7 +116,7 @@ function choices(node: NodeView, { view, ask, close }: QuestionOptions): Child[]
 
 /** The words of a question; `view` is the cluster as it is now. */
 export function wordingOf(question: Exclude<Question, { kind: "change" }>, view: ConsoleView): Wording {
-  const count = view.nodes.length;
+  const count = view.nodes.filter(({ isNonVoting }) => !isNonVoting).length;
   const leader = view.nodes.find(({ role }) => role === "leader")?.address ?? "the leader";
   switch (question.kind) {
     case "lead":
@@ -124,13 +124,21 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
         title: `Make ${question.node.address} the leader?`,
         text: [
           `${leader} transfers leadership once the new leader has all log entries, and becomes a follower. Writes pause meanwhile, usually for less than a tenth of a second.`,
+          ...(view.nodes.some(({ isVoter, priority }) => isVoter && priority > question.node.priority)
+            ? ["A node with a higher leader-priority will take leadership back within seconds."]
+            : []),
         ],
         button: "Transfer leadership",
       };
     case "remove":
       return {
         title: `Remove ${question.node.address} permanently?`,
-        text: [removalText(question.node), sparesText(count - 1)],
+        text: [
+          removalText(question.node),
+          question.node.isNonVoting
+            ? "It does not vote, so the cluster tolerates as many failures as before."
+            : sparesText(count - 1),
+        ],
         button: "Remove",
         isGrave: true,
       };

@@ -1,0 +1,126 @@
+// `leader-priority`. Each node publishes its own in the replicated settings (own-settings.ts). A follower with a higher one than the
+// leader's asks for leadership: only the follower knows whether it has loaded its data and is about to stay. Safety does not depend on any of this.
+
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import type { Config } from "../../config/config.ts";
+import type { Network } from "../../peer/connection.ts";
+import type { Raft } from "../../raft/raft.ts";
+import { type Member, type NodeId, noNode } from "../../raft/types.ts";
+import { askLeader } from "../requests/leader-call.ts";
+
+/** What decides whether a node is fit to lead. */
+export interface ReplicaState {
+  readonly stateMachine: {
+    readonly appliedIndex: number;
+    readonly keyspace: { readonly settings: ReadonlyMap<string, string> };
+  };
+  readonly guard: { readonly halt: object | null };
+  readonly sync: { readonly isSlow: boolean };
+  readonly isDiskFull: boolean;
+}
+
+export interface LeaderPriorityOptions {
+  readonly member: {
+    readonly id: NodeId;
+    readonly raft: Raft;
+    readonly replica: ReplicaState;
+    readonly isLoading: boolean;
+    readonly leader: Member | undefined;
+    memberOf(id: NodeId): Member | undefined;
+  };
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly network: Network;
+}
+
+/** Election timeouts for which a follower must have been healthy under one leader before it asks. */
+const healthyTimeoutsMin = 2;
+/** The wait doubles with each request up to this, so that a node which cannot keep leadership does not keep interrupting writes. */
+const healthyTimeoutsMax = 256;
+/** After leading for so many election timeouts, the wait is the shortest again. */
+const settledTimeouts = 30;
+/** Committed entries that a follower may have left to apply. */
+const unappliedMax = 100;
+
+/** The name of a node's priority among the replicated settings. */
+export function prioritySettingOf(id: NodeId): string {
+  return `leader-priority:${id}`;
+}
+
+/** As the node has published it; 0 if it has not. */
+export function priorityOf(settings: ReadonlyMap<string, string>, id: NodeId): number {
+  return Number(settings.get(prioritySettingOf(id)) ?? "") || 0;
+}
+
+/** The voter with the highest priority among those that could lead now; `noNode` if they all have the same, or there is none. */
+export function preferredSuccessor(raft: Raft, settings: ReadonlyMap<string, string>, nowMs: number): NodeId {
+  const able = raft
+    .peers()
+    .filter(({ voting, full, state }) => voting && !full && state === "replicate")
+    .filter(({ heardMs }) => nowMs - heardMs <= 2 * raft.heartbeatIntervalMs)
+    .map(({ id, matchIndex }) => ({ id, matchIndex, priority: priorityOf(settings, id) }))
+    .toSorted((one, other) => other.priority - one.priority || other.matchIndex - one.matchIndex);
+  const [best] = able;
+  return best === undefined || best.priority === able.at(-1)?.priority ? noNode : best.id;
+}
+
+/** One for each member. */
+export class LeaderPriority {
+  readonly #options: LeaderPriorityOptions;
+  #term = 0;
+  /** Since when this node has led, or has been ready to, in `#term`. */
+  #sinceMs = Infinity;
+  #healthyTimeouts = healthyTimeoutsMin;
+  #isWithdrawn = false;
+
+  constructor(options: LeaderPriorityOptions) {
+    this.#options = options;
+  }
+
+  /** The node is shutting down, and asks no more. */
+  withdraw(): void {
+    this.#isWithdrawn = true;
+  }
+
+  /** To be called periodically. */
+  tick(): void {
+    const { clock, config, member } = this.#options;
+    const priority = config.get("leader-priority");
+    if (priority === 0) return;
+    const { raft, replica } = member;
+    const nowMs = clock.monotonicMs();
+    const isLeader = raft.role === "leader";
+    if (raft.currentTerm !== this.#term || !(isLeader || this.#isHealthy(nowMs))) this.#sinceMs = Infinity;
+    else this.#sinceMs = Math.min(this.#sinceMs, nowMs);
+    this.#term = raft.currentTerm;
+    const timeouts = (nowMs - this.#sinceMs) / config.get("election-timeout");
+    if (isLeader && timeouts >= settledTimeouts) this.#healthyTimeouts = healthyTimeoutsMin;
+    if (isLeader || timeouts < this.#healthyTimeouts) return;
+    if (priority > priorityOf(replica.stateMachine.keyspace.settings, raft.leaderId)) this.#ask();
+  }
+
+  #isHealthy(nowMs: number): boolean {
+    const { member } = this.#options;
+    const { raft, replica } = member;
+    if (this.#isWithdrawn || member.isLoading || member.memberOf(member.id)?.voting !== true) return false;
+    if (raft.leaderId === noNode || replica.guard.halt !== null || replica.isDiskFull) return false;
+    if (raft.commitIndex - replica.stateMachine.appliedIndex > unappliedMax) return false;
+    return !replica.sync.isSlow && nowMs - raft.leaderHeardMs <= this.#options.config.get("election-timeout");
+  }
+
+  #ask(): void {
+    const { logger, member } = this.#options;
+    this.#sinceMs = Infinity;
+    this.#healthyTimeouts = Math.min(healthyTimeoutsMax, 2 * this.#healthyTimeouts);
+    logger.notice(
+      `This node has a higher leader-priority than node ${member.raft.leaderId}: requesting leadership`,
+    );
+    const args = ["RAFT.TRANSFER_LEADER", String(member.id)];
+    askLeader({ ...this.#options, leader: member.leader, args }, (error) => {
+      if (error !== null)
+        logger.notice(`Leadership was not transferred, and will be requested again later: ${error}`);
+    });
+  }
+}

@@ -28,6 +28,7 @@ export function prepareInParallel(
     let openCount = all.length;
     let timer: Timer | null = null;
     const giveUp = (): void => {
+      if (openCount === 0) return;
       for (const cancel of cancels) cancel();
       locking.orderedUntilMs = clock.monotonicMs() + orderedForMs;
       done(null);

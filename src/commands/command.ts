@@ -136,6 +136,23 @@ export interface CommandFacts {
 }
 
 /**
+ * How the effects of a command are found (effects/effect.ts). They may use only what Redis 7.2 has, and HPEXPIREAT and HPERSIST.
+ *
+ * - "as-called": the call itself, if it changed a key. Only for a command that does the same on every Redis, at any time, and that never
+ *   fails after a change.
+ * - "result": each key that it changed is rebuilt or deleted. O(size of these keys).
+ * - a function: called after the handler if that changed a key, to add them to `context.effects`.
+ * - "from-handler": the handler adds them, if `context.effects.isOn`.
+ * - "none": it changes nothing that a Redis replica has, except through the commands that it runs, expiry and eviction.
+ */
+export type Effects =
+  | "as-called"
+  | "result"
+  | "from-handler"
+  | "none"
+  | ((context: DataContext, args: readonly string[]) => void);
+
+/**
  * A command on the keyspace: deterministic, synchronous, the same bytes in give the same state and reply on every
  * replica. With flag `write` it goes through the log, else it is a linearizable read. `args[0]` is the command's name.
  */
@@ -143,6 +160,8 @@ export interface DataCommand extends CommandFacts {
   readonly scope: "data";
   /** What a script is charged for a call. Required if scripts can call the command ({@link isForScripts}); the table asserts it. */
   readonly work?: Work;
+  /** Required of every command that goes through the log; the table asserts it. */
+  readonly effects?: Effects;
   /** What keyspace notifications call its changes of values; the command's name when left out. See server/messaging/key-events.ts. */
   readonly event?: string;
   /** The index of an argument that it can take as bytes (`DataContext.value`). Nothing but `run` may depend on that argument. */

@@ -109,7 +109,7 @@ export class Execution implements DataContext {
     this.keyspace = keyspace;
     this.commands = commands;
     this.#events = events;
-    this.effects = new EffectRecorder(keyspace);
+    this.effects = new EffectRecorder(keyspace, commands);
     this.#memory = new MemoryGuard(keyspace);
     this.db = keyspace.db(0);
   }
@@ -189,7 +189,7 @@ export class Execution implements DataContext {
     this.nowMs = nowMs;
     this.#isFollowing = true;
     this.#perform(call.command, call.args);
-    this.effects.endStep();
+    if (this.effects.isOn) this.effects.endStep();
     // It did not wait there.
     if (this.#waiterId !== 0) this.end(this.#waiterId, null);
   }
@@ -381,7 +381,7 @@ export class Execution implements DataContext {
       if (isRecorded) this.effects.endCommand(this, command, args);
     } catch (error) {
       if (!(error instanceof CollectionFullError)) throw error;
-      if (isRecorded) this.effects.endWithResults();
+      if (isRecorded) this.effects.abortCommand(this, command, args);
       this.reply.error(errors.collectionTooLarge);
     }
   }
@@ -502,7 +502,7 @@ export class Execution implements DataContext {
     if (waiter.isShared) {
       this.#beginCommand(call, reply);
       this.#perform(call.command, call.args);
-      this.effects.endStep();
+      if (this.effects.isOn) this.effects.endStep();
     } else this.read(call, reply, { nowMs: this.keyspace.clockMs });
     this.#retried = null;
     if (this.#waiterId !== 0) return;

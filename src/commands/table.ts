@@ -146,6 +146,10 @@ function commandOf(command: RunnableCommand, fullName: string): FoundCommand {
       isForScripts(command) === (command.work !== undefined),
     `${fullName} to declare its work if scripts can call it, and only then`,
   );
+  assert(
+    command.scope !== "data" || isWrite === (command.effects !== undefined),
+    `${fullName} to declare its effects if it goes through the log, and only then`,
+  );
   const beforeLogging = (command.scope === "data" && command.beforeLogging) || null;
   const isForNodes = command.scope === "data" && command.group === "raft" && command.internal === true;
   return { kind: "command", command, fullName, isWrite, isForNodes, beforeLogging };

@@ -11,6 +11,7 @@ import { assert } from "../../src/base/assert.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
+import type { EffectRecorder } from "../../src/commands/effects/recorder.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";
@@ -33,6 +34,10 @@ export class CommandHarness {
   caller: Caller = { ...nobody, mayRunLong: true };
   readonly #execution = new Execution(this.keyspace, table);
   #index = 0;
+
+  get effects(): EffectRecorder {
+    return this.#execution.effects;
+  }
 
   /** Runs one line, split and unquoted as redis-cli does. */
   run(line: string): string {

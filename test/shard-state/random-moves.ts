@@ -5,6 +5,7 @@
 
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
+import type { EffectRecorder } from "../../src/commands/effects/recorder.ts";
 import { Execution, nobody } from "../../src/commands/execution.ts";
 import { gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
@@ -41,6 +42,11 @@ export class Log {
 
   constructor(id: string) {
     this.id = id;
+  }
+
+  /** Until the next `reload`. */
+  get effects(): EffectRecorder {
+    return this.#execution.effects;
   }
 
   run(args: readonly string[], nowMs: number): RecordedReply {

@@ -10,6 +10,7 @@ import { isString } from "../../src/keyspace/value.ts";
 import { MigrationDriver } from "../../src/node/shard-coordination/migration-driver.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
 import { tinyMigrationLimits } from "../support/migration-limits.ts";
+import { EffectLog } from "../commands/effects/effect-log.ts";
 import { Log } from "./random-moves.ts";
 
 /** `K` stands for the slot's tag, `N` for a random number. */
@@ -229,4 +230,18 @@ test("the target refuses when a replayed collection differs from the source's", 
   if (list instanceof ListValue) list.pushBack("stray");
   migration.run(migration.source, "RPUSH Kl last");
   migration.stepUntil(() => migration.stage === "cancelled");
+});
+
+test("staged keys have no effects, and freed keys only DELs that are no changes for clients", () => {
+  const migration = new Migration(1);
+  const [source, target] = [new EffectLog(migration.source.effects), new EffectLog(migration.target.effects)];
+  migration.stepUntil(() => migration.stage === "released");
+  expect(migration.target.keyspace.db(0).size).toBeGreaterThan(5);
+  expect(target.takeSteps()).toEqual([]);
+  source.takeSteps();
+  source.takeChanges();
+  const keys = [...migration.source.keyspace.db(0).storedEntries()].map(({ key }) => key);
+  migration.source.run(["raft.move", "free", "m", "0", ...keys], 0);
+  expect(source.takeSteps()).toEqual([`DEL ${keys.join(" ")}`]);
+  expect(source.takeChanges()).toEqual([]);
 });

@@ -32,6 +32,7 @@ const setUser: DataCommand = {
   ],
   scope: "data",
   isLogged: true,
+  effects: "none",
   isAwaitedHere: true,
   level: sessionsLevel,
   beforeLogging: withHashedPasswords,
@@ -82,6 +83,7 @@ const delUser: DataCommand = {
   arguments: [{ name: "username", type: "string", multiple: true }],
   scope: "data",
   isLogged: true,
+  effects: "none",
   isAwaitedHere: true,
   level: sessionsLevel,
   run({ reply, keyspace }, args) {

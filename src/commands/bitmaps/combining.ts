@@ -22,6 +22,7 @@ const bitop = {
   complexity: "O(N) with N the bytes of all strings",
   arity: -4,
   flags: ["write", "denyoom"],
+  effects: addCombination,
   work: combinesBits,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
@@ -119,4 +120,9 @@ function merge(bytes: Buffer, source: StringValue, operation: BitOperation): voi
     at += piece.length;
   }
   if (operation === "and") bytes.fill(0, length);
+}
+
+function addCombination(context: DataContext, args: readonly string[]): void {
+  if (firstOperations.includes(args[1]!.toLowerCase())) context.effects.addAsCalled(context, args);
+  else context.effects.addResults();
 }

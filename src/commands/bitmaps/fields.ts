@@ -28,6 +28,7 @@ const bitfield = {
   complexity: "O(1) for each operation",
   arity: -2,
   flags: ["write", "denyoom"],
+  effects: "as-called",
   work: editsString,
   level: collectionsLevel,
   keySpecs: [

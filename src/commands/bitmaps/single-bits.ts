@@ -25,6 +25,7 @@ const setbit = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom"],
+  effects: "as-called",
   work: editsString,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],

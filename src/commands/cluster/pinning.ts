@@ -27,6 +27,7 @@ const changeFacts = {
 const pin: DataCommand = {
   ...changeFacts,
   name: "pindb",
+  effects: "none",
   summary: "Puts all keys of a database into one slot, and so on one shard.",
   run: (context, args) => change(context, args[2]!, true),
 };
@@ -34,6 +35,7 @@ const pin: DataCommand = {
 const unpin: DataCommand = {
   ...changeFacts,
   name: "unpindb",
+  effects: "none",
   summary: "Lets the keys of a pinned database spread over all slots again.",
   run: (context, args) => change(context, args[2]!, false),
 };

@@ -166,10 +166,12 @@ export function runPart(context: DataContext, part: PreparedPart, ending: Ending
   const scope = { atMs: ending.atMs, caller, refusalOf: null, hasPatternKeys: hasPatternKeys(part, found) };
   return context.within(scope, () => {
     // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
-    unobserved(keyspace, () => {
-      for (const { dbIndex, key } of ending.removed) keyspace.db(dbIndex).remove(key);
-      storePieces(keyspace, ending.pieces);
-    });
+    context.effects.recordResultsOf(() =>
+      unobserved(keyspace, () => {
+        for (const { dbIndex, key } of ending.removed) keyspace.db(dbIndex).remove(key);
+        storePieces(keyspace, ending.pieces);
+      }),
+    );
     if (ending.removed.length + ending.pieces.length > 0)
       for (const key of part.keys) keyspace.db(0).notice(key, "");
     return runCalls(context, ending.runsPart ? [...calls, ...ending.calls] : ending.calls, protocol);
@@ -188,9 +190,11 @@ function runGathered(
   const scope = { atMs, caller, refusalOf: gathering.refusalOf, hasPatternKeys: hasPatternKeys(part, found) };
   return context.within(scope, () => {
     gathering.begin();
+    context.effects.isForeign = gathering.isForeign;
     const replies = runCalls(context, calls, protocol);
     const changes = gathering.changes();
     gathering.end();
+    context.effects.isForeign = null;
     return { replies, changes };
   });
 }

@@ -90,6 +90,9 @@ export class Gathering {
     });
   }
 
+  /** Whether the key is one that `begin` has put here for another shard. */
+  readonly isForeign = (key: NamedKey): boolean => this.#versions.has(idOfKey(key));
+
   /** The error reply to a command that must not run in this transaction; else null. */
   readonly refusalOf = (call: FoundCall): string | null => {
     if (

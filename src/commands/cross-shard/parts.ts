@@ -32,6 +32,7 @@ export const readFacts = {
 export const entryFacts = {
   ...readFacts,
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
+  effects: "none",
   level: crossShardLevel,
   carriesClock: true,
 } as const satisfies Partial<DataCommand>;

@@ -10,8 +10,10 @@ export interface Effect {
 export interface EffectConsumer {
   /** Asked before each step. While no consumer wants effects, none are derived. */
   readonly wantsEffects: boolean;
-  /** The effects of one innermost command, or of one expiry or eviction, right after its changes. */
+  /** The effects of one innermost command, or of one expiry or eviction, right after its changes. A key may expire within a command. */
   changed?(effects: readonly Effect[]): void;
   /** All effects of one atomic step, in order: a command of the log with the commands that it runs, a served waiter, or expiries. */
   stepEnded?(effects: readonly Effect[]): void;
+  /** In the place of `stepEnded`, for a step with more effects than `stepBytesMax`: a copy that is kept by them must start over. */
+  stepDropped?(): void;
 }

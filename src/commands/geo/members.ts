@@ -30,6 +30,7 @@ const geoadd = {
   complexity: "O(log N) a member with N members in the set",
   arity: -5,
   flags: ["write", "denyoom"],
+  effects: "from-handler",
   work: setsPositions,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],

@@ -42,6 +42,7 @@ const geosearchstore = {
   complexity: "As GEOSEARCH, and O(log K) for each of K members to store",
   arity: -8,
   flags: ["write", "denyoom"],
+  effects: "result",
   work: searchesArea({ centre: "options", stores: "always" }),
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],

@@ -16,6 +16,7 @@ import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
 import { setsFields } from "../costs/elements.ts";
 import { addsFloatToField } from "../costs/strings.ts";
+import { addFields } from "../effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const field: ArgumentSpec = { name: "field", type: "string" };
@@ -29,6 +30,7 @@ const hincrby = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom", "fast"],
+  effects: "as-called",
   work: setsFields,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
@@ -62,6 +64,7 @@ const hincrbyfloat = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom", "fast"],
+  effects: (context, args) => addFields(context, args[1]!, [args[2]!]),
   work: addsFloatToField,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],

@@ -11,6 +11,7 @@ import { oneKey } from "../key-specs.ts";
 import { expirationArgument } from "../strings/deadline.ts";
 import { findCollection } from "../typed-entry.ts";
 import { type AccessOptions, fieldsArgument, readAccessOptions, readFields } from "./field-arguments.ts";
+import { addFieldExpiry, addFields } from "../effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -29,6 +30,7 @@ const hsetex = {
   summary: "Sets fields of a hash and their expiry, optionally only if all of them exist or none does.",
   arity: -6,
   flags: ["write", "denyoom", "fast"],
+  effects: addSetFields,
   work: setsExpiringFields,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
@@ -61,6 +63,7 @@ const hgetex = {
   summary: "Returns the values of fields of a hash, and sets or removes their expiry.",
   arity: -5,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: readsAndChangesFields,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, expirationArgument("persist"), fieldsArgument],
@@ -74,7 +77,11 @@ const hgetex = {
     const change =
       expiry === "none" ? null : expiry === "other" ? persisting : expiring(expiry, keyspace.dueMs);
     const isChanged = answerAndChange(entry?.value, fields, change, reply);
-    if (entry !== undefined && isChanged) db.changed(entry, change?.event);
+    if (entry === undefined || !isChanged) return;
+    db.changed(entry, change?.event);
+    if (!context.effects.isOn) return;
+    if (typeof expiry === "number") addFieldExpiry(context, entry.key, expiry, fields);
+    else context.effects.add(db.index, ["HPERSIST", entry.key, "FIELDS", String(fields.length), ...fields]);
   },
 } as const satisfies DataCommand;
 
@@ -84,6 +91,7 @@ const hgetdel = {
   summary: "Returns the values of fields of a hash and deletes the fields; the last one takes the key along.",
   arity: -5,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: readsAndChangesFields,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, fieldsArgument],
@@ -93,7 +101,9 @@ const hgetdel = {
     const fields = readFields(args, 2, errors.fieldCountNotPositive);
     if (typeof fields === "string") return context.reply.error(fields);
     const isChanged = answerAndChange(entry?.value, fields, deleting, context.reply);
-    if (entry !== undefined && isChanged) context.db.changed(entry, deleting.event);
+    if (entry === undefined || !isChanged) return;
+    context.db.changed(entry, deleting.event);
+    if (context.effects.isOn) context.effects.add(context.dbIndex, ["HDEL", entry.key, ...fields]);
   },
 } as const satisfies DataCommand;
 
@@ -184,4 +194,11 @@ function choiceOf(name: string, words: readonly string[]): ArgumentSpec {
     token: word.toUpperCase(),
   }));
   return { name, type: "oneof", optional: true, arguments: tokens };
+}
+
+function addSetFields(context: DataContext, args: readonly string[]): void {
+  const options = readAccessOptions(args, "hsetex", context.nowMs);
+  if (typeof options === "string") return;
+  const fields = options.fields.filter((_, at) => at % 2 === 0);
+  addFields(context, args[1]!, fields);
 }

@@ -18,6 +18,7 @@ import {
   readFields,
   readOrderedExpiryOptions,
 } from "./field-arguments.ts";
+import { addFieldExpiry } from "../effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -62,6 +63,7 @@ export const fieldExpiryCommands: readonly Command[] = [
     complexity: "O(N log M) with N fields named and M fields with deadlines",
     arity: -5,
     flags: ["write", "fast"],
+    effects: "as-called",
     work: changesElements,
     level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
@@ -89,6 +91,7 @@ function setter(
     complexity: "O(N log M) with N fields named and M fields with deadlines",
     arity: -6,
     flags: ["write", "denyoom", "fast"],
+    effects: "from-handler",
     work: changesElements,
     level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
@@ -151,19 +154,21 @@ function expireFields(context: DataContext, args: readonly string[], scale: Dead
     return;
   }
   const hasCome = deadlineMs <= context.keyspace.dueMs;
-  let isChanged = false;
+  const changed: string[] = [];
   for (const field of names) {
     const old = deadlineOfField(entry.value, field);
     if (old === noField || (word !== null && !permits(word, old, deadlineMs))) {
       reply.integer(old === noField ? noField : 0);
       continue;
     }
-    isChanged = true;
+    changed.push(field);
     if (hasCome) entry.value.delete(field);
     else entry.value.setDeadline(field, deadlineMs);
     reply.integer(hasCome ? isDeleted : isSet);
   }
-  if (isChanged) db.changed(entry, hasCome ? "hdel" : "hexpire");
+  if (changed.length === 0) return;
+  db.changed(entry, hasCome ? "hdel" : "hexpire");
+  if (context.effects.isOn) addFieldExpiry(context, entry.key, deadlineMs, changed);
 }
 
 function persistFields(context: DataContext, args: readonly string[]): void {

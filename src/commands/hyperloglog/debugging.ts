@@ -23,6 +23,7 @@ const pfdebug = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "admin"],
+  effects: "result",
   work: rewritesHyperLogLog,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "access")],

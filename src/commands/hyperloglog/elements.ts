@@ -40,6 +40,7 @@ const pfadd = {
   complexity: "O(1) for each element",
   arity: -2,
   flags: ["write", "denyoom", "fast"],
+  effects: "from-handler",
   work: addsToHyperLogLog,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
@@ -77,6 +78,7 @@ const pfmerge = {
   complexity: "O(N) with N keys",
   arity: -2,
   flags: ["write", "denyoom"],
+  effects: "result",
   work: rewritesHyperLogLog,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
@@ -98,6 +100,7 @@ function addElements(context: DataContext, args: readonly string[]): void {
   if (entry === null) return;
   const value = entry?.value ?? emptyHyperLogLog();
   if (!isHyperLogLog(value)) return reply.error(errors.hllInvalid);
+  const wasSparse = isSparse(value);
   const bytes = editableBytes(value, 0);
   let isChanged = entry === undefined;
   let change: RegisterChange = "unchanged";
@@ -108,6 +111,9 @@ function addElements(context: DataContext, args: readonly string[]): void {
   if (isChanged) {
     invalidateCache(bytes);
     keepBytes(context, keyName, entry, bytes);
+    // The sparse encoding, and when it becomes dense, depend on the server. Only a sparse one can turn out to be corrupt.
+    if (wasSparse) context.effects.addResults();
+    else context.effects.addAsCalled(context, args);
   }
   // Nothing changes but what OBJECT ENCODING tells.
   else if (entry !== undefined) entry.rawEncoded = true;

@@ -10,6 +10,7 @@ import { deadlineOf, type DeadlineScale } from "../deadline.ts";
 import { oneKey } from "../key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
 import { plain } from "../costs/work.ts";
+import { addExpiry } from "../effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -38,6 +39,7 @@ const expire = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  effects: addExpiry,
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "seconds", type: "integer" }, condition],
@@ -56,6 +58,7 @@ const pexpire = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  effects: addExpiry,
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "milliseconds", type: "integer" }, condition],
@@ -74,6 +77,7 @@ const expireat = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  effects: addExpiry,
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "unix-time-seconds", type: "unix-time" }, condition],
@@ -92,6 +96,7 @@ const pexpireat = {
   complexity: "O(log N) with N volatile keys",
   arity: -3,
   flags: ["write", "fast"],
+  effects: addExpiry,
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "unix-time-milliseconds", type: "unix-time" }, condition],
@@ -109,6 +114,7 @@ const persist = {
   complexity: "O(log N) with N volatile keys",
   arity: 2,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: plain,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key],

@@ -89,6 +89,7 @@ const handover: DataCommand = {
   complexity: "O(N) with N elements of the values",
   arity: -3,
   flags: ["write", "noscript", "no_multi"],
+  effects: "result",
   level: sharedSettingsLevel,
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "RW", "delete")],
   arguments: [

@@ -19,6 +19,7 @@ const rename = {
   complexity: "O(log N) with N keys in the database",
   arity: 3,
   flags: ["write"],
+  effects: "as-called",
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "OW", "update")],
   arguments: [
@@ -45,6 +46,7 @@ const renamenx = {
   complexity: "O(log N) with N keys in the database",
   arity: 3,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "OW", "insert")],
   arguments: [
@@ -71,6 +73,7 @@ const copy = {
   complexity: "O(N) with N elements of a collection, O(1) for a string",
   arity: -3,
   flags: ["write", "denyoom"],
+  effects: "as-called",
   work: copiesValue,
   keySpecs: [oneKey(1, "RO", "access"), oneKey(2, "OW", "update")],
   arguments: [
@@ -103,6 +106,7 @@ const move = {
   complexity: "O(log N) with N keys in the database",
   arity: 3,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: changesKeys,
   fills: (args) => Number(args[2]),
   keySpecs: [oneKey(1, "RW", "access", "update")],

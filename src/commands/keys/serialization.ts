@@ -53,6 +53,7 @@ const restore = {
   complexity: "O(N) with N bytes of the value, O(N*log(N)) for a sorted set of N members",
   arity: -4,
   flags: ["write", "denyoom"],
+  effects: "result",
   work: restoresValue,
   level: collectionsLevel,
   categories: ["dangerous"],
@@ -104,6 +105,7 @@ const restoreAsking = {
   internal: true,
   group: "server",
   flags: ["write", "denyoom", "asking"],
+  effects: "result",
   level: sessionsLevel,
   categories: ["keyspace", "dangerous"],
 } as const satisfies DataCommand;

@@ -81,6 +81,7 @@ const sort = {
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",
   arity: -2,
   flags: ["write", "denyoom", "movablekeys"],
+  effects: "result",
   work: sortsElements,
   level: collectionsLevel,
   categories: ["set", "sortedset", "list", "dangerous"],

@@ -9,6 +9,10 @@ export type ListEnd = "left" | "right";
 export const pushEvents = { left: "lpush", right: "rpush" } as const;
 export const popEvents = { left: "lpop", right: "rpop" } as const;
 
+/** The commands for each end, as effects name them. */
+export const pushNames = { left: "LPUSH", right: "RPUSH" } as const;
+export const popNames = { left: "LPOP", right: "RPOP" } as const;
+
 /** The choice of an end, as an argument. */
 export function endArgument(name: string): ArgumentSpec {
   return {

@@ -11,7 +11,17 @@ import { oneKey } from "../key-specs.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
-import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, pushEvents, pushTo } from "./ends.ts";
+import {
+  endArgument,
+  type ListEnd,
+  parseEnd,
+  popEvents,
+  popFrom,
+  popNames,
+  pushEvents,
+  pushNames,
+  pushTo,
+} from "./ends.ts";
 
 const source: ArgumentSpec = { name: "source", type: "key", keySpecIndex: 0 };
 const destination: ArgumentSpec = { name: "destination", type: "key", keySpecIndex: 1 };
@@ -25,6 +35,7 @@ const lmove = {
   complexity: "O(1)",
   arity: 5,
   flags: ["write", "denyoom"],
+  effects: "from-handler",
   work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
@@ -44,6 +55,7 @@ const blmove = {
     "Moves an element from an end of one list to an end of another, or of the same, and waits for it if there is none.",
   arity: 6,
   flags: ["write", "denyoom", "blocking"],
+  effects: "from-handler",
   level: sessionsLevel,
   arguments: [...lmove.arguments, { name: "timeout", type: "double" }],
   waits: always,
@@ -70,6 +82,7 @@ const rpoplpush = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom"],
+  effects: "from-handler",
   work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
@@ -89,6 +102,7 @@ const brpoplpush = {
   deprecated: { since: "6.2.0", replacedBy: "`BLMOVE` with `RIGHT` and `LEFT`" },
   arity: 4,
   flags: ["write", "denyoom", "blocking"],
+  effects: "from-handler",
   level: sessionsLevel,
   arguments: [source, destination, { name: "timeout", type: "double" }],
   waits: always,
@@ -126,6 +140,7 @@ function moveElement(context: DataContext, args: readonly string[], from: ListEn
   keepCollectionAs(pushEvents[to], db, destinationKey, { entry: destinationEntry, value: list });
   if (sourceEntry.key !== destinationKey) db.changed(sourceEntry, popEvents[from]);
   else db.notice(sourceEntry.key, popEvents[from]);
+  if (context.effects.isOn) addMove(context, args, { element: text, from, to });
   context.reply.bulk(text);
   return true;
 }
@@ -146,4 +161,16 @@ function moveBack(
     context.dbIndex,
     noReply,
   );
+}
+
+/** Between shards it is two effects, each for its shard: otherwise a whole list would be rebuilt. */
+function addMove(
+  { effects, dbIndex }: DataContext,
+  [, sourceKey = "", destinationKey = ""]: readonly string[],
+  { element, from, to }: { readonly element: string; readonly from: ListEnd; readonly to: ListEnd },
+): void {
+  if (effects.isForeign === null || sourceKey === destinationKey)
+    return effects.add(dbIndex, ["LMOVE", sourceKey, destinationKey, from.toUpperCase(), to.toUpperCase()]);
+  effects.add(dbIndex, [popNames[from], sourceKey]);
+  effects.add(dbIndex, [pushNames[to], destinationKey, element]);
 }

@@ -10,7 +10,7 @@ import { countedKeys, oneKey } from "../key-specs.ts";
 import { type PopArguments, readPopArguments } from "../pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
-import { endArgument, type ListEnd, parseEnd, popEvents, popFrom } from "./ends.ts";
+import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, popNames } from "./ends.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const count: ArgumentSpec = { name: "count", type: "integer", since: "6.2.0", optional: true };
@@ -25,6 +25,7 @@ const lpop = {
   complexity: "O(N) with N elements returned",
   arity: -2,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
@@ -45,6 +46,7 @@ const rpop = {
   complexity: "O(N) with N elements returned",
   arity: -2,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: popsElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
@@ -63,6 +65,7 @@ const lmpop = {
   complexity: "O(N+M) with N keys to look up and M elements returned",
   arity: -4,
   flags: ["write", "movablekeys"],
+  effects: "from-handler",
   work: popsElements,
   level: collectionsLevel,
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
@@ -111,6 +114,8 @@ export function popFirstList(context: DataContext, { keys, end, count }: PopArgu
     if (entry === undefined) continue;
     context.reply.array(2);
     context.reply.bulk(entry.key);
+    if (context.effects.isOn)
+      context.effects.add(context.dbIndex, [popNames[end], name, String(Math.min(count, entry.value.size))]);
     popMany(context, entry, end, count);
     return true;
   }

@@ -4,13 +4,22 @@ import { sessionsLevel } from "../../base/version.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import type { Database } from "../../keyspace/database.ts";
 import { countedKeys, keyRange } from "../key-specs.ts";
 import { readPopArguments } from "../pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
-import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, pushEvents, pushTo } from "./ends.ts";
+import {
+  endArgument,
+  type ListEnd,
+  parseEnd,
+  popEvents,
+  popFrom,
+  popNames,
+  pushEvents,
+  pushNames,
+  pushTo,
+} from "./ends.ts";
 import { popFirstList } from "./pop.ts";
 
 const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
@@ -27,6 +36,7 @@ const blpop = {
   complexity: "O(N) with N keys",
   arity: -3,
   flags: ["write", "blocking"],
+  effects: "from-handler",
   work: popsElements,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
@@ -36,7 +46,7 @@ const blpop = {
     popOne(context, args, "left");
   },
   giveBack(context, _args, taken) {
-    putBack(context.db, "left", taken);
+    putBack(context, "left", taken);
   },
 } as const satisfies DataCommand;
 
@@ -51,6 +61,7 @@ const brpop = {
   complexity: "O(N) with N keys",
   arity: -3,
   flags: ["write", "blocking"],
+  effects: "from-handler",
   work: popsElements,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
@@ -60,7 +71,7 @@ const brpop = {
     popOne(context, args, "right");
   },
   giveBack(context, _args, taken) {
-    putBack(context.db, "right", taken);
+    putBack(context, "right", taken);
   },
 } as const satisfies DataCommand;
 
@@ -73,6 +84,7 @@ const blmpop = {
   complexity: "O(N+M) with N keys to look up and M elements returned",
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
+  effects: "from-handler",
   work: popsElements,
   level: sessionsLevel,
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
@@ -95,7 +107,7 @@ const blmpop = {
   },
   giveBack(context, args, taken) {
     const wanted = readPopArguments(args, 2, parseEnd);
-    if (typeof wanted !== "string") putBack(context.db, wanted.end, taken);
+    if (typeof wanted !== "string") putBack(context, wanted.end, taken);
   },
 } as const satisfies DataCommand;
 
@@ -111,6 +123,7 @@ function popOne(context: DataContext, args: readonly string[], end: ListEnd): vo
     if (entry === undefined) continue;
     const text = popFrom(entry.value, end);
     context.db.changed(entry, popEvents[end]);
+    if (context.effects.isOn) context.effects.add(context.dbIndex, [popNames[end], entry.key]);
     reply.array(2);
     reply.bulk(entry.key);
     return reply.bulk(text);
@@ -119,7 +132,11 @@ function popOne(context: DataContext, args: readonly string[], end: ListEnd): vo
 }
 
 /** Elements come back to the end that they were taken from, in their old order. */
-function putBack(db: Database, end: ListEnd, [key = "", ...elements]: readonly string[]): void {
+function putBack(
+  { db, effects }: DataContext,
+  end: ListEnd,
+  [key = "", ...elements]: readonly string[],
+): void {
   const entry = db.find(key);
   if (elements.length === 0 || (entry !== undefined && !holds(entry, ListValue))) return;
   const list = entry?.value ?? new ListValue();
@@ -127,4 +144,5 @@ function putBack(db: Database, end: ListEnd, [key = "", ...elements]: readonly s
   // The first was the outermost.
   for (const element of elements.toReversed()) pushTo(list, end, element);
   keepCollectionAs(pushEvents[end], db, key, { entry, value: list });
+  if (effects.isOn) effects.add(db.index, [pushNames[end], key, ...elements.toReversed()]);
 }

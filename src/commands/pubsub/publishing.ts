@@ -15,6 +15,7 @@ const publish = {
   scope: "data",
   level: sessionsLevel,
   isLogged: true,
+  effects: "from-handler",
   isForAnyNode: true,
   summary: "Sends a message to all who listen to a channel, on every node.",
   since: "2.0.0",
@@ -36,6 +37,7 @@ const spublish = {
   scope: "data",
   level: sessionsLevel,
   isLogged: true,
+  effects: "from-handler",
   isForAnyNode: true,
   summary: "Sends a message to all who listen to a shard channel, on every node.",
   since: "7.0.0",
@@ -63,6 +65,8 @@ function send(
   isSharded: boolean,
 ): void {
   const { keyspace, reply } = context;
+  if (context.effects.isOn && context.isLogged)
+    context.effects.add(context.dbIndex, [isSharded ? "SPUBLISH" : "PUBLISH", channel, text]);
   const countHere = context.publish(channel, text, isSharded);
   if (keyspace.level < redis8Level) reply.integer(countHere);
   else if (reply !== noReply) reply.integer(keyspace.subscribers.receiverCount(channel, isSharded));

@@ -16,6 +16,7 @@ export const subscribersCommand: DataCommand = {
   complexity: "O(N) where N is the number of channels.",
   arity: -2,
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
+  effects: "none",
   internal: true,
   level: redis8Level,
   isForAnyNode: true,

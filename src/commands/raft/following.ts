@@ -35,6 +35,7 @@ const followCommand: DataCommand = {
   complexity: "Depends on the commands in it.",
   arity: -2,
   flags: ["write", "admin", "noscript", "no_multi"],
+  effects: "none",
   level: sharedSettingsLevel,
   runsOthers: true,
   bringsData: true,

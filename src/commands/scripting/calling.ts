@@ -21,6 +21,7 @@ const call: DataCommand = {
   name: "fcall",
   summary: "Runs a function of a library.",
   isLogged: true,
+  effects: "none",
   level: sessionsLevel,
   keySpecs: callKeys("RW"),
   run: (context, args) => runFunction(context, args, false),

@@ -12,6 +12,7 @@ import { scriptFlags } from "./flags.ts";
 import { defineLibraries, librariesOf } from "./libraries.ts";
 import { type Library, newLibrary } from "./programs.ts";
 import { flushArguments, isFlush } from "./scripts.ts";
+import { addAllLibraries } from "../effects/rewrites.ts";
 
 const facts = {
   scope: "data",
@@ -30,6 +31,7 @@ const load: DataCommand = {
   complexity: "O(1) (considering compilation time is redundant)",
   arity: -3,
   flags: ["write", "denyoom", "noscript"],
+  effects: "from-handler",
   level: sessionsLevel,
   goesByLevel: true,
   arguments: [
@@ -37,7 +39,7 @@ const load: DataCommand = {
     { name: "function-code", type: "string" },
   ],
   tips: everywhere,
-  run({ reply, keyspace, caller }, args) {
+  run({ reply, keyspace, caller, effects, dbIndex }, args) {
     const { definitions, level } = keyspace;
     const isOlder = !caller.mayRunLong;
     const options = args.slice(2, -1);
@@ -52,8 +54,9 @@ const load: DataCommand = {
     const library = newLibrary(source, level, isOlder);
     if (typeof library === "string") return reply.error(library);
     const problem = defineLibraries(definitions, [library], { isOlder, level });
-    if (problem !== null) reply.error(problem);
-    else reply.bulk(library.name);
+    if (problem !== null) return reply.error(problem);
+    effects.add(dbIndex, ["FUNCTION", "LOAD", "REPLACE", source]);
+    reply.bulk(library.name);
   },
 };
 
@@ -64,12 +67,14 @@ const deleteLibrary: DataCommand = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "noscript"],
+  effects: "from-handler",
   level: sessionsLevel,
   arguments: [{ name: "library-name", type: "string" }],
   tips: everywhere,
-  run({ reply, keyspace }, args) {
-    if (keyspace.definitions.delete("library", args[2] ?? "")) reply.ok();
-    else reply.error(errors.libraryNotFound);
+  run({ reply, keyspace, effects, dbIndex }, args) {
+    if (!keyspace.definitions.delete("library", args[2] ?? "")) return reply.error(errors.libraryNotFound);
+    effects.add(dbIndex, args);
+    reply.ok();
   },
 };
 
@@ -80,13 +85,17 @@ const flush: DataCommand = {
   complexity: "O(N) where N is the number of functions deleted",
   arity: -2,
   flags: ["write", "noscript"],
+  effects: "from-handler",
   level: sessionsLevel,
   arguments: flushArguments,
   tips: everywhere,
-  run({ reply, keyspace }, args) {
+  run({ reply, keyspace, effects, dbIndex }, args) {
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("function", args[1] ?? ""));
     if (!isFlush(args)) return reply.error(errors.functionFlushOption);
-    if (keyspace.definitions.count("library") > 0) keyspace.definitions.clear("library");
+    if (keyspace.definitions.count("library") > 0) {
+      keyspace.definitions.clear("library");
+      effects.add(dbIndex, ["FUNCTION", "FLUSH"]);
+    }
     reply.ok();
   },
 };
@@ -191,6 +200,7 @@ const restore: DataCommand = {
   complexity: "O(N) where N is the number of functions on the payload",
   arity: -3,
   flags: ["write", "denyoom", "noscript"],
+  effects: "from-handler",
   level: sessionsLevel,
   goesByLevel: true,
   arguments: [
@@ -208,7 +218,8 @@ const restore: DataCommand = {
   ],
   tips: everywhere,
   withoutCluster: "founds",
-  run({ reply, keyspace, caller }, args) {
+  run(context, args) {
+    const { reply, keyspace, caller } = context;
     if (args.length > 4) return reply.error(errorFor.subcommandSyntax("function", args[1] ?? ""));
     const policy = args[3]?.toLowerCase() ?? "append";
     if (policy !== "flush" && policy !== "append" && policy !== "replace") {
@@ -231,8 +242,9 @@ const restore: DataCommand = {
     }
     const options = { isOlder, replacesAll: policy === "flush", level: keyspace.level };
     const problem = defineLibraries(keyspace.definitions, [...libraries.values()], options);
-    if (problem !== null) reply.error(problem);
-    else reply.ok();
+    if (problem !== null) return reply.error(problem);
+    addAllLibraries(context);
+    reply.ok();
   },
 };
 

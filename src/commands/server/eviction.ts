@@ -15,6 +15,7 @@ export const evictCommand: DataCommand = {
   complexity: "O(N) where N is the number of keys.",
   arity: -3,
   flags: ["write", "noscript", "no_multi"],
+  effects: "none",
   internal: true,
   level: sharedSettingsLevel,
   keySpecs: [keyRange(2, -1, "RM", "delete")],

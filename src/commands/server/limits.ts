@@ -16,6 +16,7 @@ export const limitsCommand: DataCommand = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "noscript", "no_multi"],
+  effects: "none",
   internal: true,
   level: replicatedLimitsLevel,
   keySpecs: [],

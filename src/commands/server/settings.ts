@@ -24,6 +24,7 @@ export const settingsCommand: DataCommand = {
   complexity: "O(N) where N is the number of options.",
   arity: -3,
   flags: ["write", "noscript", "no_multi"],
+  effects: "none",
   internal: true,
   level: sharedSettingsLevel,
   isForAnyNode: true,

@@ -8,6 +8,7 @@ import { oneKey } from "../key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../costs/work.ts";
+import type { DataContext } from "../context.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const member: ArgumentSpec = { name: "member", type: "string" };
@@ -23,6 +24,7 @@ const sadd = {
   complexity: "O(N) with N members to add",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  effects: "as-called",
   work: addsMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
@@ -50,6 +52,7 @@ const srem = {
   complexity: "O(N) with N members to remove",
   arity: -3,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: changesElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -67,6 +70,7 @@ const smove = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "fast"],
+  effects: addMove,
   work: movesMember,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
@@ -152,3 +156,11 @@ const scard = {
 } as const satisfies DataCommand;
 
 export const setMemberCommands: readonly Command[] = [sadd, srem, smove, sismember, smismember, scard];
+
+/** Between shards it is two effects, each for its shard: otherwise a whole set would be rebuilt. */
+function addMove(context: DataContext, args: readonly string[]): void {
+  const { effects, dbIndex } = context;
+  if (effects.isForeign === null) return effects.addAsCalled(context, args);
+  effects.add(dbIndex, ["SREM", args[1]!, args[3]!]);
+  effects.add(dbIndex, ["SADD", args[2]!, args[3]!]);
+}

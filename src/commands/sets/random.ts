@@ -12,6 +12,8 @@ import { distinctPicks } from "../positions.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { answerMembers } from "./listing.ts";
+import { addAll } from "../effects/rewrites.ts";
+import { batches } from "../effects/spelling.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -25,6 +27,7 @@ const spop = {
   complexity: "O(N) with N members to remove",
   arity: -2,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: picksElements,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
@@ -40,6 +43,7 @@ const spop = {
     const { value } = entry;
     const position = value.positionAt(random.below(value.size));
     value.writeMember(position, reply);
+    if (context.effects.isOn) context.effects.add(db.index, ["SREM", entry.key, value.memberAt(position)]);
     value.deleteAt(position);
     db.changed(entry);
   },
@@ -90,14 +94,20 @@ function popSeveral(context: DataContext, args: readonly string[]): void {
   answerMembers(reply, entry.value);
   db.notice(entry.key, "spop");
   db.remove(entry.key);
+  context.effects.addResults();
 }
 
 /** `count` is less than the size of the set. */
-function popSome({ reply, db, random }: DataContext, entry: TypedEntry<SetValue>, count: number): void {
+function popSome(context: DataContext, entry: TypedEntry<SetValue>, count: number): void {
+  const { reply, db, random } = context;
   const { value } = entry;
   const positions = distinctPicks(value, count, random);
   reply.set(count);
   for (const at of positions) value.writeMember(at, reply);
+  if (context.effects.isOn) {
+    const members = positions.map((at) => value.memberAt(at));
+    addAll(context, batches(["SREM", entry.key], members));
+  }
   if ((value.size - count) * removedPerLeftMax <= count)
     return db.replaceValue(entry, withoutPositions(value, positions));
   // From the last to the first: the positions before stay as they are.

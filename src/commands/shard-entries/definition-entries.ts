@@ -16,6 +16,7 @@ import { isFounder } from "../../shard-state/sharded-cluster.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { compiledLibrary } from "../scripting/programs.ts";
 import { shardEntryFacts } from "./facts.ts";
+import { addAllLibraries } from "../effects/rewrites.ts";
 
 /** A user or a library, or that there is none any more, as one shard tells another. */
 interface ToldDefinition extends Edition {
@@ -31,6 +32,7 @@ const pinsWord = "pins";
 export const defineCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.define",
+  effects: "from-handler",
   summary: "Internal: applies ACL users and functions from another shard.",
   complexity: "O(N) where N is the number of them.",
   arity: -2,
@@ -39,7 +41,8 @@ export const defineCommand: DataCommand = {
     { name: "word", type: "string" },
     { name: "argument", type: "string", optional: true, multiple: true },
   ],
-  run({ keyspace, reply }, [, word, ...rest]) {
+  run(context, [, word, ...rest]) {
+    const { keyspace, reply } = context;
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (word === "begin") keyspace.editions ??= firstEditions(keyspace);
     else {
@@ -51,7 +54,9 @@ export const defineCommand: DataCommand = {
       if (editions === null) return reply.error(shardErrors.notListening);
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);
+      const revision = keyspace.definitions.revision("library");
       for (const definition of told) hear(keyspace, editions, definition);
+      if (keyspace.definitions.revision("library") !== revision) addAllLibraries(context);
       adoptPins(keyspace, pins);
     }
     reply.ok();

@@ -8,6 +8,7 @@ export const shardEntryFacts = {
   group: "raft",
   arity: -3,
   flags: ["write", "noscript", "no_multi"],
+  effects: "none",
   internal: true,
   isForAnyNode: true,
   level: shardsLevel,

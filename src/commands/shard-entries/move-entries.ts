@@ -37,6 +37,7 @@ export type TargetWord = "prepare" | "piece" | "accept" | "refuse" | "forget";
 export const moveCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.move",
+  effects: "from-handler",
   summary: "Internal: advances a slot migration by one step.",
   complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
   run(context, args) {
@@ -93,15 +94,18 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
   lift: (_context, shard, id) => shard.lift(id),
   cancel: (_context, shard, id) => shard.cancel(id),
   end: (_context, shard, id) => shard.end(id),
-  free({ keyspace }, shard, id, [dbText = "", ...keys]) {
+  free({ keyspace, effects }, shard, id, [dbText = "", ...keys]) {
     const database = keyspace.databases[parseSafeInteger(dbText) ?? -1];
     if (shard.departures.get(id)?.stage !== "released" || database === undefined) return false;
     for (let from = 0; from < keys.length; from += lookAheadMax) {
       const some = keys.slice(from, from + lookAheadMax);
       database.lookAhead(some, some.length);
-      for (const key of some)
-        if (shard.standingOf(slotOfKey(keyspace.pins, database.index, key)) === "elsewhere")
-          database.remove(key, "");
+      const freed = some.filter(
+        (key) =>
+          shard.standingOf(slotOfKey(keyspace.pins, database.index, key)) === "elsewhere" &&
+          database.remove(key, ""),
+      );
+      if (effects.isOn && freed.length > 0) effects.addToStep(database.index, ["DEL", ...freed]);
     }
     return true;
   },

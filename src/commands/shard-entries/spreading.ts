@@ -7,6 +7,7 @@ import { shardEntryFacts } from "./facts.ts";
 export const spreadCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.spread",
+  effects: "from-handler",
   summary: "Internal: delivers messages that were published on another shard.",
   complexity: "As PUBLISH, for each message.",
   arguments: [
@@ -21,8 +22,10 @@ export const spreadCommand: DataCommand = {
     },
   ],
   run(context, args) {
-    for (let at = 1; at + 1 < args.length; at += 2)
+    for (let at = 1; at + 1 < args.length; at += 2) {
       context.publish(args[at] ?? "", args[at + 1] ?? "", false, true);
+      context.effects.add(context.dbIndex, ["PUBLISH", args[at] ?? "", args[at + 1] ?? ""]);
+    }
     context.reply.ok();
   },
 };

@@ -35,6 +35,7 @@ const zpopmin = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: -2,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: popsMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
@@ -53,6 +54,7 @@ const zpopmax = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: -2,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: popsMembers,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
@@ -72,6 +74,7 @@ const zmpop = {
   complexity: "O(K+log(N)+M) with K keys, N members of the set and M to remove",
   arity: -4,
   flags: ["write", "movablekeys"],
+  effects: "from-handler",
   work: popsMembers,
   level: collectionsLevel,
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
@@ -117,6 +120,12 @@ export function popFromFirst(context: DataContext, { keys, end, count }: PopArgu
     if (entry === undefined) continue;
     context.reply.array(2);
     context.reply.bulk(entry.key);
+    if (context.effects.isOn)
+      context.effects.add(context.dbIndex, [
+        `ZPOP${end.toUpperCase()}`,
+        name,
+        String(Math.min(count, entry.value.size)),
+      ]);
     pop(context, entry, { end, count, form: "pairs" });
     return true;
   }

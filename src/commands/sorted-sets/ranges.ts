@@ -67,6 +67,7 @@ const zrangestore = {
   complexity: "O(log(N)+M) with N members of the set and M to store",
   arity: -5,
   flags: ["write", "denyoom"],
+  effects: "result",
   work: storesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],

@@ -20,6 +20,7 @@ const zremrangebyrank = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: 4,
   flags: ["write"],
+  effects: "from-handler",
   work: removesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -38,6 +39,7 @@ const zremrangebyscore = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: 4,
   flags: ["write"],
+  effects: "from-handler",
   work: removesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -56,6 +58,7 @@ const zremrangebylex = {
   complexity: "O(log(N)+M) with N members of the set and M to remove",
   arity: 4,
   flags: ["write"],
+  effects: "from-handler",
   work: removesRange,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -82,6 +85,9 @@ function removeRange(context: DataContext, args: readonly string[], by: RangeOrd
   if (from < to) {
     entry.value.deleteRange(from, to);
     context.db.changed(entry);
+    // By rank: a range by name in a set of unequal scores depends on the encoding.
+    if (context.effects.isOn)
+      context.effects.add(context.dbIndex, ["ZREMRANGEBYRANK", entry.key, String(from), String(to - 1)]);
   }
   reply.integer(to - from);
 }

@@ -5,6 +5,7 @@ import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { DataContext } from "../context.ts";
 import { findCollection, keepCollectionAs } from "../typed-entry.ts";
+import { formatDouble } from "../../base/numbers/format-double.ts";
 
 /** As the options of ZADD say. */
 export interface ChangeRules {
@@ -72,6 +73,8 @@ export function applyScores(
   let added = 0;
   let changed = 0;
   let result: number | null = null;
+  // The resulting scores: servers differ in the spellings of numbers that they take.
+  const effect = context.effects.isOn ? ["ZADD", key] : null;
   for (let index = 0; index < scores.length; index++) {
     const member = args[rules.scoresFrom + (index + 1) * rules.width - 1] ?? "";
     const position = set.positionOf(member);
@@ -87,9 +90,12 @@ export function applyScores(
       set.changeScore(position, score);
       changed += 1;
     }
+    // Read back, because a small set stores -0 as 0.
+    if (effect !== null && score !== old) effect.push(formatDouble(set.scoreOf(member)!), member);
   }
   if (added + changed > 0)
     keepCollectionAs(rules.increments ? "zincr" : "zadd", context.db, key, { entry, value: set });
+  if (effect !== null && added + changed > 0) context.effects.add(context.dbIndex, effect);
   if (!rules.increments) reply.integer(rules.countsChanges ? added + changed : added);
   else if (result === null) reply.nil();
   else reply.double(result);

@@ -11,6 +11,7 @@ import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";
 import { parseScoreEnd, popFromFirst, type ScoreEnd, scoreEndArgument } from "./pops.ts";
+import { formatDouble } from "../../base/numbers/format-double.ts";
 
 const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
 const timeout: ArgumentSpec = { name: "timeout", type: "double" };
@@ -26,6 +27,7 @@ const bzpopmin = {
   complexity: "O(log(N)) with N members of the set",
   arity: -3,
   flags: ["write", "blocking", "fast"],
+  effects: "from-handler",
   work: popsMembers,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
@@ -48,6 +50,7 @@ const bzpopmax = {
   complexity: "O(log(N)) with N members of the set",
   arity: -3,
   flags: ["write", "blocking", "fast"],
+  effects: "from-handler",
   work: popsMembers,
   level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
@@ -69,6 +72,7 @@ const bzmpop = {
   complexity: "O(K+log(N)+M) with K keys, N members of the set and M to remove",
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
+  effects: "from-handler",
   work: popsMembers,
   level: sessionsLevel,
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
@@ -110,6 +114,7 @@ function popOne(context: DataContext, args: readonly string[], end: ScoreEnd): v
     reply.bulk(member);
     reply.double(score);
     set.deleteRange(rank, rank + 1);
+    if (context.effects.isOn) context.effects.add(context.dbIndex, [`ZPOP${end.toUpperCase()}`, entry.key]);
     return context.db.changed(entry, `zpop${end}`);
   }
   waitOrAnswerNull(context, { type: "zset", keys: args.slice(1, -1), deadlineMs, args });
@@ -117,7 +122,7 @@ function popOne(context: DataContext, args: readonly string[], end: ScoreEnd): v
 
 /** Members come back with their scores, but for those that somebody has added meanwhile. */
 function putBack(
-  { db }: DataContext,
+  { db, effects }: DataContext,
   _args: readonly string[],
   [key = "", ...membersAndScores]: readonly string[],
 ): void {
@@ -129,7 +134,9 @@ function putBack(
   for (let at = 0; at + 1 < membersAndScores.length; at += 2) {
     const member = membersAndScores[at] ?? "";
     const score = parseDouble(membersAndScores[at + 1] ?? "");
-    if (score !== null && set.positionOf(member) < 0) set.add(member, score);
+    if (score === null || set.positionOf(member) >= 0) continue;
+    set.add(member, score);
+    if (effects.isOn) effects.add(db.index, ["ZADD", key, formatDouble(score), member]);
   }
   if (set.size > sizeBefore) keepCollectionAs("zadd", db, key, { entry, value: set });
 }

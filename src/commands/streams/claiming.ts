@@ -15,6 +15,7 @@ import { claimsEntries, walksStream } from "../costs/streams.ts";
 import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";
 import { consumerOf, countDelivery } from "./consumers.ts";
 import { answerEntry, answerId } from "./entry-reply.ts";
+import { addAcks, addClaims, addGroupPosition } from "./stream-effects.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const group: ArgumentSpec = { name: "group", type: "string" };
@@ -32,6 +33,7 @@ const xclaim = {
   complexity: "O(log N) for each ID with N entries pending in the group",
   arity: -6,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: claimsEntries,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
@@ -64,6 +66,7 @@ const xautoclaim = {
   complexity: "O(M log N) with `COUNT` M and N entries pending in the group",
   arity: -6,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -92,13 +95,19 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
     return reply.error(errorFor.noSuchKeyOrGroup(keyName, groupName));
   const options = readClaimOptions(args, nowMs);
   if (typeof options === "string") return reply.error(options);
-  if (compareIds(options.lastId, found.lastId) > 0) found.lastId = options.lastId;
+  if (compareIds(options.lastId, found.lastId) > 0) {
+    found.lastId = options.lastId;
+    if (context.effects.isOn) addGroupPosition(context, keyName, found);
+  }
   const claimant = { group: found, consumer: consumerOf(context, keyName, found, consumerName), context };
   const claimed: StreamId[] = [];
+  const deleted: StreamId[] = [];
   for (const id of options.ids) {
     let pending = found.pending.find(id);
     if (!entry.value.has(id)) {
-      if (pending !== undefined) found.deletePending(pending);
+      if (pending === undefined) continue;
+      found.deletePending(pending);
+      deleted.push(id);
       continue;
     }
     if (pending === undefined) {
@@ -110,6 +119,10 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
     claimed.push(id);
   }
   context.db.changed(entry);
+  if (context.effects.isOn) {
+    addAcks(context, keyName, found, deleted);
+    addClaims(context, keyName, found, claimed);
+  }
   answerClaimed(reply, entry.value, claimed, options);
 }
 
@@ -143,6 +156,10 @@ function claimFrom(context: DataContext, args: readonly string[]): void {
     }
   }
   context.db.changed(entry);
+  if (context.effects.isOn) {
+    addAcks(context, keyName, found, deleted);
+    addClaims(context, keyName, found, claimed);
+  }
   reply.array(3);
   answerId(reply, next ?? minStreamId);
   answerClaimed(reply, entry.value, claimed, options);

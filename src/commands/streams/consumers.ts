@@ -8,7 +8,7 @@ import { type PendingEntry, StreamConsumer, type StreamGroup } from "../../value
 
 /** The consumer of that name in a group of the stream `key`, made if there was none; it is seen now. */
 export function consumerOf(
-  { db, nowMs }: DataContext,
+  { db, effects, nowMs }: DataContext,
   key: string,
   group: StreamGroup,
   name: string,
@@ -18,6 +18,7 @@ export function consumerOf(
     consumer = new StreamConsumer(name, nowMs);
     group.addConsumer(consumer);
     db.notice(key, "xgroup-createconsumer");
+    effects.add(db.index, ["XGROUP", "CREATECONSUMER", key, group.name, name]);
   }
   consumer.seenMs = nowMs;
   return consumer;

@@ -2,7 +2,7 @@
 
 import { redis8Level } from "../../base/version.ts";
 import { compareIds, type StreamId } from "../../values/stream/stream-id.ts";
-import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
+import { type ReferencePolicy, StreamRemovals } from "../../values/stream/stream-references.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -14,6 +14,7 @@ import { findCollection, readCollection, type TypedEntry } from "../typed-entry.
 import { readDeletionOptions } from "./deletion-arguments.ts";
 import { countedIdsArgument, parseIds } from "./ids.ts";
 import { policyArgument } from "./reference-policy.ts";
+import { addRemovals } from "./stream-effects.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -32,6 +33,7 @@ const xdelex = {
     "O(log N) for each ID with N entries of the stream; with `DELREF` or `ACKED`, that for each group",
   arity: -5,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: deletesEntries(2),
   level: redis8Level,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -47,12 +49,14 @@ const xdelex = {
     if (ids === null) return reply.error(errors.streamIdInvalid);
     const stream = entry.value;
     const { size, dataBytes } = stream;
+    const removals = context.effects.isOn ? new StreamRemovals() : null;
     reply.array(ids.length);
     for (const id of ids) {
-      if (!applyPolicy(stream, id, options.policy)) reply.integer(outcomes.referenced);
-      else reply.integer(stream.delete(id) ? outcomes.deleted : outcomes.missing);
+      if (!applyPolicy(stream, id, options.policy, removals)) reply.integer(outcomes.referenced);
+      else reply.integer(deleteEntry(stream, id, removals) ? outcomes.deleted : outcomes.missing);
     }
     noteChange(context, entry, { size, dataBytes });
+    if (removals !== null) addRemovals(context, entry.key, removals);
   },
 } as const satisfies DataCommand;
 
@@ -67,6 +71,7 @@ const xackdel = {
     "O(log N) for each ID with N entries of the stream; with `DELREF` or `ACKED`, that for each group",
   arity: -6,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: deletesEntries(3),
   level: redis8Level,
   keySpecs: [oneKey(1, "RW", "update", "delete")],
@@ -83,6 +88,7 @@ const xackdel = {
     if (ids === null) return reply.error(errors.streamIdInvalid);
     const stream = entry.value;
     const { size, dataBytes } = stream;
+    const removals = context.effects.isOn ? new StreamRemovals() : null;
     reply.array(ids.length);
     for (const id of ids) {
       const pending = group.pending.find(id);
@@ -91,11 +97,13 @@ const xackdel = {
         continue;
       }
       group.deletePending(pending);
-      const mayDelete = applyPolicy(stream, id, options.policy);
-      if (mayDelete) stream.delete(id);
+      removals?.addPending(group, id);
+      const mayDelete = applyPolicy(stream, id, options.policy, removals);
+      if (mayDelete) deleteEntry(stream, id, removals);
       reply.integer(mayDelete ? outcomes.deleted : outcomes.referenced);
     }
     noteChange(context, entry, { size, dataBytes });
+    if (removals !== null) addRemovals(context, entry.key, removals);
   },
 } as const satisfies DataCommand;
 
@@ -107,14 +115,27 @@ function answerAllMissing(reply: Reply, count: number): void {
 }
 
 /** Whether the entry `id` may be deleted. With DELREF it may, and is no longer pending in any group. */
-function applyPolicy(stream: StreamValue, id: StreamId, policy: ReferencePolicy): boolean {
+function applyPolicy(
+  stream: StreamValue,
+  id: StreamId,
+  policy: ReferencePolicy,
+  removals: StreamRemovals | null,
+): boolean {
   if (policy === "keepref") return true;
   for (const group of stream.groups.from()) {
     const pending = group.pending.find(id);
     if (policy === "acked" && (pending !== undefined || compareIds(group.lastId, id) < 0)) return false;
-    if (pending !== undefined) group.deletePending(pending);
+    if (pending === undefined) continue;
+    group.deletePending(pending);
+    removals?.addPending(group, id);
   }
   return true;
+}
+
+function deleteEntry(stream: StreamValue, id: StreamId, removals: StreamRemovals | null): boolean {
+  const isDeleted = stream.delete(id);
+  if (isDeleted) removals?.entries.push(id);
+  return isDeleted;
 }
 
 /** When only pending entries were removed, the key has changed without a keyspace event. */

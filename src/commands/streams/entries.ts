@@ -3,7 +3,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { collectionsLevel, orderedValuesLevel } from "../../base/version.ts";
-import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
+import { compareIds, idAfter, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -24,6 +24,8 @@ import {
 import { type OpenId, parseId, parseIds } from "./ids.ts";
 import { policyArgument } from "./reference-policy.ts";
 import { readTrimOptions, trimArguments, type TrimOptions } from "./trim-arguments.ts";
+import { StreamRemovals } from "../../values/stream/stream-references.ts";
+import { addTrim, needsRemovals } from "./stream-effects.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -41,6 +43,7 @@ const xadd = {
   complexity: "O(1), and O(N) with N entries to trim",
   arity: -5,
   flags: ["write", "denyoom", "fast"],
+  effects: "from-handler",
   work: addsEntry,
   level: collectionsLevel,
   keySpecs: [{ ...oneKey(1, "RW", "update"), notes: "UPDATE and not INSERT, since it may trim" }],
@@ -98,6 +101,7 @@ const xdel = {
   complexity: "O(log N) for each ID with N entries of the stream",
   arity: -3,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -129,6 +133,7 @@ const xtrim = {
   complexity: "O(N) with N entries to remove; they go by the hundred where possible",
   arity: -4,
   flags: ["write"],
+  effects: "from-handler",
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -140,8 +145,12 @@ const xtrim = {
     if (typeof options === "string") return reply.error(options);
     const entry = findCollection(context, args[1] ?? "", StreamValue);
     if (entry === null) return;
-    const count = entry === undefined || options.trim === null ? 0 : entry.value.trim(options.trim);
-    if (entry !== undefined && count > 0) context.db.changed(entry);
+    const removals = needsRemovals(context, options.trim) ? new StreamRemovals() : null;
+    const count = entry === undefined || options.trim === null ? 0 : entry.value.trim(options.trim, removals);
+    if (entry !== undefined && count > 0) {
+      context.db.changed(entry);
+      if (context.effects.isOn) addTrim(context, entry.key, entry.value, removals);
+    }
     reply.integer(count);
   },
 } as const satisfies DataCommand;
@@ -156,6 +165,7 @@ const xsetid = {
   complexity: "O(1)",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
+  effects: addCounters,
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
@@ -220,10 +230,15 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   stream.append(id, fields, context.keyspace.streamSettings);
   freeExpiredRecords(stream, context.nowMs);
   if (message !== null) recordMessage(stream, message, id);
-  const trimmed = options.trim === null ? 0 : stream.trim(options.trim);
+  const removals = needsRemovals(context, options.trim) ? new StreamRemovals() : null;
+  const trimmed = options.trim === null ? 0 : stream.trim(options.trim, removals);
   keepCollection(context, keyName, entry, stream);
   if (trimmed > 0) context.db.notice(keyName, "xtrim");
   answerId(reply, id);
+  if (!context.effects.isOn) return;
+  const trim = trimmed > 0 && removals === null ? ["MAXLEN", "=", String(stream.size)] : [];
+  context.effects.add(context.dbIndex, ["XADD", keyName, ...trim, idText(id), ...fields]);
+  if (trimmed > 0 && removals !== null) addTrim(context, keyName, stream, removals);
 }
 
 function messageOf({ idempotency }: TrimOptions, fields: readonly string[]): Message | null {
@@ -275,4 +290,10 @@ function setCounters(context: DataContext, args: readonly string[]): void {
   if (compareIds(maxDeletedId, minStreamId) !== 0) stream.maxDeletedId = maxDeletedId;
   context.db.changed(entry);
   reply.ok();
+}
+
+/** A replica may have 0-1 as its highest deleted ID (`addTrim`), and would refuse a last ID below that. */
+function addCounters(context: DataContext, args: readonly string[]): void {
+  if (compareIds(parseId(args[2]!)!, minStreamId) === 0) context.effects.addResults();
+  else context.effects.addAsCalled(context, args);
 }

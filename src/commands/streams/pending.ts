@@ -30,6 +30,7 @@ const xack = {
   complexity: "O(log N) for each ID with N entries pending in the group",
   arity: -4,
   flags: ["write", "fast"],
+  effects: "as-called",
   work: removesPending,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],

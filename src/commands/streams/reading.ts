@@ -40,6 +40,7 @@ import {
   type ReadOptions,
   readReadOptions,
 } from "./read-arguments.ts";
+import { addClaims, addGroupPosition } from "./stream-effects.ts";
 
 const count: ArgumentSpec = { name: "count", type: "integer", token: "COUNT", optional: true };
 const milliseconds: ArgumentSpec = { name: "milliseconds", type: "integer", token: "BLOCK", optional: true };
@@ -80,6 +81,7 @@ const xreadgroup = {
   complexity: "O(log N + M) for each stream with N entries of it and M to return",
   arity: -7,
   flags: ["write", "blocking", "movablekeys"],
+  effects: "from-handler",
   work: readsStreams,
   level: collectionsLevel,
   keySpecs: [keysBehindStreams(4)],
@@ -174,12 +176,18 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     const to = { stream: entry.value, group, consumer };
     // As in Redis, CLAIM no longer counts from the first stream on whose history is read.
     if (isHistory) claimIdleMs = null;
+    const positionBefore = group.lastId;
     let entries: readonly DeliveredEntry[];
     if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
     else if (claimIdleMs === null) entries = deliver(context, to, options);
     else entries = claimAndDeliver(context, to, options, claimIdleMs);
     if (isHistory || entries.length > 0 || !context.isRetried) context.db.changed(entry);
     if (isHistory || entries.length > 0) found.push({ key, entries });
+    if (!context.effects.isOn) continue;
+    // XCLAIM would drop a pending entry whose message was deleted.
+    const existing = entries.filter(({ fields }) => fields !== null);
+    addClaims(context, key, group, existing);
+    if (group.lastId !== positionBefore) addGroupPosition(context, key, group);
   }
   if (found.length > 0 || !mayWait(context, options)) answerFound(reply, found);
   else

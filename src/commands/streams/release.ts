@@ -11,6 +11,7 @@ import { releasesPending } from "../costs/streams.ts";
 import { oneKey } from "../key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
 import { countedIdsArgument, parseIds } from "./ids.ts";
+import { addClaims } from "./stream-effects.ts";
 
 const idCountMax = 0x7fff_ffff;
 
@@ -24,6 +25,7 @@ const xnack = {
   complexity: "O(log N) for each ID with N entries pending in the group",
   arity: -7,
   flags: ["write", "fast"],
+  effects: "from-handler",
   work: releasesPending,
   level: redis8Level,
   keySpecs: [oneKey(1, "RW", "update")],
@@ -63,6 +65,7 @@ const xnack = {
       count += 1;
     }
     if (count > 0) context.db.changed(entry);
+    if (context.effects.isOn) addClaims(context, keyName, group, ids);
     reply.integer(count);
   },
 } as const satisfies DataCommand;

@@ -19,6 +19,7 @@ export const streamSettingsCommand: DataCommand = {
   complexity: "O(1)",
   arity: 5,
   flags: ["write", "noscript", "no_multi"],
+  effects: "none",
   internal: true,
   level: redis8Level,
   keySpecs: [],

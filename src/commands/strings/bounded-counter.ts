@@ -23,6 +23,7 @@ const increx = {
   complexity: "O(1)",
   arity: -2,
   flags: ["write", "denyoom", "fast"],
+  effects: "result",
   work: addsWithinBounds,
   level: redis8Level,
   keySpecs: [oneKey(1, "RW", "access", "update")],

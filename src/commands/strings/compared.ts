@@ -22,6 +22,7 @@ const delex = {
   complexity: "O(N) with N bytes of the string for a comparison, otherwise O(1)",
   arity: -2,
   flags: ["write", "fast"],
+  effects: "result",
   work: deletesIfEqual,
   level: redis8Level,
   keySpecs: [
@@ -40,6 +41,7 @@ const delifeq = {
   complexity: "O(N) with N bytes of the given string",
   arity: 3,
   flags: ["write", "fast"],
+  effects: "result",
   work: deletesIfEqual,
   level: redis8Level,
   keySpecs: [oneKey(1, "RM", "delete")],

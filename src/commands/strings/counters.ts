@@ -17,7 +17,7 @@ import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { addsFloat } from "../costs/strings.ts";
 import { plain } from "../costs/work.ts";
-import { findString, type StringEntry } from "./string-value.ts";
+import { findString, isStringEntry, type StringEntry } from "./string-value.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -31,6 +31,7 @@ const incr = {
   complexity: "O(1)",
   arity: 2,
   flags: ["write", "denyoom", "fast"],
+  effects: "as-called",
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key],
@@ -49,6 +50,7 @@ const decr = {
   complexity: "O(1)",
   arity: 2,
   flags: ["write", "denyoom", "fast"],
+  effects: "as-called",
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key],
@@ -66,6 +68,7 @@ const incrby = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  effects: "as-called",
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "integer" }],
@@ -86,6 +89,7 @@ const decrby = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  effects: "as-called",
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "decrement", type: "integer" }],
@@ -106,6 +110,7 @@ const incrbyfloat = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  effects: addFloatResult,
   work: addsFloat,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "double" }],
@@ -152,4 +157,10 @@ function addFloat(context: DataContext, args: readonly string[]): void {
   const text = formatLongDouble(sum);
   store(context.db, keyName, entry, text);
   reply.bulk(text);
+}
+
+function addFloatResult({ effects, db }: DataContext, [, keyName = ""]: readonly string[]): void {
+  const entry = db.peek(keyName);
+  if (entry !== undefined && isStringEntry(entry))
+    effects.add(db.index, ["SET", keyName, stringOf(entry.value), "KEEPTTL"]);
 }

@@ -8,6 +8,7 @@ import { changesKeys } from "../costs/values.ts";
 import { plain } from "../costs/work.ts";
 import { type DeadlineUnit, expirationArgument, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { readString } from "./string-value.ts";
+import { addExpiry } from "../effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -58,6 +59,7 @@ const getdel = {
   complexity: "O(1)",
   arity: 2,
   flags: ["write", "fast"],
+  effects: "result",
   work: changesKeys,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key],
@@ -79,6 +81,7 @@ const getex = {
   complexity: "O(1)",
   arity: -2,
   flags: ["write", "fast"],
+  effects: addExpiry,
   work: changesKeys,
   keySpecs: [{ ...oneKey(1, "RW", "access", "update"), notes: "The update is that of the expiry." }],
   arguments: [key, expirationArgument("persist")],

@@ -49,6 +49,7 @@ const mset = {
   complexity: "O(N) with N the number of keys",
   arity: -3,
   flags: ["write", "denyoom"],
+  effects: "as-called",
   work: storesPairs,
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "update")],
   arguments: [pairs],
@@ -70,6 +71,7 @@ const msetnx = {
   complexity: "O(N) with N the number of keys",
   arity: -3,
   flags: ["write", "denyoom"],
+  effects: "as-called",
   work: storesPairs,
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "insert")],
   arguments: [pairs],
@@ -94,6 +96,7 @@ const msetex = {
   complexity: "O(N) with N the number of keys",
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
+  effects: "result",
   work: storesCountedPairs,
   level: redis8Level,
   keySpecs: [

@@ -33,6 +33,7 @@ const set = {
   complexity: "O(1)",
   arity: -3,
   flags: ["write", "denyoom"],
+  effects: addSet,
   work: storesValueIf,
   valuePlace: 2,
   keySpecs: [
@@ -87,6 +88,7 @@ const setex = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom"],
+  effects: "result",
   work: storesValue,
   valuePlace: 3,
   keySpecs: [oneKey(1, "OW", "update")],
@@ -107,6 +109,7 @@ const psetex = {
   complexity: "O(1)",
   arity: 4,
   flags: ["write", "denyoom"],
+  effects: "result",
   work: storesValue,
   valuePlace: 3,
   keySpecs: [oneKey(1, "OW", "update")],
@@ -127,6 +130,7 @@ const setnx = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  effects: "result",
   work: storesValue,
   keySpecs: [oneKey(1, "OW", "insert")],
   arguments: [key, value],
@@ -149,6 +153,7 @@ const getset = {
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "denyoom", "fast"],
+  effects: "result",
   work: storesValue,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, value],
@@ -219,4 +224,10 @@ function answerOldValue(context: DataContext, keyName: string): boolean {
   if (entry === undefined) context.reply.nil();
   else entry.writeString(context.reply);
   return true;
+}
+
+/** With options, the result stands for the conditions and the TTL. */
+function addSet(context: DataContext, args: readonly string[]): void {
+  if (args.length === 3) context.effects.addAsCalled(context, args);
+  else context.effects.addResults();
 }

@@ -82,6 +82,7 @@ const executeCommand: DataCommand = {
   name: "raft.exec",
   summary: "Runs the commands of a transaction, all or none.",
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
+  effects: "none",
   level: sessionsLevel,
 };
 

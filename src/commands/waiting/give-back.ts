@@ -17,6 +17,7 @@ export const giveBackCommand: DataCommand = {
   complexity: "O(N) where N is the count of elements, and log(M) more for each in a sorted set of M members.",
   arity: -4,
   flags: ["write", "noscript", "no_multi"],
+  effects: "from-handler",
   internal: true,
   level: sharedSettingsLevel,
   keySpecs: [],

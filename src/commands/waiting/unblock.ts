@@ -31,6 +31,7 @@ export const unblockCommand: DataCommand = {
   complexity: "O(N) where N is the count of keys it waits for.",
   arity: 3,
   flags: ["write", "noscript", "no_multi"],
+  effects: "none",
   internal: true,
   level: sessionsLevel,
   keySpecs: [],

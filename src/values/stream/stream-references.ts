@@ -13,6 +13,19 @@ export type ReferencePolicy = "keepref" | "delref" | "acked";
 const visitsPerSearch = 40;
 const visitsPerDeletion = 200;
 
+/** What a deletion has removed, in its order. */
+export class StreamRemovals {
+  readonly entries: StreamId[] = [];
+  /** The entries that are no longer pending. */
+  readonly pending = new Map<StreamGroup, StreamId[]>();
+
+  addPending(group: StreamGroup, id: StreamId): void {
+    const ids = this.pending.get(group);
+    if (ids === undefined) this.pending.set(group, [id]);
+    else ids.push(id);
+  }
+}
+
 /** The next pending entry of a group. */
 interface Cursor {
   readonly group: StreamGroup;
@@ -25,6 +38,8 @@ interface Cursor {
  * of groups plus that of entries, and not their product.
  */
 export class ReferenceWalk {
+  /** Where `release` records what it allows and does. */
+  removals: StreamRemovals | null = null;
   readonly #policy: Exclude<ReferencePolicy, "keepref">;
   readonly #visits: Visits;
   readonly #cursors = new Heap<Cursor>(isBefore);
@@ -61,11 +76,13 @@ export class ReferenceWalk {
       this.#cursors.delete(cursor);
       if (order === 0) {
         cursor.group.deletePending(cursor.entry);
+        this.removals?.addPending(cursor.group, cursor.entry);
         this.#visits.count += visitsPerDeletion;
       }
       const next = order === 0 ? idAfter(id) : id;
       if (next !== null) this.#follow(cursor.group, next);
     }
+    this.removals?.entries.push({ ms: id.ms, seq: id.seq });
     return true;
   }
 

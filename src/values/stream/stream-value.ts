@@ -12,7 +12,7 @@ import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./s
 import { compareIds, maxStreamId, minStreamId, type StreamId } from "./stream-id.ts";
 import type { StreamIdempotency } from "./stream-idempotency.ts";
 import { type EntryPlace, StreamNode } from "./stream-node.ts";
-import { type ReferencePolicy, ReferenceWalk } from "./stream-references.ts";
+import { type ReferencePolicy, ReferenceWalk, type StreamRemovals } from "./stream-references.ts";
 import { defaultStreamSettings, type StreamSettings } from "./stream-settings.ts";
 import type { Visits } from "../../keyspace/collections/visits.ts";
 
@@ -222,10 +222,10 @@ export class StreamValue implements Collection {
     return true;
   }
 
-  /** How many entries were removed. */
-  trim(trim: StreamTrim): number {
+  /** How many entries were removed. With a policy other than `keepref`, they are recorded in `removals`. */
+  trim(trim: StreamTrim, removals: StreamRemovals | null = null): number {
     const { threshold, isApproximate, limit, policy = "keepref" } = trim;
-    if (policy !== "keepref") return this.#trimEach(trim, policy);
+    if (policy !== "keepref") return this.#trimEach(trim, policy, removals);
     const sizeBefore = this.#size;
     const isByLength = typeof threshold !== "object";
     for (let node = this.#nodes.first; node !== undefined; node = this.#nodes.first) {
@@ -323,11 +323,16 @@ export class StreamValue implements Collection {
   }
 
   /** Trims entry by entry, as the references of groups allow. */
-  #trimEach({ threshold, limit }: StreamTrim, policy: Exclude<ReferencePolicy, "keepref">): number {
+  #trimEach(
+    { threshold, limit }: StreamTrim,
+    policy: Exclude<ReferencePolicy, "keepref">,
+    removals: StreamRemovals | null,
+  ): number {
     const sizeBefore = this.#size;
     const isByLength = typeof threshold !== "object";
     if (isByLength && this.#size <= threshold) return 0;
     const references = new ReferenceWalk(this.#groups.from(), policy, this.#firstId, this.#visits);
+    references.removals = removals;
     const emptied: StreamNode[] = [];
     for (const node of this.#nodes.from()) {
       if ((isByLength && this.#size <= threshold) || references.keepsAllFrom(node)) break;

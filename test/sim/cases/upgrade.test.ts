@@ -22,6 +22,7 @@ const stamp: DataCommand = {
   complexity: "O(1)",
   arity: 1,
   flags: ["write"],
+  effects: "none",
   work: plain,
   keySpecs: [],
   arguments: [],

@@ -1,0 +1,77 @@
+// The effects of stream commands, in the commands of Redis 7.2. To be called after the change, and only while `effects.isOn`.
+
+import type { PendingEntry, StreamGroup } from "../../values/stream/stream-group.ts";
+import { compareIds, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
+import type { StreamRemovals } from "../../values/stream/stream-references.ts";
+import type { StreamTrim, StreamValue } from "../../values/stream/stream-value.ts";
+import type { DataContext } from "../context.ts";
+import { addAll } from "../effects/rewrites.ts";
+import { batches, int64Text, releasedConsumerName } from "../effects/spelling.ts";
+
+/** XCLAIM for those of `ids` that are pending: one for each run with the same consumer, time and count of deliveries. */
+export function addClaims(
+  context: DataContext,
+  key: string,
+  group: StreamGroup,
+  ids: readonly StreamId[],
+): void {
+  const pending = ids.flatMap((id) => group.pending.find(id) ?? []);
+  for (let from = 0, to = 0; from < pending.length; from = to) {
+    const first = pending[from]!;
+    while (to < pending.length && isDeliveredAlike(first, pending[to]!)) to++;
+    const head = ["XCLAIM", key, group.name, first.consumer?.name ?? releasedConsumerName, "0"];
+    const state = ["TIME", int64Text(first.deliveredMs), "RETRYCOUNT", int64Text(first.deliveryCount)];
+    for (const args of batches(head, pending.slice(from, to).map(idText)))
+      context.effects.add(context.dbIndex, [...args, ...state, "FORCE", "JUSTID"]);
+  }
+}
+
+function isDeliveredAlike(a: PendingEntry, b: PendingEntry): boolean {
+  return a.consumer === b.consumer && a.deliveredMs === b.deliveredMs && a.deliveryCount === b.deliveryCount;
+}
+
+/** The group's last ID has moved. */
+export function addGroupPosition({ effects, dbIndex }: DataContext, key: string, group: StreamGroup): void {
+  const read = group.entriesRead === null ? "-1" : int64Text(group.entriesRead);
+  effects.add(dbIndex, ["XGROUP", "SETID", key, group.name, idText(group.lastId), "ENTRIESREAD", read]);
+}
+
+/** These entries are no longer pending in the group. */
+export function addAcks(
+  context: DataContext,
+  key: string,
+  group: StreamGroup,
+  ids: readonly StreamId[],
+): void {
+  addAll(context, batches(["XACK", key, group.name], ids.map(idText)));
+}
+
+/** What XDELEX or XACKDEL has removed. */
+export function addRemovals(context: DataContext, key: string, removals: StreamRemovals): void {
+  for (const [group, ids] of removals.pending) addAcks(context, key, group, ids);
+  addAll(context, batches(["XDEL", key], removals.entries.map(idText)));
+}
+
+/** Whether trimming has to record what it removes: otherwise the stream's new length tells. */
+export function needsRemovals({ effects }: DataContext, trim: StreamTrim | null): boolean {
+  return effects.isOn && (trim?.policy ?? "keepref") !== "keepref";
+}
+
+/** Exact trimming to what is left of `stream`. */
+export function addTrim(
+  context: DataContext,
+  key: string,
+  stream: StreamValue,
+  removals: StreamRemovals | null,
+): void {
+  const { effects, dbIndex } = context;
+  for (const [group, ids] of removals?.pending ?? []) addAcks(context, key, group, ids);
+  // With ACKED, entries are removed behind one that stays.
+  const gaps = removals?.entries.filter((id) => stream.size > 0 && compareIds(id, stream.firstId) > 0) ?? [];
+  addAll(context, batches(["XDEL", key], gaps.map(idText)));
+  effects.add(dbIndex, ["XTRIM", key, "MAXLEN", "=", String(stream.size)]);
+  if (gaps.length === 0) return;
+  // XDEL has raised the highest deleted ID, which trimming does not. XSETID ignores 0-0 there.
+  const maxDeleted = compareIds(stream.maxDeletedId, minStreamId) === 0 ? "0-1" : idText(stream.maxDeletedId);
+  effects.add(dbIndex, ["XSETID", key, idText(stream.lastId), "MAXDELETEDID", maxDeleted]);
+}

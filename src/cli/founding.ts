@@ -112,8 +112,9 @@ export function founderAddress(config: Config): Address {
   throw new ConfigError("CONFLICT", "the node needs a fixed port: give --port or --addr", usageExitStatus);
 }
 
-/** The state as a node can begin with it. */
+/** The state as a node can begin with it. Another history begins there, so the replication stream ends. */
 export function stateOf(keyspace: Keyspace, point: ChainPoint): FoundingState {
+  keyspace.replicationStream = null;
   return { point, chunks: new YoungGarbage().withChunks(keyspaceChunks(keyspace)) };
 }
 

@@ -23,6 +23,7 @@ import type { ScriptStops } from "./execution-events.ts";
 import type { EffectRecorder } from "./effects/recorder.ts";
 import type { InnerCalls } from "./inner-calls.ts";
 import type { User } from "./acl/user.ts";
+import type { RedisReplicaPort, ReplicaHandshake, SyncRequest } from "./server/redis-replicas.ts";
 import type { CommandTable } from "./table.ts";
 import type { Transaction } from "./transactions/transaction.ts";
 
@@ -208,11 +209,9 @@ export interface ClientPort {
   readOnly: boolean;
   /** It has sent a command that only cluster clients send. */
   readonly followsRedirects: boolean;
-  /** REPLCONF has said that it is a Redis which replicates, and which wants all data but not what comes after. */
-  isReplica: boolean;
-  wantsDataOnce: boolean;
-  /** REPLCONF has asked for the functions alone, as `redis-cli --functions-rdb` does. */
-  wantsFunctionsOnly: boolean;
+  readonly handshake: ReplicaHandshake;
+  /** Null unless it reads the replication stream. */
+  readonly replica: RedisReplicaPort | null;
   /** What it has begun with MULTI or WATCH. */
   readonly transaction: Transaction;
   protocol: 2 | 3;
@@ -241,6 +240,8 @@ export interface ClientPort {
   upgradeToPeer(hello: PeerHello): void;
   /** When the replies written so far have left, sends all data as an RDB file (SYNC) and ends the connection. */
   sendRdb(): void;
+  /** Answers PSYNC or SYNC, and sends the replication stream from then on. Later replies are dropped. */
+  becomeReplica(request: SyncRequest): void;
 }
 
 /** What is known of the other end of an encrypted connection. */
@@ -275,6 +276,8 @@ export interface ServerPort {
   clientById(id: number): ClientPort | undefined;
   readonly subscriptions: SubscriptionsPort;
   readonly feeds: FeedPort;
+  /** Oldest first. */
+  readonly redisReplicas: readonly RedisReplicaPort[];
   /** A client has asked for the master by this name: messages about it are to bear the name as well. */
   masterAskedFor(name: string): void;
   /** Closes the connection at once, dropping what was not sent yet. */

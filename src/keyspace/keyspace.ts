@@ -23,6 +23,7 @@ import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
+import type { ReplicationStream } from "./replication/replication-stream.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import type { ChangeRecorder } from "./change-recorder.ts";
@@ -68,6 +69,8 @@ export class Keyspace {
   readonly refusedScripts = new Map<string, number>();
   /** Replicated. */
   readonly subscribers = new SubscriberCounts();
+  /** Replicated; what Redis replicas read. Null while none has asked for it lately. */
+  replicationStream: ReplicationStream | null = null;
   readonly #timeline = new Timeline();
   #isBehind = false;
   /** A database was full when the entry begun last was. */
@@ -219,6 +222,8 @@ export class Keyspace {
     if (stampMs > timeline.clockMs) timeline.moveClock(stampMs);
     timeline.accessMs = timeline.clockMs;
     timeline.isRead = false;
+    if (this.replicationStream !== null && timeline.clockMs > this.replicationStream.keptUntilMs)
+      this.replicationStream = null;
     this.restCrowded();
     if (timeline.stagings.size > 0) purgeStagings(this);
     this.#isBehind = this.#freeDueKeys(freedKeysPerEntryMax);

@@ -6,6 +6,7 @@ import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/s
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
 import { readPins, writePins } from "./pins-part.ts";
+import { readStreamPosition, writeStreamPosition } from "./replication/replication-stream.ts";
 import { readShard, writeShard } from "./shard-part.ts";
 import {
   readDefinitions,
@@ -114,6 +115,12 @@ export const stateParts: readonly StatePart[] = [
     isPresent: ({ subscribers }) => !subscribers.isEmpty,
     write: ({ subscribers }, writer) => subscribers.write(writer),
     read: (reader, { subscribers }) => subscribers.read(reader),
+  },
+  {
+    kind: "replication-stream",
+    isPresent: ({ replicationStream }) => replicationStream !== null,
+    write: writeStreamPosition,
+    read: readStreamPosition,
   },
   { kind: "transactions", isPresent: hasTransactions, write: writeTransactions, read: readTransactions },
   { kind: "pins", isPresent: ({ pins }) => pins.epoch > 0, write: writePins, read: readPins },

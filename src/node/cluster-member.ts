@@ -190,6 +190,7 @@ export class ClusterMember {
       stoppedScripts: this.stoppedScripts,
     };
     const stateMachine = new StateMachine(commands, execution);
+    stateMachine.backlogBytes = config.watch("repl-backlog-size");
     return new Replica({
       ...this.#options,
       ...files,

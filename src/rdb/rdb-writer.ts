@@ -5,6 +5,7 @@ import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { opcode } from "./opcodes.ts";
 import { type Chunks, RdbOutput } from "./rdb-output.ts";
+import { RdbReader } from "./rdb-reader.ts";
 import { recordOf } from "../values/table.ts";
 
 /** The highest double that is a 64-bit integer. An expiry time of 2^63 - 1 is kept as 2^63, which would be read as negative. */
@@ -27,6 +28,12 @@ export function* writeRdb(keyspace: Keyspace, origin: RdbOrigin): Chunks {
   yield* writeAux(output, "redis-bits", 64);
   yield* writeAux(output, "ctime", Math.floor(origin.nowMs / 1000));
   yield* writeAux(output, "used-mem", origin.usedMemoryBytes);
+  const stream = keyspace.replicationStream;
+  if (stream !== null) {
+    yield* writeAux(output, "repl-stream-db", Math.max(0, stream.dbIndex));
+    yield* writeAux(output, "repl-id", stream.id);
+    yield* writeAux(output, "repl-offset", stream.offset);
+  }
   yield* writeAux(output, "aof-base", 0);
   for (const [, source] of keyspace.definitions.entries("library")) {
     yield* output.byte(opcode.functions);
@@ -35,6 +42,18 @@ export function* writeRdb(keyspace: Keyspace, origin: RdbOrigin): Chunks {
   for (const database of keyspace.databases) if (database.size > 0) yield* writeDatabase(output, database);
   yield* output.byte(opcode.end);
   yield* output.end();
+}
+
+/** Where the replication stream continues after the file of `writeRdb` that begins with `head`; null if there was no stream. */
+export function streamPositionIn(head: Uint8Array): { readonly id: string; readonly offset: number } | null {
+  const reader = new RdbReader();
+  reader.push(head);
+  let id = "";
+  for (let record = reader.next(); record?.kind === "aux"; record = reader.next()) {
+    if (record.name === "repl-id") id = record.text;
+    else if (record.name === "repl-offset") return { id, offset: Number(record.text) };
+  }
+  return null;
 }
 
 /** The oldest version that knows all that is there: Redis 5 and all later ones load 9, 7.0 brought functions. */

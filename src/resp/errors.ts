@@ -346,9 +346,6 @@ export const errors = {
   snapshotsLent: "ERR too many clients are reading snapshots, try again later",
   snapshotNotLent: "ERR no exported snapshot has this id, or the export has expired: request a new snapshot",
   snapshotCount: "ERR count must be between 1 and 1048576",
-  // By this code a Redis knows that it should ask again only after a while.
-  noRedisReplicas:
-    "NOMASTERLINK a Redis cannot be a replica of vlot: copy the data once with redis-cli --rdb, or add vlot nodes",
   debugSubcommandInvalid: "ERR invalid debug subcommand",
   traceInvalid: "ERR the number of entries to trace must be between 0 and 100000",
   debugExecFailed: "Bad command or failed to execute",

@@ -2,6 +2,7 @@
 // refuses because one standalone Redis would not answer so.
 
 import type { RunnableCommand } from "../commands/command.ts";
+import type { ReplicaHandshake } from "../commands/server/redis-replicas.ts";
 import { sharedOption } from "../commands/server/settings.ts";
 import type { FoundCommand, LookupError } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
@@ -75,10 +76,14 @@ export class ClientRouting {
     if (this.#node.remoteShards === null || client.followsRedirects) return null;
     if (!aboutOneShard.has(fullName) && !hasOptionOfOneShard(fullName, args)) return null;
     if (!fullName.endsWith("sync") && this.spansShards(client)) return null;
-    // All shards have the same functions.
-    if (client.wantsFunctionsOnly && fullName.endsWith("sync")) return null;
+    if (fullName.endsWith("sync") && acceptsOneShard(client.handshake)) return null;
     return standaloneErrors.oneShard(fullName);
   }
+}
+
+/** A Redis replica follows one shard, and all shards have the same functions. A tool that copies the data would take a part for the whole. */
+function acceptsOneShard({ filter, listeningPort, wantsDataOnce }: ReplicaHandshake): boolean {
+  return filter === "functions" || (!wantsDataOnce && (listeningPort !== 0 || filter === "nothing"));
 }
 
 /** CONFIG SET of a cluster-wide option, which each shard has for itself, and tracking of keys that the client has not read. */

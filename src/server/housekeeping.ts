@@ -97,7 +97,7 @@ export class Housekeeping {
       const { connection } = client;
       if (client.outputBytes > 0) connection.checkOutputLimit();
       if (connection.isGuest && nowMs - client.createdAtMs > guestMsMax) connection.turnAway();
-      const isExempt = idleMsMax === 0 || connection.isWaiting || client.inbox.subscriber.isActive;
+      const isExempt = idleMsMax === 0 || connection.isWaiting || client.type !== "normal";
       if (isExempt || nowMs - client.lastActiveAtMs <= idleMsMax) continue;
       this.#options.logger.verbose("Closing idle client");
       connection.close();

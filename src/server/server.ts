@@ -14,6 +14,7 @@ import type {
   SubscriptionsPort,
 } from "../commands/context.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort } from "../commands/diagnosis/ports.ts";
+import type { RedisReplicaPort, SyncRequest } from "../commands/server/redis-replicas.ts";
 import type { BufferLimits } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { bytesLeftBehind } from "../keyspace/left-behind.ts";
@@ -46,6 +47,7 @@ import { PlainRedirects } from "./metrics/plain-redirects.ts";
 import { WorkloadHistory } from "./metrics/workload-history.ts";
 import { Statistics } from "./metrics/statistics.ts";
 import { Traffic } from "./metrics/traffic.ts";
+import { RedisReplicas } from "./replicas/redis-replicas.ts";
 import type { ServerOptions } from "./server-options.ts";
 import { Turn } from "./client/turn.ts";
 
@@ -77,6 +79,7 @@ export class Server implements ServerPort, ClientHost {
   readonly #garbageLimit: GarbageLimit;
   readonly #acceptor: Acceptor;
   readonly #housekeeping: Housekeeping;
+  readonly #replicas: RedisReplicas;
   #nextClientId = 1;
   #peerConnections = 0;
 
@@ -134,6 +137,7 @@ export class Server implements ServerPort, ClientHost {
       statistics: this.statistics,
       changed: () => this.#accessChanged(),
     });
+    this.#replicas = new RedisReplicas({ ...options, statistics: this.statistics });
     this.#context = new ReusedContext(this, options);
     this.#housekeeping = new Housekeeping(this, { ...options, memory: this.#memory, history: this.#history });
     this.#acceptor = new Acceptor(this, {
@@ -203,6 +207,10 @@ export class Server implements ServerPort, ClientHost {
 
   get subscriptions(): SubscriptionsPort {
     return this.messaging.subscriptions;
+  }
+
+  get redisReplicas(): readonly RedisReplicaPort[] {
+    return this.#replicas.links;
   }
 
   masterAskedFor(name: string): void {
@@ -359,6 +367,7 @@ export class Server implements ServerPort, ClientHost {
     this.#clients.delete(client.id);
     this.#clientMemory.forget(client);
     if (client.connection.isGuest) this.#acceptor.guestCount--;
+    if (client.replica !== null) this.#replicas.remove(client.replica);
     client.inbox.close();
     this.#options.forget(client);
   }
@@ -383,6 +392,10 @@ export class Server implements ServerPort, ClientHost {
 
   sendRdb(connection: PeerConnection): ConnectionHandlers {
     return this.#options.sendRdb(connection);
+  }
+
+  addReplica(client: Client, request: SyncRequest): void {
+    this.#replicas.add(client, request);
   }
 
   /** `request` came from a client of another node: if it was slow, that node stands for the client. */
@@ -435,6 +448,9 @@ export class Server implements ServerPort, ClientHost {
       uptimeSeconds: this.#uptimeSeconds,
       connectedClients: this.#clients.size,
       messaging: this.messaging,
+      stream: this.#options.cluster.keyspace?.replicationStream ?? null,
+      redisReplicas: this.redisReplicas,
+      backlogBytes: config.get("repl-backlog-size"),
       peerConnections: this.#peerConnections,
       maxClients: this.#acceptor.clientCountMax,
       usedMemoryBytes: this.#usedMemory,

@@ -15,6 +15,7 @@ import { largeMoves } from "./parts/large-moves.ts";
 import { moves } from "./parts/moves.ts";
 import { ownSlot } from "./parts/own-slot.ts";
 import { failover, restart } from "./parts/recovery.ts";
+import { redisReplica } from "./parts/redis-replica.ts";
 import { replicated } from "./parts/replicated.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
 
@@ -33,6 +34,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   shards: fourShards,
   "cross-shard": crossShard,
   "own-slot": ownSlot,
+  "redis-replica": redisReplica,
   "distant-replica": distantReplica,
   nodes,
   failover,

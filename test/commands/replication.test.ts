@@ -17,6 +17,12 @@ describe("REPLCONF", () => {
     [["capa", "eof", "capa", "psync2"], "OK"],
     [["listening-port", "0", "RDB-ONLY", "1"], "OK"],
     [["ip-address", "1.2.3.4"], "OK"],
+    [
+      ["ip-address", "a,b"],
+      "-ERR REPLCONF ip-address takes an IP address or a host name of at most 255 characters",
+    ],
+    [["version", "9.1.0"], "OK"],
+    [["rdb-filter-only", ""], "OK"],
     [[], "OK"],
     [["capa"], "-ERR syntax error"],
     [["foo", "bar"], "-ERR Unrecognized REPLCONF option: foo"],
@@ -35,7 +41,7 @@ describe("REPLCONF", () => {
   });
 });
 
-const refusal = expect.stringContaining("-NOMASTERLINK a Redis cannot be a replica of vlot");
+const refusal = expect.stringContaining("-NOMASTERLINK Redis replicas need feature level 13");
 
 test("SYNC hands the connection over, also to those who say nothing before", async () => {
   expect(await fixture.bytes("SYNC", "$5\r\nREDIS")).toBe("$5\r\nREDIS");
@@ -48,7 +54,7 @@ test("PSYNC gives all data to those who want nothing after them", async () => {
   expect(await fixture.bytes("PSYNC ? -1", expected)).toBe(expected);
 });
 
-test("a Redis that wants to replicate is refused, until the connection is reset", async () => {
+test("below feature level 13 a Redis that wants to replicate is refused, until the connection is reset", async () => {
   await ask("REPLCONF", "listening-port", "6379");
   expect(await ask("SYNC")).toEqual(refusal);
   await ask("RESET");

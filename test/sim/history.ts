@@ -22,6 +22,7 @@ import { drawSwarm, type Swarm } from "./swarm.ts";
 import { VirtualWorld } from "./world/virtual-world.ts";
 import type { WorkloadCounts, WorkloadMaker } from "./workload.ts";
 import { CheckedLoad } from "./workload/checked-load.ts";
+import { StreamReaders } from "./workload/stream-readers.ts";
 
 export interface HistoryOptions {
   /** Lines of the history to keep as text; 0 for none. */
@@ -73,6 +74,7 @@ class History {
   readonly #context: FaultContext;
   readonly #injector: FaultInjector;
   readonly #archive: ArchiveTrial | null;
+  readonly #streamReaders: StreamReaders | null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
 
@@ -84,6 +86,7 @@ class History {
     const world = this.#makeWorld();
     this.#world = world;
     this.#archive = ArchiveTrial.of(seed, world);
+    this.#streamReaders = StreamReaders.of(seed, world);
     this.#random = new SeededRandom(world.random.uint32());
     const operator = new Operator(world);
     const budget = new FaultBudget(world, operator);
@@ -122,9 +125,11 @@ class History {
     const workload = make(world, swarm.clients);
     this.#workloadCounts = () => workload.counts;
     workload.start();
+    this.#streamReaders?.start();
     world.run(calmMs);
     this.#letFaultsStrike();
     this.#injector.end();
+    this.#streamReaders?.stop();
     const parts = { world, swarm, supervisor: this.#supervisor, operator: this.#operator, workload };
     this.#recovery = new Liveness(parts).run();
     if (swarm.triesSlowDisks) {
@@ -182,6 +187,7 @@ class History {
       faults: {
         ...Object.fromEntries(this.#injector.counts),
         ...this.#archive?.counts,
+        ...this.#streamReaders?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),
       },

@@ -117,6 +117,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "commands",
       "node",
       "peer/connection.ts",
+      "rdb/rdb-writer.ts",
       "peer/sockets/keep-alive.ts",
       "peer/sockets/tcp-option.ts",
       "shard-state/client-address.ts",
@@ -242,7 +243,8 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   ],
   "server/messaging": [],
   "server/metrics": ["messaging"],
-  "server/client": ["messaging", "metrics"],
+  "server/client": ["messaging", "metrics", "replicas"],
+  "server/replicas": ["client", "metrics"],
 };
 
 /** The modules that a file names in its imports and exports, types included. */

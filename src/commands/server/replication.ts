@@ -1,16 +1,22 @@
-// What a Redis and its replicas say to each other, as far as it serves to take all data once: `redis-cli --rdb`, and whoever
-// reads a Redis that way. There is nothing to follow after that, so a Redis that wants to replicate is refused.
+// What a Redis replica, or a tool that acts as one, says to its master. What it is sent afterwards is in server/replicas.
 //
-//   redis-cli --rdb    REPLCONF capa eof, REPLCONF rdb-only 1 (from 7.0 on), SYNC
-//   --functions-rdb    the same with REPLCONF rdb-filter-only functions
-//   a replica          REPLCONF listening-port …, REPLCONF capa …, PSYNC, and SYNC when that fails
+//   a replica            REPLCONF listening-port …, REPLCONF capa …, PSYNC, then REPLCONF ACK each second
+//   redis-cli --replica  REPLCONF capa eof, REPLCONF rdb-filter-only "" (from 7.0 on), SYNC
+//   --rdb                REPLCONF capa eof, REPLCONF rdb-only 1 (from 7.0 on), SYNC
+//   --functions-rdb      the same with REPLCONF rdb-filter-only functions
+//
+// Capabilities are accepted and not used, so a replica gets the RDB file and the stream on one connection.
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import { functionsFile } from "../../rdb/function-payload.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { effectsLevel } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { replicationErrors } from "../../resp/replication-errors.ts";
 import type { Command, LocalCommand } from "../command.ts";
-import type { ClientPort, LocalContext } from "../context.ts";
+import type { LocalContext } from "../context.ts";
+import type { ReplicaHandshake, SyncRequest } from "./redis-replicas.ts";
+import { streamRenewalCommand } from "./stream-renewal.ts";
 
 const facts = { group: "server", keySpecs: [], scope: "local" } as const;
 
@@ -29,8 +35,9 @@ const replicationConfiguration: LocalCommand = {
     for (let at = 1; at < args.length; at += 2) {
       const option = (args[at] as string).toLowerCase();
       // Both are never answered.
-      if (option === "ack" || option === "getack") return;
-      const error = note(client, option, args[at + 1] as string);
+      if (option === "ack") return client.replica?.acknowledge(parseSafeInteger(args[at + 1] as string) ?? 0);
+      if (option === "getack") return;
+      const error = note(client.handshake, option, args[at + 1] as string);
       if (error !== null) return reply.error(error);
     }
     reply.ok();
@@ -38,25 +45,32 @@ const replicationConfiguration: LocalCommand = {
 };
 
 /** Notes what matters here of one option; an error reply, or null. */
-function note(client: ClientPort, option: string, value: string): string | null {
+function note(handshake: ReplicaHandshake, option: string, value: string): string | null {
   switch (option) {
     case "capa":
+    case "version":
+    case "rdb-no-compress":
+    case "rdb-no-checksum":
+      return null;
     case "ip-address":
+      // It is shown in a line of INFO.
+      if (!/^[\w.:%-]{0,255}$/.test(value)) return replicationErrors.invalidAddress;
+      handshake.host = value;
       return null;
     case "listening-port": {
       const port = parseSafeInteger(value);
       if (port === null) return errors.notAnInteger;
-      client.isReplica = port !== 0;
+      handshake.listeningPort = port;
       return null;
     }
     case "rdb-only":
       if (parseSafeInteger(value) === null) return errors.notAnInteger;
       if (value !== "0" && value !== "1") return errorFor.outOfRangeBetween(0, 1);
-      client.wantsDataOnce = value === "1";
+      handshake.wantsDataOnce = value === "1";
       return null;
     case "rdb-filter-only":
-      if (value.toLowerCase() !== "functions") return errorFor.unsupportedFilter(value);
-      client.wantsFunctionsOnly = true;
+      if (value !== "" && value.toLowerCase() !== "functions") return errorFor.unsupportedFilter(value);
+      handshake.filter = value === "" ? "nothing" : "functions";
       return null;
     default:
       return errorFor.unrecognizedReplicaOption(option);
@@ -73,9 +87,7 @@ const sync: LocalCommand = {
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   arguments: [],
   run(context) {
-    const error = refusalOf(context, context.client.isReplica && !context.client.wantsDataOnce);
-    if (error === null) sendFile(context);
-    else context.reply.error(error);
+    synchronize(context, { kind: "sync" });
   },
 };
 
@@ -91,23 +103,35 @@ const partialSync: LocalCommand = {
     { name: "replicationid", type: "string" },
     { name: "offset", type: "integer" },
   ],
-  run(context) {
-    const { client, cluster, reply } = context;
-    const error = refusalOf(context, !client.wantsDataOnce);
-    if (error !== null) return reply.error(error);
-    // An id of 40 characters, and where the stream stands that never comes.
-    reply.simple(`FULLRESYNC ${cluster.clusterId.padEnd(40, "0")} 0`);
-    sendFile(context);
+  run(context, [, id = "", offsetText = ""]) {
+    const nextByte = parseSafeInteger(offsetText);
+    if (nextByte === null) return context.reply.error(errors.notAnInteger);
+    // Redis numbers the bytes from 1.
+    synchronize(context, { kind: "psync", id: id.toLowerCase(), offset: nextByte - 1 });
   },
 };
 
-function refusalOf({ cluster }: LocalContext, wantsStream: boolean): string | null {
-  return wantsStream ? errors.noRedisReplicas : cluster.stateError();
+function synchronize(context: LocalContext, request: SyncRequest): void {
+  const { client, cluster, reply } = context;
+  if (client.replica !== null) return;
+  const { filter, listeningPort, wantsDataOnce } = client.handshake;
+  const wantsFileOnly = wantsDataOnce || filter === "functions";
+  // Old versions of `redis-cli --rdb` send a plain SYNC, and leave after the file.
+  const acceptsFileOnly =
+    wantsFileOnly || (request.kind === "sync" && listeningPort === 0 && filter === "all");
+  const error = cluster.stateError();
+  if (error !== null) return reply.error(acceptsFileOnly ? error : replicationErrors.cannotSync(error));
+  const hasStream = (cluster.keyspace?.level ?? 0) >= effectsLevel;
+  if (hasStream && !wantsFileOnly) return client.becomeReplica(request);
+  if (!acceptsFileOnly) return reply.error(replicationErrors.levelTooLow);
+  // An id of 40 characters that names no stream.
+  if (request.kind === "psync") reply.simple(`FULLRESYNC ${cluster.clusterId.padEnd(40, "0")} 0`);
+  sendFile(context);
 }
 
 /** Sends the RDB file, and ends the connection. */
 function sendFile({ client, cluster }: LocalContext): void {
-  if (!client.wantsFunctionsOnly) return client.sendRdb();
+  if (client.handshake.filter !== "functions") return client.sendRdb();
   const later = client.answerLater();
   cluster.ask({ args: ["FUNCTION", "DUMP"], dbIndex: 0 }, (answer) =>
     later.answer((reply) => {
@@ -123,4 +147,9 @@ ${file}`),
   );
 }
 
-export const replicationCommands: readonly Command[] = [partialSync, replicationConfiguration, sync];
+export const replicationCommands: readonly Command[] = [
+  partialSync,
+  replicationConfiguration,
+  streamRenewalCommand,
+  sync,
+];

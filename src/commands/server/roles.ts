@@ -6,6 +6,7 @@ import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
 import type { ClusterNodeView } from "../cluster-port.ts";
 import type { LocalContext } from "../context.ts";
+import { memberOffset } from "./redis-replicas.ts";
 
 const facts = { group: "server", complexity: "O(1)", keySpecs: [], scope: "local" } as const;
 
@@ -18,19 +19,31 @@ const role: LocalCommand = {
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   arguments: [],
-  run({ client, reply, cluster, config }) {
+  run({ client, reply, cluster, config, server }) {
     const isStandalone = config.get("follower-mode") === "standalone";
     const nodes = cluster.slots(client.link);
-    const offset = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;
+    const ownIndex = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;
+    const streamOffset = cluster.keyspace?.replicationStream?.offset;
+    const offset = streamOffset ?? ownIndex;
     if (cluster.leading || isStandalone) {
-      const replicas = isStandalone ? [] : nodes.filter(({ myself, connected }) => connected && !myself);
+      const followers = isStandalone ? [] : nodes.filter(({ myself, connected }) => connected && !myself);
+      const replicas = [
+        ...followers.map(({ host, port, matchIndex }) => [
+          host,
+          port,
+          memberOffset(matchIndex, ownIndex, streamOffset),
+        ]),
+        ...server.redisReplicas
+          .filter(({ state }) => state === "online")
+          .map(({ host, port, acknowledgedOffset }) => [host, port, acknowledgedOffset]),
+      ];
       reply.array(3);
       reply.bulk("master");
       reply.integer(offset);
       reply.array(replicas.length);
-      for (const { host, port, matchIndex } of replicas) {
+      for (const fields of replicas) {
         reply.array(3);
-        for (const text of [host, String(port), String(matchIndex)]) reply.bulk(text);
+        for (const field of fields) reply.bulk(String(field));
       }
       return;
     }

@@ -11,6 +11,7 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { crossShardLevel, piecePartsLevel } from "../../base/version.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
+import { KeyDigest } from "../../keyspace/key-digest.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
@@ -167,6 +168,8 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       adoptPins(keyspace, parsePins(pinsText) ?? noPins);
       shard.accept(id);
       keyspace.stagings.delete(id);
+      // Redis replicas get the keys by a full sync.
+      if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
       // Migrated keys cause no notifications or invalidations.
       unobserved(keyspace, () => keys.moveTo(keyspace));
     }

@@ -52,6 +52,7 @@ export const shardCommand: DataCommand = {
 /** As `retire`. Blocked commands are retried, and refused. */
 export function retireShard(context: DataContext, shard: Shard): void {
   retire(shard);
+  context.keyspace.replicationStream = null;
   for (const waiter of context.keyspace.waiters.all()) context.end(waiter.id, null);
 }
 

@@ -38,6 +38,7 @@ import { isOfOtherShard, type KeptReplies } from "../requests/kept-replies.ts";
 import { CommandFailure, namedCommand } from "./command-failure.ts";
 import { type PrefetchedCall, prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
+import { StreamConsumer } from "./stream-consumer.ts";
 
 /** What the state machine asks of an entry before its commands. */
 export type EntryHead = Pick<Entry, "index" | "stampMs" | "term"> & Partial<Pick<Entry, "membership">>;
@@ -75,6 +76,8 @@ export class StateMachine {
   passed: PassedWrites | null = null;
   /** The same for writes from other shards. */
   kept: KeptReplies | null = null;
+  /** How much of the replication stream is kept. */
+  backlogBytes = (): number => 0;
   readonly #commands: CommandTable;
   readonly #events: ExecutionEvents;
   #keyspace = new Keyspace(databaseCount);
@@ -91,7 +94,7 @@ export class StateMachine {
   constructor(commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.#commands = commands;
     this.#events = events;
-    this.#execution = new Execution(this.#keyspace, commands, events);
+    this.#execution = this.#newExecution();
   }
 
   /** Index of the newest applied entry. */
@@ -140,7 +143,7 @@ export class StateMachine {
     keyspace.level = levelOf(head.membership.membership);
     this.#keyspace = keyspace;
     this.savedRevision = keyspace.revision;
-    this.#execution = new Execution(keyspace, this.#commands, this.#events);
+    this.#execution = this.#newExecution();
     this.#begunIndex = head.point.index;
     this.stampMs = head.point.stampMs;
     this.isWithinEntry = false;
@@ -160,6 +163,7 @@ export class StateMachine {
     this.#plan = plan;
     this.#position = 0;
     this.stampMs = stampMs;
+    this.#keyspace.replicationStream?.trim(this.backlogBytes());
     this.#execution.beginEntry(index, stampMs, term);
     if (membership !== null) this.#execution.setLevel(levelOf(membership));
   }
@@ -244,11 +248,19 @@ export class StateMachine {
     this.#execution.dropReads();
   }
 
+  #newExecution(): Execution {
+    const execution = new Execution(this.#keyspace, this.#commands, this.#events);
+    execution.effects.consumers.push(new StreamConsumer(this.#keyspace));
+    return execution;
+  }
+
   #runAsPlanned({ skipped, watcher }: EntryPlan, call: Call, reply: Reply): number {
     const index = this.#begunIndex;
     const position = this.#position;
     if (skipped.includes(position)) {
       this.#leftOut.push({ index, position });
+      // A node that did apply the command may have sent its effects to a Redis replica.
+      this.#keyspace.replicationStream = null;
       reply.error(haltErrors.skipped);
       return 0;
     }
@@ -264,6 +276,8 @@ export class StateMachine {
     );
     if (at === -1) throw stateDiverged(skip);
     this.#leftOut.splice(at, 1);
+    // Such a node may also have started a stream since, with the same id as here.
+    this.#keyspace.replicationStream = null;
   }
 
   readonly #mayBeLogged: MayBeLogged = (command) =>

@@ -18,7 +18,12 @@ export function* writeRdbFile(
   let sizeBytes = 0;
   let checksum = 0;
   const origin = { nowMs: keyspace.clockMs, usedMemoryBytes: process.memoryUsage.rss() };
-  for (const chunk of writeRdb(keyspace, origin)) {
+  const chunks = writeRdb(keyspace, origin);
+  // A Redis replica needs the expired keys that are still stored: a cross-shard transaction may yet use one. Their DEL follows.
+  const atMs = keyspace.replicationStream === null ? keyspace.clockMs : 0;
+  for (;;) {
+    const { done, value: chunk } = keyspace.atTime(atMs, () => chunks.next());
+    if (done === true) break;
     file.write(chunk, sizeBytes);
     sizeBytes += chunk.length;
     checksum = Bun.hash.crc32(chunk, checksum);

@@ -290,6 +290,15 @@ export class ClientConnection {
   drained(): void {
     if (this.#takeover?.isDone === true) this.#takeover.drain();
     else this.flush();
+    this.client.replica?.drained();
+  }
+
+  /** For a Redis replica: sends `bytes` once all earlier replies have left. Returns how many of them the socket took. */
+  writeDirectly(bytes: Uint8Array): number {
+    if (this.#closed || !this.#out.flush()) return 0;
+    const taken = Math.max(0, this.#socket.write(bytes));
+    this.#host.statistics.netOutputBytes += taken;
+    return taken;
   }
 
   /** Closes the client if it has left too many replies unread for too long. */

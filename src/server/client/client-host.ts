@@ -4,6 +4,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { ValueBytes } from "../../base/value-bytes.ts";
 import type { LocalContext, PeerHello } from "../../commands/context.ts";
+import type { SyncRequest } from "../../commands/server/redis-replicas.ts";
 import type { BufferLimits } from "../../config/option.ts";
 import type { ConnectionHandlers } from "../../peer/connection.ts";
 import type { RequestLimits } from "../../resp/request-parser.ts";
@@ -50,4 +51,6 @@ export interface ClientHost {
   acceptPeer(connection: PeerConnection, hello: PeerHello): ConnectionHandlers | null;
   /** Sends all data as an RDB file and ends the connection. */
   sendRdb(connection: PeerConnection): ConnectionHandlers;
+  /** Sets `client.replica`, and answers the request. */
+  addReplica(client: Client, request: SyncRequest): void;
 }

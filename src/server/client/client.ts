@@ -12,10 +12,12 @@ import type {
   PlacedCommand,
   ReplyMode,
 } from "../../commands/context.ts";
+import { newHandshake, type SyncRequest } from "../../commands/server/redis-replicas.ts";
 import { Transaction } from "../../commands/transactions/transaction.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
+import type { ReplicaLink } from "../replicas/replica-link.ts";
 import { Account } from "./account.ts";
 import { beginsHttpLine, repel } from "./admission.ts";
 import { answerInOrder } from "./answer-in-order.ts";
@@ -60,9 +62,8 @@ export class Client implements ClientPort, Requester {
   readOnly = false;
   /** It has spoken as cluster clients do, so it knows what MOVED means. */
   followsRedirects = false;
-  isReplica = false;
-  wantsDataOnce = false;
-  wantsFunctionsOnly = false;
+  handshake = newHandshake();
+  replica: ReplicaLink | null = null;
   readonly access: ClientAccess;
   readonly transaction = new Transaction();
   readonly pipelined = new PipelinedTransactions(this.transaction);
@@ -101,7 +102,7 @@ export class Client implements ClientPort, Requester {
   }
 
   get type(): ClientType {
-    return this.inbox.clientClass;
+    return this.replica === null ? this.inbox.clientClass : "replica";
   }
 
   get replyMode(): ReplyMode {
@@ -129,15 +130,14 @@ export class Client implements ClientPort, Requester {
   }
 
   reset(): void {
+    if (this.replica !== null) return this.connection.close();
     this.dbIndex = 0;
     this.name = "";
     this.noEvict = false;
     this.noTouch = false;
     this.readOnly = false;
     this.followsRedirects = false;
-    this.isReplica = false;
-    this.wantsDataOnce = false;
-    this.wantsFunctionsOnly = false;
+    this.handshake = newHandshake();
     this.transaction.end();
     this.protocol = 2;
     this.inbox.close();
@@ -189,6 +189,11 @@ export class Client implements ClientPort, Requester {
 
   sendRdb(): void {
     this.connection.handOver((connection) => this.#host.sendRdb(connection));
+  }
+
+  becomeReplica(request: SyncRequest): void {
+    this.#out.drop();
+    this.#host.addReplica(this, request);
   }
 
   // ── What the router and the node see ────────────────────────────────────────────────────────────────────────────

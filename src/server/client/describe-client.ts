@@ -32,7 +32,7 @@ export function describeClient(client: Client, nowMs: number): string {
     ["rbp", replyBuffer.peakBytes],
     ["obl", outputBytes],
     ["oll", 0],
-    ["omem", outputBytes],
+    ["omem", outputBytes + (client.replica?.unsentBytes ?? 0)],
     ["tot-mem", totalBytesOf(client)],
     ["events", `${client.connection.isReading ? "r" : ""}${outputBytes > 0 ? "w" : ""}`],
     ["cmd", client.lastCommand === "" ? "NULL" : client.lastCommand],
@@ -49,6 +49,7 @@ function flagsOf(client: Client): string {
   let flags = "";
   const { subscriber, tracking, isMonitor } = client.inbox;
   if (isMonitor) flags += "O";
+  if (client.replica !== null) flags += "S";
   if (subscriber.isActive) flags += "P";
   if (client.transaction.isOpen) flags += "x";
   if (client.isBlocked) flags += "b";

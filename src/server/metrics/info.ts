@@ -5,16 +5,16 @@ import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { arch, release, totalmem, type as systemName } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
 import type { ClusterNodeView } from "../../commands/cluster-port.ts";
-import type { Address } from "../../config/option.ts";
 import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
-import type { KeyspaceStatus, PeerStatus, RaftStatus, StatusSource } from "../../node/status.ts";
+import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../node/status.ts";
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { platform } from "../../platform/platform.ts";
 import { archiveSection } from "./info-archive.ts";
 import { crossShardSection } from "./info-cross-shard.ts";
 import { raftSections } from "./info-raft.ts";
+import { replicationFields, type StreamFigures } from "./info-replication.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
 import type { MachineFigures } from "./machine.ts";
 import { memoryUsage } from "./memory-usage.ts";
@@ -25,7 +25,7 @@ import type { Statistics } from "./statistics.ts";
 const executable = process.execPath;
 
 /** What INFO shows of the server besides its counters: a picture of the moment. */
-export interface ServerFigures {
+export interface ServerFigures extends StreamFigures {
   readonly runId: string;
   readonly port: number;
   /** Clients are to see a node of Redis Cluster. */
@@ -112,7 +112,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("Persistence", "default", () => persistence(raft(), figures())),
     section("Stats", "default", () => stats(statistics, keys(), figures())),
     section("Replication", "default", () =>
-      replication(figures().isStandalone ? asOnlyNode(raft()) : raft(), sources.nodes()),
+      replicationFields(figures().isStandalone ? asOnlyNode(raft()) : raft(), sources.nodes(), figures()),
     ),
     section("CPU", "default", cpu),
     section("Modules", "default", () => []),
@@ -313,9 +313,9 @@ function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigu
     ["instantaneous_input_kbps", kilobytes(statistics.inputRate.perSecond)],
     ["instantaneous_output_kbps", kilobytes(statistics.outputRate.perSecond)],
     ["rejected_connections", statistics.connectionsRejected],
-    ["sync_full", 0],
-    ["sync_partial_ok", 0],
-    ["sync_partial_err", 0],
+    ["sync_full", statistics.fullSyncs],
+    ["sync_partial_ok", statistics.partialSyncs],
+    ["sync_partial_err", statistics.refusedPartialSyncs],
     ["expired_keys", keys.expiredKeys],
     ["evicted_keys", keys.evictedKeys],
     ["evicted_clients", statistics.evictedClients],
@@ -360,59 +360,6 @@ function stats(statistics: Statistics, keys: KeyspaceStatus, figures: ServerFigu
 /** In `standalone` mode every node is a master without replicas. */
 function asOnlyNode(raft: RaftStatus): RaftStatus {
   return { ...raft, role: "leader", peers: [] };
-}
-
-/** The cluster in the words of replication; an offset is a position in the Raft log. */
-function replication(raft: RaftStatus, nodes: readonly ClusterNodeView[]): readonly Field[] {
-  const addressOf = (peer: PeerStatus): Address => nodes.find(({ id }) => id === peer.id) ?? peer;
-  const offset = raft.log.lastAppliedIndex;
-  if (raft.role === "leader") {
-    const connected = raft.peers.filter((peer) => peer.state === "connected");
-    return [
-      ["role", "master"],
-      ["connected_slaves", connected.length],
-      ...connected.map((peer, at): Field => [
-        `slave${at}`,
-        `ip=${addressOf(peer).host},port=${addressOf(peer).port},state=online,offset=${peer.matchIndex},lag=${Math.max(0, peer.silentSeconds)}`,
-      ]),
-      ["master_failover_state", "no-failover"],
-      ...history(raft, offset),
-    ];
-  }
-  const leader = raft.peers.find((peer) => peer.id === raft.leaderId);
-  const { host, port } = leader === undefined ? { host: "", port: 0 } : addressOf(leader);
-  const isUp = leader?.state === "connected";
-  return [
-    ["role", "slave"],
-    ["master_host", host],
-    ["master_port", port],
-    ["master_link_status", isUp ? "up" : "down"],
-    ["master_last_io_seconds_ago", isUp ? leader.silentSeconds : -1],
-    ["master_sync_in_progress", Number(raft.snapshot.isReceiving)],
-    ["slave_read_repl_offset", raft.log.currentIndex],
-    ["slave_repl_offset", offset],
-    // By 0 Redis says that a replica must not become master.
-    ["slave_priority", raft.voting === true ? 100 : 0],
-    ["slave_read_only", 1],
-    ["replica_announced", 1],
-    ["connected_slaves", 0],
-    ["master_failover_state", "no-failover"],
-    ...history(raft, offset),
-  ];
-}
-
-/** Which history the data belong to: the same on all nodes of a cluster, as among the replicas of a Redis. */
-function history(raft: RaftStatus, offset: number): readonly Field[] {
-  return [
-    ["master_replid", raft.clusterId.padEnd(40, "0")],
-    ["master_replid2", "".padEnd(40, "0")],
-    ["master_repl_offset", offset],
-    ["second_repl_offset", -1],
-    ["repl_backlog_active", 0],
-    ["repl_backlog_size", 0],
-    ["repl_backlog_first_byte_offset", 0],
-    ["repl_backlog_histlen", 0],
-  ];
 }
 
 function cpu(): readonly Field[] {

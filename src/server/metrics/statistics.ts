@@ -42,6 +42,10 @@ export class Statistics {
   outputBufferDisconnections = 0;
   /** Closed for maxmemory-clients. */
   evictedClients = 0;
+  /** Of Redis replicas. A refused partial sync becomes a full sync. */
+  fullSyncs = 0;
+  partialSyncs = 0;
+  refusedPartialSyncs = 0;
   /** Refused for want of permission, and wrong logins. */
   readonly denied: Record<DenialKind, number> = { auth: 0, command: 0, key: 0, channel: 0 };
   commandsProcessed = 0;
@@ -108,6 +112,9 @@ export class Statistics {
     this.queryBufferDisconnections = 0;
     this.outputBufferDisconnections = 0;
     this.evictedClients = 0;
+    this.fullSyncs = 0;
+    this.partialSyncs = 0;
+    this.refusedPartialSyncs = 0;
     Object.assign(this.denied, { auth: 0, command: 0, key: 0, channel: 0 });
     this.commandsProcessed = 0;
     this.netInputBytes = 0;

@@ -17,6 +17,7 @@ import { allKeys, transactions } from "../../workload/families/transactions.ts";
 import { volatileKeys } from "../../workload/families/volatile-keys.ts";
 import type { WallTimes } from "../../workload/wall-times.ts";
 import { age, boundaryOf, crossings } from "../aged-cluster.ts";
+import { StreamReaders } from "../workload/stream-readers.ts";
 import { ArchiveTrial } from "../archive/archive-trial.ts";
 import { FaultBudget } from "../faults/fault-budget.ts";
 import { FaultContext } from "../faults/fault-context.ts";
@@ -86,6 +87,7 @@ class ShardedHistory {
   readonly #watch: OwnershipWatch;
   readonly #transactions: TransactionWatch;
   readonly #archive: ArchiveTrial | null;
+  readonly #streamReaders: StreamReaders | null;
   #load: CheckedLoad | null = null;
 
   constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
@@ -94,6 +96,7 @@ class ShardedHistory {
     this.#random = new SeededRandom(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.#archive = isOneServer ? null : ArchiveTrial.of(seed, this.#whole);
+    this.#streamReaders = StreamReaders.of(seed, this.#whole);
     this.#watch = new OwnershipWatch(this.#whole.invariants, slots);
     this.#transactions = new TransactionWatch(this.#whole.invariants);
     this.#whole.observers.push(this.#watch, this.#transactions, new DefinitionWatch(this.#whole.invariants));
@@ -120,6 +123,7 @@ class ShardedHistory {
       handover: this.#watch.handovers,
       ...this.#transactions.counts,
       ...this.#archive?.counts,
+      ...this.#streamReaders?.counts,
       ...crossings(invariants.committedStates.values(), boundaryOf(this.#seed)),
     };
     for (const { injector } of this.#parts)
@@ -186,7 +190,9 @@ class ShardedHistory {
     this.#load = load;
     load.start();
     whole.run(calmMs);
+    this.#streamReaders?.start();
     this.#letFaultsStrike();
+    this.#streamReaders?.stop();
     for (const { injector, supervisor } of this.#parts) {
       injector.end();
       supervisor.hurry();

@@ -23,6 +23,7 @@ export const streamRenewalCommand: DataCommand = {
   level: effectsLevel,
   isForAnyNode: true,
   isAwaitedHere: true,
+  effects: "none",
   keySpecs: [],
   arguments: [
     { name: "replication-id", type: "string" },

@@ -9,7 +9,7 @@ import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
-import { findString, keepBytes, readString } from "../strings/string-value.ts";
+import { findString, isStringEntry, keepBytes, readString } from "../strings/string-value.ts";
 import { editsString } from "../costs/strings.ts";
 import { type FieldOperation, readFieldOperations } from "./field-operations.ts";
 
@@ -28,7 +28,7 @@ const bitfield = {
   complexity: "O(1) for each operation",
   arity: -2,
   flags: ["write", "denyoom"],
-  effects: "as-called",
+  effects: addWrittenFields,
   work: editsString,
   level: collectionsLevel,
   keySpecs: [
@@ -187,4 +187,18 @@ function settable({ operand, type }: FieldOperation): number | bigint {
     ? type.width < 64 && operand <= BigInt(fieldMax(type)) - 2n ** 63n
     : operand < 0;
   return wraps ? BigInt(operand) + 2n ** 64n : operand;
+}
+
+/** SET for each field that was written, with its final value. Valkey refuses some spellings of types that Redis takes. */
+function addWrittenFields(context: DataContext, args: readonly string[]): void {
+  const operations = readFieldOperations(args);
+  const entry = context.db.peek(args[1]!);
+  if (typeof operations === "string" || entry === undefined || !isStringEntry(entry)) return;
+  const source = typeof entry.value === "number" ? String(entry.value) : entry.value;
+  const effect = ["BITFIELD", entry.key];
+  for (const { kind, type, offset: from } of operations) {
+    const typeName = (type.isSigned ? "i" : "u") + type.width;
+    if (kind !== "get") effect.push("SET", typeName, String(from), String(readField(source, from, type)));
+  }
+  context.effects.add(context.dbIndex, effect);
 }

@@ -16,7 +16,14 @@ import { StreamConsumer } from "../../values/stream/stream-group.ts";
 import { idText } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { recordOf } from "../../values/table.ts";
-import { type Args, batches, fieldCommands, int64Text, releasedConsumerName } from "./spelling.ts";
+import {
+  type Args,
+  batches,
+  fieldCommands,
+  int64Text,
+  releasedConsumerName,
+  streamCountersCommand,
+} from "./spelling.ts";
 
 /** Of Redis 7.2. Valkey and Redis 8 have different formats for what came later. */
 const sharedRdbVersionMax = 11;
@@ -86,11 +93,5 @@ function* streamCommands(key: string, stream: StreamValue, level: number): Itera
   const payload = dumpOf(groupsOnly, level) ?? dumpOf(new StreamValue(), level)!;
   yield ["RESTORE", key, "0", payload];
   for (const entry of stream.entries()) yield ["XADD", key, idText(entry), ...entry.fields];
-  const counters = [
-    "ENTRIESADDED",
-    int64Text(stream.entriesAdded),
-    "MAXDELETEDID",
-    idText(stream.maxDeletedId),
-  ];
-  yield ["XSETID", key, idText(stream.lastId), ...counters];
+  yield streamCountersCommand(key, stream);
 }

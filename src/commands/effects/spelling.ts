@@ -1,7 +1,9 @@
-// How effects spell numbers, long lists and the state of hash fields, so that Redis 7.2, Redis 8.8 and Valkey all accept them.
+// How effects spell numbers, long lists, hash fields and stream counters, so that Redis 7.2, Redis 8.8 and Valkey all accept them.
 
 import { int64Max } from "../../base/numbers/parse-integer.ts";
 import type { HashValue } from "../../values/hash/hash-value.ts";
+import { idText } from "../../values/stream/stream-id.ts";
+import type { StreamValue } from "../../values/stream/stream-value.ts";
 
 export type Args = readonly string[];
 
@@ -57,4 +59,15 @@ export function* fieldCommands(key: string, hash: HashValue | undefined, fields:
 export function fieldExpiryCommand(key: string, expiryMs: number, fields: Args): Args {
   const time = String(Math.min(expiryMs, fieldExpiryMsMax));
   return ["HPEXPIREAT", key, time, "FIELDS", String(fields.length), ...fields];
+}
+
+/** The command that gives a stream with the same entries the last ID and the counters of `stream`. */
+export function streamCountersCommand(
+  key: string,
+  { lastId, entriesAdded, maxDeletedId, size }: StreamValue,
+): Args {
+  // XSETID refuses any other count, so it cannot have set one.
+  const added =
+    entriesAdded >= size && entriesAdded <= int64Max ? ["ENTRIESADDED", int64Text(entriesAdded)] : [];
+  return ["XSETID", key, idText(lastId), ...added, "MAXDELETEDID", idText(maxDeletedId)];
 }

@@ -25,7 +25,7 @@ import { type OpenId, parseId, parseIds } from "./ids.ts";
 import { policyArgument } from "./reference-policy.ts";
 import { readTrimOptions, trimArguments, type TrimOptions } from "./trim-arguments.ts";
 import { StreamRemovals } from "../../values/stream/stream-references.ts";
-import { addTrim, needsRemovals } from "./stream-effects.ts";
+import { addDeletions, addStreamCounters, addTrim, needsRemovals } from "./stream-effects.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
@@ -101,7 +101,7 @@ const xdel = {
   complexity: "O(log N) for each ID with N entries of the stream",
   arity: -3,
   flags: ["write", "fast"],
-  effects: "as-called",
+  effects: "from-handler",
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
@@ -116,6 +116,7 @@ const xdel = {
     let count = 0;
     for (const id of ids) if (entry.value.delete(id)) count += 1;
     if (count > 0) context.db.changed(entry);
+    if (count > 0 && context.effects.isOn) addDeletions(context, entry.key, ids);
     reply.integer(count);
   },
 } as const satisfies DataCommand;
@@ -165,7 +166,7 @@ const xsetid = {
   complexity: "O(1)",
   arity: -3,
   flags: ["write", "denyoom", "fast"],
-  effects: addCounters,
+  effects: "from-handler",
   work: walksStream,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
@@ -289,11 +290,6 @@ function setCounters(context: DataContext, args: readonly string[]): void {
   if (entriesAdded !== null) stream.entriesAdded = entriesAdded;
   if (compareIds(maxDeletedId, minStreamId) !== 0) stream.maxDeletedId = maxDeletedId;
   context.db.changed(entry);
+  if (context.effects.isOn) addStreamCounters(context, entry.key, stream);
   reply.ok();
-}
-
-/** A replica may have 0-1 as its highest deleted ID (`addTrim`), and would refuse a last ID below that. */
-function addCounters(context: DataContext, args: readonly string[]): void {
-  if (compareIds(parseId(args[2]!)!, minStreamId) === 0) context.effects.addResults();
-  else context.effects.addAsCalled(context, args);
 }

@@ -17,6 +17,7 @@ import { changesKeys } from "../costs/values.ts";
 import { consumerOf } from "./consumers.ts";
 import { newStream } from "./idempotency.ts";
 import { parseId, parseIdOrEdge } from "./ids.ts";
+import { addGroupPosition, addNewGroup } from "./stream-effects.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const group: ArgumentSpec = { name: "group", type: "string" };
@@ -47,7 +48,7 @@ const create = {
   complexity: "O(1)",
   arity: -5,
   flags: ["write", "denyoom"],
-  effects: "as-called",
+  effects: "from-handler",
   work: changesKeys,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "insert")],
@@ -72,7 +73,7 @@ const setid = {
   complexity: "O(1)",
   arity: -5,
   flags: ["write"],
-  effects: "as-called",
+  effects: "from-handler",
   work: changesKeys,
   level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "update")],
@@ -89,6 +90,7 @@ const setid = {
     found.group.lastId = id;
     found.group.entriesRead = options.entriesRead;
     context.db.changed(found.entry);
+    if (context.effects.isOn) addGroupPosition(context, found.entry.key, found.group);
     reply.ok();
   },
 } as const satisfies DataCommand;
@@ -251,8 +253,10 @@ function createGroup(context: DataContext, args: readonly string[]): void {
   if (id === null) return reply.error(errors.streamIdInvalid);
   const stream = entry?.value ?? newStream(context);
   if (stream.groups.find({ name }) !== undefined) return reply.error(errors.groupExists);
-  stream.addGroup(new StreamGroup(name, id, options.entriesRead));
+  const created = new StreamGroup(name, id, options.entriesRead);
+  stream.addGroup(created);
   keepCollection(context, keyName, entry, stream);
+  if (context.effects.isOn) addNewGroup(context, keyName, created);
   reply.ok();
 }
 

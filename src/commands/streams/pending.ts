@@ -16,6 +16,7 @@ import { wideInteger } from "../wide-integer.ts";
 import { listsPending, removesPending } from "../costs/streams.ts";
 import { answerId, take } from "./entry-reply.ts";
 import { type IdRange, parseIds, parseRange } from "./ids.ts";
+import { addAcks } from "./stream-effects.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const group: ArgumentSpec = { name: "group", type: "string" };
@@ -30,7 +31,7 @@ const xack = {
   complexity: "O(log N) for each ID with N entries pending in the group",
   arity: -4,
   flags: ["write", "fast"],
-  effects: "as-called",
+  effects: "from-handler",
   work: removesPending,
   level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
@@ -51,6 +52,7 @@ const xack = {
       count += 1;
     }
     if (count > 0) context.db.changed(entry);
+    if (count > 0 && context.effects.isOn) addAcks(context, entry.key, found, ids);
     reply.integer(count);
   },
 } as const satisfies DataCommand;

@@ -1,4 +1,5 @@
 // The effects of stream commands, in the commands of Redis 7.2. To be called after the change, and only while `effects.isOn`.
+// IDs are always spelled anew, because servers differ in the odd spellings that they take.
 
 import type { PendingEntry, StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
@@ -6,7 +7,7 @@ import type { StreamRemovals } from "../../values/stream/stream-references.ts";
 import type { StreamTrim, StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataContext } from "../context.ts";
 import { addAll } from "../effects/rewrites.ts";
-import { batches, int64Text, releasedConsumerName } from "../effects/spelling.ts";
+import { batches, int64Text, releasedConsumerName, streamCountersCommand } from "../effects/spelling.ts";
 
 /** XCLAIM for those of `ids` that are pending: one for each run with the same consumer, time and count of deliveries. */
 export function addClaims(
@@ -32,8 +33,16 @@ function isDeliveredAlike(a: PendingEntry, b: PendingEntry): boolean {
 
 /** The group's last ID has moved. */
 export function addGroupPosition({ effects, dbIndex }: DataContext, key: string, group: StreamGroup): void {
-  const read = group.entriesRead === null ? "-1" : int64Text(group.entriesRead);
-  effects.add(dbIndex, ["XGROUP", "SETID", key, group.name, idText(group.lastId), "ENTRIESREAD", read]);
+  effects.add(dbIndex, ["XGROUP", "SETID", key, group.name, ...positionOf(group)]);
+}
+
+/** The group was created, perhaps with its stream. */
+export function addNewGroup({ effects, dbIndex }: DataContext, key: string, group: StreamGroup): void {
+  effects.add(dbIndex, ["XGROUP", "CREATE", key, group.name, ...positionOf(group), "MKSTREAM"]);
+}
+
+function positionOf({ lastId, entriesRead }: StreamGroup): readonly string[] {
+  return [idText(lastId), "ENTRIESREAD", entriesRead === null ? "-1" : int64Text(entriesRead)];
 }
 
 /** These entries are no longer pending in the group. */
@@ -46,10 +55,22 @@ export function addAcks(
   addAll(context, batches(["XACK", key, group.name], ids.map(idText)));
 }
 
+/** These entries are no longer in the stream. */
+export function addDeletions(context: DataContext, key: string, ids: readonly StreamId[]): void {
+  addAll(context, batches(["XDEL", key], ids.map(idText)));
+}
+
+/** After XSETID. */
+export function addStreamCounters({ effects, dbIndex }: DataContext, key: string, stream: StreamValue): void {
+  // A replica may have 0-1 as its highest deleted ID (`addTrim`), and would refuse a last ID below that.
+  if (compareIds(stream.lastId, minStreamId) === 0) effects.addResults();
+  else effects.add(dbIndex, streamCountersCommand(key, stream));
+}
+
 /** What XDELEX or XACKDEL has removed. */
 export function addRemovals(context: DataContext, key: string, removals: StreamRemovals): void {
   for (const [group, ids] of removals.pending) addAcks(context, key, group, ids);
-  addAll(context, batches(["XDEL", key], removals.entries.map(idText)));
+  addDeletions(context, key, removals.entries);
 }
 
 /** Whether trimming has to record what it removes: otherwise the stream's new length tells. */
@@ -68,7 +89,7 @@ export function addTrim(
   for (const [group, ids] of removals?.pending ?? []) addAcks(context, key, group, ids);
   // With ACKED, entries are removed behind one that stays.
   const gaps = removals?.entries.filter((id) => stream.size > 0 && compareIds(id, stream.firstId) > 0) ?? [];
-  addAll(context, batches(["XDEL", key], gaps.map(idText)));
+  addDeletions(context, key, gaps);
   effects.add(dbIndex, ["XTRIM", key, "MAXLEN", "=", String(stream.size)]);
   if (gaps.length === 0) return;
   // XDEL has raised the highest deleted ID, which trimming does not. XSETID ignores 0-0 there.

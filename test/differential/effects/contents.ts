@@ -70,5 +70,8 @@ function comparableStream([counters = [], ...rows]: string[][], release: Release
     if (name === releasedConsumerName && !ids.has(word)) return [];
     return [[word, name, Number(time) >= cappedFromMs ? "recent" : time, count]];
   });
-  return [counters.with(1, counters[1] === "0-1" ? "0-0" : counters[1]!), ...entries, ...groups];
+  const [lastId = "", maxDeletedId = "", added = ""] = counters;
+  // A server shows this unsigned counter as a signed one.
+  const unsignedAdded = String(BigInt.asUintN(64, BigInt(added)));
+  return [[lastId, maxDeletedId === "0-1" ? "0-0" : maxDeletedId, unsignedAdded], ...entries, ...groups];
 }

@@ -25,4 +25,8 @@ export class StreamConsumer implements EffectConsumer {
     for (let at = 0; at < effects.length; at++) stream.append(effects[at]!.dbIndex, effects[at]!.args);
     if (isTransaction) stream.appendForAnyDatabase(exec);
   }
+
+  stepDropped(): void {
+    this.#keyspace.replicationStream = null;
+  }
 }

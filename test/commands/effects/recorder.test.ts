@@ -9,6 +9,8 @@ import { Execution, nobody } from "../../../src/commands/execution.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { CollectionFullError } from "../../../src/keyspace/collections/text-limits.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { ReplicationStream } from "../../../src/keyspace/replication/replication-stream.ts";
+import { StreamConsumer } from "../../../src/node/replica/stream-consumer.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { CommandHarness, startMs } from "../harness.ts";
 import { EffectLog } from "./effect-log.ts";
@@ -88,7 +90,7 @@ test("an expired key that is still stored is deleted before an effect depends on
   expect(log.takeChanges()).toEqual(["DEL k", "INCR k", "SUNIONSTORE u old s", "DEL old"]);
 });
 
-test("a step with too many bytes is dropped, and the next one is whole", () => {
+test("a step with too many bytes is dropped and ends the replication stream, and the next one is whole", () => {
   const { h, log } = recording();
   let droppedCount = 0;
   const large = "x".repeat(stepBytesMax / 1024);
@@ -96,7 +98,11 @@ test("a step with too many bytes is dropped, and the next one is whole", () => {
     for (let count = 0; count < 1024 && droppedCount === 0; count++) h.effects.add(0, ["SET", "k", large]);
   };
   h.effects.consumers.push({ wantsEffects: true, changed: inflate, stepDropped: () => droppedCount++ });
+  h.keyspace.replicationStream = new ReplicationStream("0".repeat(40));
+  h.keyspace.replicationStream.keptUntilMs = Infinity;
+  h.effects.consumers.push(new StreamConsumer(h.keyspace));
   h.run("SET a 1");
+  expect(h.keyspace.replicationStream).toBeNull();
   h.run("SET b 2");
   expect([droppedCount, log.takeSteps()]).toEqual([1, ["SET b 2"]]);
 });

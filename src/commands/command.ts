@@ -162,7 +162,7 @@ export interface DataCommand extends CommandFacts {
   readonly work?: Work;
   /** Required of every command that goes through the log; the table asserts it. */
   readonly effects?: Effects;
-  /** What keyspace notifications call its changes of values; the command's name when left out. See server/messaging/key-events.ts. */
+  /** What keyspace notifications call its changes of values; the command's name when left out. See commands/key-events.ts. */
   readonly event?: string;
   /** The index of an argument that it can take as bytes (`DataContext.value`). Nothing but `run` may depend on that argument. */
   readonly valuePlace?: number;

@@ -2,7 +2,7 @@
 // nothing else; a local command sees its client, its server and the cluster through the ports below, which the server
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
-import type { FeedPort } from "./cross-shard/changes.ts";
+import type { ChangesPort } from "./cross-shard/changes.ts";
 import type { DatabaseFigures } from "./cross-shard/other-shards.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
@@ -275,7 +275,7 @@ export interface ServerPort {
   readonly clients: Iterable<ClientPort>;
   clientById(id: number): ClientPort | undefined;
   readonly subscriptions: SubscriptionsPort;
-  readonly feeds: FeedPort;
+  readonly shardChanges: ChangesPort;
   /** Oldest first. */
   readonly redisReplicas: readonly RedisReplicaPort[];
   /** A client has asked for the master by this name: messages about it are to bear the name as well. */

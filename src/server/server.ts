@@ -180,7 +180,7 @@ export class Server implements ServerPort, ClientHost {
     this.#housekeeping.stop();
     this.#acceptor.listeners?.stop();
     this.messaging.reports.stop();
-    this.messaging.feeds.stop();
+    this.messaging.shardChanges.stop();
     this.#turn.flush(Infinity);
     for (const client of [...this.#clients.values()]) client.connection.close();
   }
@@ -236,8 +236,8 @@ export class Server implements ServerPort, ClientHost {
     this.#options.pause.end();
   }
 
-  get feeds(): ServerPort["feeds"] {
-    return this.messaging.feeds;
+  get shardChanges(): ServerPort["shardChanges"] {
+    return this.messaging.shardChanges;
   }
 
   info(sections: readonly string[], link?: ClientLink, databases?: readonly DatabaseFigures[]): string {

@@ -10,7 +10,7 @@ import type { DataCommand } from "../../src/commands/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { shardErrors } from "../../src/resp/shard-errors.ts";
-import { eventsOf } from "../../src/server/messaging/key-events.ts";
+import { eventsOf } from "../../src/commands/key-events.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 

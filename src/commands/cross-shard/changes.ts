@@ -1,5 +1,5 @@
 // RAFT.CHANGES: how a node of another shard hears what happens to this shard's keys, for its own clients. It is a long poll that any node
-// answers from what it has applied, so it writes no log entry (server/messaging/change-feed.ts).
+// answers from what it has applied, so it writes no log entry (server/messaging/change-buffer.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
@@ -10,43 +10,43 @@ import { mayBeNode } from "../raft/known-nodes.ts";
 import { answerTexts } from "./parts.ts";
 
 /** `keys`: names of changed keys, for client tracking. `events`: channels and messages of keyspace notifications, in turn. */
-export type FeedKind = "keys" | "events";
+export type ChangeKind = "keys" | "events";
 
 /** How far a reader has come. */
-export interface FeedCursor {
+export interface ChangeCursor {
   /** Names one node's unbroken record; "" for a reader that begins now. */
-  readonly feedId: string;
+  readonly bufferId: string;
   /** Counts the changes in that record. */
   readonly count: number;
   /** Of the keyspace, which is the same on all nodes of the shard. */
   readonly revision: number;
 }
 
-export interface FeedBatch {
-  readonly cursor: FeedCursor;
+export interface ChangeBatch {
+  readonly cursor: ChangeCursor;
   /** No change since the reader's cursor is missing. */
   readonly isComplete: boolean;
   readonly texts: readonly string[];
 }
 
-export interface FeedPort {
+export interface ChangesPort {
   /** The error reply while this node cannot report changes; else null. */
   refusal(): string | null;
-  /** Calls `done` once: when there are changes after `cursor`, or after `feedWaitMs`. */
-  read(kind: FeedKind, cursor: FeedCursor, done: (batch: FeedBatch) => void): void;
+  /** Calls `done` once: when there are changes after `cursor`, or after `pollWaitMs`. */
+  read(kind: ChangeKind, cursor: ChangeCursor, done: (batch: ChangeBatch) => void): void;
 }
 
 /** The longest time that a poll stays unanswered. */
-export const feedWaitMs = 500;
+export const pollWaitMs = 500;
 
 /** The poll for the changes of `shardId` after `cursor`. */
-export function changesArgs(shardId: string, kind: FeedKind, cursor: FeedCursor): readonly string[] {
-  return [changesCommand.name, shardId, kind, cursor.feedId, String(cursor.count), String(cursor.revision)];
+export function changesArgs(shardId: string, kind: ChangeKind, cursor: ChangeCursor): readonly string[] {
+  return [changesCommand.name, shardId, kind, cursor.bufferId, String(cursor.count), String(cursor.revision)];
 }
 
 /** Decodes the answer to a poll. */
-export function batchIn(texts: readonly string[]): FeedBatch {
-  const cursor = { feedId: texts[0] ?? "", count: Number(texts[1]), revision: Number(texts[2]) };
+export function batchIn(texts: readonly string[]): ChangeBatch {
+  const cursor = { bufferId: texts[0] ?? "", count: Number(texts[1]), revision: Number(texts[2]) };
   return { cursor, isComplete: texts[3] === "1", texts: texts.slice(4) };
 }
 
@@ -60,21 +60,21 @@ export const changesCommand: LocalCommand = {
   arguments: [
     { name: "shard-id", type: "string" },
     { name: "kind", type: "string" },
-    { name: "feed-id", type: "string" },
+    { name: "buffer-id", type: "string" },
     { name: "count", type: "integer" },
     { name: "revision", type: "integer" },
   ],
-  run({ client, cluster, config, reply, server }, [, shardId, kind, feedId = "", ...numbers]) {
+  run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
     const [count = null, revision = null] = numbers.map((text) => parseSafeInteger(text));
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
     if ((kind !== "keys" && kind !== "events") || count === null || revision === null)
       return reply.error(errors.syntax);
     if (cluster.keyspace?.shard?.id !== shardId) return reply.error(shardErrors.otherShard);
-    const refusal = server.feeds.refusal();
+    const refusal = server.shardChanges.refusal();
     if (refusal !== null) return reply.error(refusal);
     const later = client.answerLater();
-    server.feeds.read(kind, { feedId, count, revision }, ({ cursor, isComplete, texts }) => {
-      const head = [cursor.feedId, String(cursor.count), String(cursor.revision), isComplete ? "1" : "0"];
+    server.shardChanges.read(kind, { bufferId, count, revision }, ({ cursor, isComplete, texts }) => {
+      const head = [cursor.bufferId, String(cursor.count), String(cursor.revision), isComplete ? "1" : "0"];
       later.answer((out) => answerTexts(out, [...head, ...texts]));
     });
   },

@@ -116,12 +116,12 @@ export class Inbox implements InboxPort, TrackingClient {
       this.tracking.configure(wish);
     }
     this.#messaging.trackingChanged(this);
-    if (wish !== null) this.#awaitOthers((done) => this.#messaging.feeds.keyReaders.afterStart(done));
+    if (wish !== null) this.#awaitOthers((done) => this.#messaging.shardChanges.keyReaders.afterStart(done));
   }
 
   confirmWhenReported(): void {
     this.#awaitOthers((done) => this.#messaging.reports.afterReport(done));
-    this.#awaitOthers((done) => this.#messaging.feeds.eventReaders.afterStart(done));
+    this.#awaitOthers((done) => this.#messaging.shardChanges.eventReaders.afterStart(done));
   }
 
   /** `begin` returns false if there is nothing to wait for. */

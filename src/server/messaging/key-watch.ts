@@ -3,8 +3,8 @@
 
 import type { ChangingCommand, KeyChange, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import type { ChangeFeed } from "./change-feed.ts";
-import { eventsOf } from "./key-events.ts";
+import type { ChangeBuffer } from "./change-buffer.ts";
+import { eventsOf } from "../../commands/key-events.ts";
 import type { Tracking } from "./tracking.ts";
 
 export interface KeyWatchOptions {
@@ -14,7 +14,7 @@ export interface KeyWatchOptions {
   /** `isLogged`: every node of the shard publishes the same. */
   readonly publish: (channel: string, message: string, isLogged: boolean) => void;
   /** For the tracking clients of other shards. */
-  readonly feed: Pick<ChangeFeed, "add" | "interrupt" | "isRead">;
+  readonly buffer: Pick<ChangeBuffer, "add" | "interrupt" | "isRead">;
 }
 
 export class KeyWatch implements KeyspaceObserver {
@@ -35,7 +35,7 @@ export class KeyWatch implements KeyspaceObserver {
       classes.has("K") ||
       classes.has("E") ||
       this.#options.tracking.clientCount > 0 ||
-      this.#options.feed.isRead
+      this.#options.buffer.isRead
     );
   }
 
@@ -55,7 +55,7 @@ export class KeyWatch implements KeyspaceObserver {
   keyChanged(change: KeyChange, dbIndex: number, key: string, event?: string): void {
     // Between commands keys expire, which is nobody's doing.
     this.#options.tracking.keyChanged(key, change === "expired" ? null : this.#author);
-    if (this.#options.feed.isRead) this.#options.feed.add([key]);
+    if (this.#options.buffer.isRead) this.#options.buffer.add([key]);
     eventsOf(change, event, this.#command, (eventClass, name) =>
       this.#notify(eventClass, name, dbIndex, key),
     );
@@ -63,7 +63,7 @@ export class KeyWatch implements KeyspaceObserver {
 
   databaseChanged(): void {
     this.#isAllChanged = true;
-    this.#options.feed.interrupt();
+    this.#options.buffer.interrupt();
   }
 
   keyMissed(dbIndex: number, key: string): void {

@@ -13,7 +13,7 @@ import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
 import { SentinelEvents } from "./sentinel-events.ts";
 import { ShardChannels } from "./shard-channels.ts";
-import { ShardFeeds } from "./shard-feeds.ts";
+import { ShardChanges } from "./shard-changes.ts";
 import { SubscriberReports } from "./subscriber-reports.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { Tracking, type TrackingClient } from "./tracking.ts";
@@ -37,11 +37,11 @@ export class Messaging {
   readonly #outbox = new Outbox();
   readonly subscriptions = new Subscriptions(this.#outbox, (kind, name) => {
     this.reports.changed(kind, name);
-    this.feeds.subscribersChanged(kind, name);
+    this.shardChanges.subscribersChanged(kind, name);
   });
   readonly reports: SubscriberReports;
   readonly tracking: Tracking;
-  readonly feeds: ShardFeeds;
+  readonly shardChanges: ShardChanges;
   readonly monitors: Monitors;
   readonly #options: MessagingOptions;
   readonly #keyWatch: KeyWatch;
@@ -60,7 +60,7 @@ export class Messaging {
       keysMax: config.watch("tracking-table-max-keys"),
       isForeign: (key) => {
         const { keyspace } = options.cluster;
-        if (keyspace?.shard == null || this.feeds.keyReaders.hearsAll) return false;
+        if (keyspace?.shard == null || this.shardChanges.keyReaders.hearsAll) return false;
         const { table } = keyspace.shard;
         // Tracking knows keys by name alone, so the key may be in any pinned database.
         const isElsewhere = ({ pinnedSlot }: Database): boolean =>
@@ -70,7 +70,7 @@ export class Messaging {
         );
       },
     });
-    this.feeds = new ShardFeeds({
+    this.shardChanges = new ShardChanges({
       ...options,
       subscriptions: this.subscriptions,
       tracking: this.tracking,
@@ -78,12 +78,12 @@ export class Messaging {
       readersChanged: () => this.watchKeys(),
     });
     this.#keyWatch = new KeyWatch({
-      feed: this.feeds.keys,
+      buffer: this.shardChanges.keys,
       tracking: this.tracking,
       eventClasses: config.watch("notify-keyspace-events"),
       publish: (channel, message, isLogged) => {
         this.publish(channel, message, false);
-        this.feeds.notified(channel, message, isLogged);
+        this.shardChanges.notified(channel, message, isLogged);
       },
     });
     this.#sentinelEvents = new SentinelEvents({
@@ -116,7 +116,7 @@ export class Messaging {
   endTurn(): void {
     this.#shardChannels.look();
     this.reports.look();
-    this.feeds.look();
+    this.shardChanges.look();
     this.send();
     this.tracking.broadcast();
   }
@@ -148,7 +148,7 @@ export class Messaging {
   leaderChanged(hasLeader: boolean): void {
     if (this.#hasLeader && !hasLeader) {
       this.tracking.allChanged();
-      this.feeds.keys.interrupt();
+      this.shardChanges.keys.interrupt();
       this.#outbox.send();
     }
     this.#hasLeader = hasLeader;

@@ -1,19 +1,19 @@
-// Polls one node of every other shard for one kind of changes (change-feed.ts), while clients of this node want them.
+// Polls one node of every other shard for one kind of changes (change-buffer.ts), while clients of this node want them.
 
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterPort } from "../../commands/cluster-port.ts";
 import {
   batchIn,
   changesArgs,
-  type FeedCursor,
-  type FeedKind,
-  feedWaitMs,
+  type ChangeCursor,
+  type ChangeKind,
+  pollWaitMs,
 } from "../../commands/cross-shard/changes.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 
-export interface FeedReadersOptions {
-  readonly kind: FeedKind;
+export interface ChangePollersOptions {
+  readonly kind: ChangeKind;
   readonly clock: Clock;
   readonly config: Config;
   readonly cluster: Pick<ClusterPort, "keyspace" | "shards">;
@@ -28,7 +28,7 @@ export interface FeedReadersOptions {
 interface Reader {
   readonly shardId: string;
   state: "starting" | "hearing" | "failing";
-  cursor: FeedCursor;
+  cursor: ChangeCursor;
   /** Of the node that has answered last. */
   address: string;
   /** In a row. */
@@ -38,17 +38,17 @@ interface Reader {
 const retryMs = { step: 20, max: 1000 } as const;
 
 /** One for each kind of changes. */
-export class FeedReaders {
+export class ChangePollers {
   /** Every change of another shard's keys from now on will be heard, or `missed` will be called. */
   hearsAll = false;
-  readonly #options: FeedReadersOptions;
+  readonly #options: ChangePollersOptions;
   readonly #readers = new Map<string, Reader>();
   readonly #waiting: (() => void)[] = [];
   /** Of the slots' owners, when they were looked at last. */
   #tableRevision = 0;
   #isStopped = false;
 
-  constructor(options: FeedReadersOptions) {
+  constructor(options: ChangePollersOptions) {
     this.#options = options;
   }
 
@@ -86,7 +86,7 @@ export class FeedReaders {
   }
 
   #start(shardId: string): void {
-    const cursor = { feedId: "", count: 0, revision: 0 };
+    const cursor = { bufferId: "", count: 0, revision: 0 };
     const reader: Reader = { shardId, state: "starting", cursor, address: "", failureCount: 0 };
     this.#readers.set(shardId, reader);
     this.#options.clock.endOfTurn(() => this.#poll(reader));
@@ -100,7 +100,7 @@ export class FeedReaders {
     const address = reader.state === "hearing" ? reader.address : nodes[failureCount % nodes.length]?.address;
     if (address === undefined || cluster.shards === null) return this.#answered(reader, null);
     reader.address = address;
-    const timeoutMs = feedWaitMs + 2 * config.get("election-timeout");
+    const timeoutMs = pollWaitMs + 2 * config.get("election-timeout");
     cluster.shards.poll(address, changesArgs(shardId, kind, cursor), timeoutMs, (answer) => {
       if (this.#readers.get(shardId) === reader) this.#answered(reader, answer);
     });

@@ -4,9 +4,9 @@
 // and gets no change twice.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { type FeedBatch, type FeedCursor, feedWaitMs } from "../../commands/cross-shard/changes.ts";
+import { type ChangeBatch, type ChangeCursor, pollWaitMs } from "../../commands/cross-shard/changes.ts";
 
-export interface ChangeFeedOptions {
+export interface ChangeBufferOptions {
   readonly clock: Clock;
   /** Differs from that of any other process. */
   readonly runId: string;
@@ -24,11 +24,11 @@ interface Change {
 const sizeBytesMax = 16 * 1024 * 1024;
 const changeOverheadBytes = 100;
 /** Without a poll for so long, there is no reader. */
-const leaseMs = 10 * feedWaitMs;
+const leaseMs = 10 * pollWaitMs;
 
 /** One for each kind of changes. */
-export class ChangeFeed {
-  readonly #options: ChangeFeedOptions;
+export class ChangeBuffer {
+  readonly #options: ChangeBufferOptions;
   #changes: Change[] = [];
   #sizeBytes = 0;
   /** How many changes came before the first that is kept. */
@@ -38,7 +38,7 @@ export class ChangeFeed {
   #lease: Timer | null = null;
   #isWaking = false;
 
-  constructor(options: ChangeFeedOptions) {
+  constructor(options: ChangeBufferOptions) {
     this.#options = options;
   }
 
@@ -66,8 +66,8 @@ export class ChangeFeed {
     this.#wakeSoon();
   }
 
-  /** As `FeedPort.read`. */
-  read(cursor: FeedCursor, done: (batch: FeedBatch) => void): void {
+  /** As `ChangesPort.read`. */
+  read(cursor: ChangeCursor, done: (batch: ChangeBatch) => void): void {
     const { clock, runId } = this.#options;
     this.#renewLease();
     const answer = (): void => {
@@ -75,9 +75,9 @@ export class ChangeFeed {
       this.#waiting.delete(answer);
       done(this.#batchAfter(cursor));
     };
-    const timer = clock.after(feedWaitMs, answer);
+    const timer = clock.after(pollWaitMs, answer);
     this.#waiting.add(answer);
-    if (cursor.feedId !== runId || cursor.count !== this.#count)
+    if (cursor.bufferId !== runId || cursor.count !== this.#count)
       clock.endOfTurn(() => this.#waiting.has(answer) && answer());
   }
 
@@ -85,12 +85,12 @@ export class ChangeFeed {
     return this.#droppedCount + this.#changes.length;
   }
 
-  #batchAfter({ feedId, count, revision }: FeedCursor): FeedBatch {
+  #batchAfter({ bufferId, count, revision }: ChangeCursor): ChangeBatch {
     const { runId } = this.#options;
-    const isComplete = feedId === runId && count >= this.#droppedCount;
-    const unread = feedId === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
+    const isComplete = bufferId === runId && count >= this.#droppedCount;
+    const unread = bufferId === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
     return {
-      cursor: { feedId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
+      cursor: { bufferId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
       isComplete,
       texts: unread.flatMap((change) => (change.revision > revision ? change.texts : [])),
     };

@@ -4,15 +4,20 @@
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterPort } from "../../commands/cluster-port.ts";
 import type { SubscriptionKind } from "../../commands/context.ts";
-import type { FeedBatch, FeedCursor, FeedKind, FeedPort } from "../../commands/cross-shard/changes.ts";
+import type {
+  ChangeBatch,
+  ChangeCursor,
+  ChangeKind,
+  ChangesPort,
+} from "../../commands/cross-shard/changes.ts";
 import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";
-import { ChangeFeed } from "./change-feed.ts";
-import { FeedReaders } from "./feed-readers.ts";
+import { ChangeBuffer } from "./change-buffer.ts";
+import { ChangePollers } from "./change-pollers.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 import type { Tracking } from "./tracking.ts";
 
-export interface ShardFeedsOptions {
+export interface ShardChangesOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly cluster: ClusterPort;
@@ -29,22 +34,22 @@ export interface ShardFeedsOptions {
 const eventPrefix = "__key";
 
 /** One for each node. */
-export class ShardFeeds implements FeedPort {
-  readonly keys: ChangeFeed;
-  readonly keyReaders: FeedReaders;
-  readonly eventReaders: FeedReaders;
-  readonly #events: ChangeFeed;
-  readonly #options: ShardFeedsOptions;
+export class ShardChanges implements ChangesPort {
+  readonly keys: ChangeBuffer;
+  readonly keyReaders: ChangePollers;
+  readonly eventReaders: ChangePollers;
+  readonly #events: ChangeBuffer;
+  readonly #options: ShardChangesOptions;
   /** The channels and patterns with subscribers here that a notification can match. */
   readonly #eventNames = new Set<string>();
 
-  constructor(options: ShardFeedsOptions) {
+  constructor(options: ShardChangesOptions) {
     const { cluster, subscriptions, tracking } = options;
     const revision = (): number => cluster.keyspace?.revision ?? 0;
     this.#options = options;
-    this.keys = new ChangeFeed({ ...options, revision });
-    this.#events = new ChangeFeed({ ...options, revision });
-    this.keyReaders = new FeedReaders({
+    this.keys = new ChangeBuffer({ ...options, revision });
+    this.#events = new ChangeBuffer({ ...options, revision });
+    this.keyReaders = new ChangePollers({
       ...options,
       kind: "keys",
       isWanted: () => tracking.clientCount > 0,
@@ -53,10 +58,10 @@ export class ShardFeeds implements FeedPort {
         tracking.allChanged();
         options.clock.endOfTurn(() => tracking.send());
       },
-      // Reads that are under way may be older than the feeds.
+      // Reads that are under way may be older than the polls.
       began: () => tracking.recent.noteAll(),
     });
-    this.eventReaders = new FeedReaders({
+    this.eventReaders = new ChangePollers({
       ...options,
       kind: "events",
       isWanted: () => this.#eventNames.size > 0,
@@ -70,7 +75,7 @@ export class ShardFeeds implements FeedPort {
     return this.#options.cluster.stateError() ?? (this.#options.isCurrent() ? null : errors.clusterDown);
   }
 
-  read(kind: FeedKind, cursor: FeedCursor, done: (batch: FeedBatch) => void): void {
+  read(kind: ChangeKind, cursor: ChangeCursor, done: (batch: ChangeBatch) => void): void {
     (kind === "keys" ? this.keys : this.#events).read(cursor, done);
   }
 

@@ -15,6 +15,7 @@ import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cl
 import { recover } from "./cli/recover.ts";
 import { restore } from "./cli/backup/restore.ts";
 import { selfCommand } from "./cli/self-command.ts";
+import { feed } from "./cli/feed/feed.ts";
 import { skip } from "./cli/skip.ts";
 import { status } from "./cli/status.ts";
 import { top } from "./cli/top.ts";
@@ -60,6 +61,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     usage: "wait [NODE] --leader",
     summary: "wait until a leader is ready (--timeout 30)",
     run: wait,
+  },
+  feed: {
+    usage: "feed NODE NAME",
+    summary: "print a change feed of all shards as JSON lines",
+    run: feed,
   },
   check: {
     usage: "check DIRECTORY|BACKUP [--json]",

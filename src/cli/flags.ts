@@ -56,6 +56,7 @@ const switches: ReadonlySet<string> = new Set([
   "insecure",
   "json",
   "leader",
+  "once",
   "pause-source",
   "promote",
   "quiet",

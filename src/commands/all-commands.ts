@@ -68,6 +68,7 @@ import { giveBackCommands } from "./waiting/give-back.ts";
 import { unblockCommands } from "./waiting/unblock.ts";
 import { waitCommands } from "./waiting/wait.ts";
 import { moveEntryCommands } from "./shard-entries/move-entries.ts";
+import { feedCommands } from "./feeds/container.ts";
 import { spreadingCommands } from "./shard-entries/spreading.ts";
 import { introductionCommands } from "./shard-entries/introduction.ts";
 import { shardGroupCommands } from "./raft/shard-group.ts";
@@ -207,6 +208,7 @@ export const allCommands: readonly Command[] = [
   ...relayCommands,
   ...crossShardCommands,
   pinCheckCommand,
+  ...feedCommands,
   ...shardGroupCommands,
   ...spreadingCommands,
   ...introductionCommands,

@@ -21,6 +21,7 @@ import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./
 import type { DenialLog } from "./acl/denial-log.ts";
 import type { ScriptStops } from "./execution-events.ts";
 import type { EffectRecorder } from "./effects/recorder.ts";
+import type { FeedWriter } from "./feeds/writer.ts";
 import type { InnerCalls } from "./inner-calls.ts";
 import type { User } from "./acl/user.ts";
 import type { RedisReplicaPort, ReplicaHandshake, SyncRequest } from "./server/redis-replicas.ts";
@@ -45,6 +46,7 @@ export interface DataContext {
   readonly commands: CommandTable;
   /** For a command whose `effects` are a function or "from-handler". */
   readonly effects: EffectRecorder;
+  readonly feedWriter: FeedWriter;
   /** For a command with a `valuePlace`: unless this is null, it is that argument. */
   readonly value: ValueBytes | null;
   /**

@@ -2,6 +2,7 @@
 // gives it, and what follows from each at once: who waits for a key that it changed is served before the next one runs. The
 // same entries in the same order do the same on every replica. Commands may run others (transactions, scripts).
 
+import { assert } from "../base/assert.ts";
 import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
 import type { CallWithValue, ValueBytes } from "../base/value-bytes.ts";
@@ -34,6 +35,7 @@ import { isLocked } from "./cross-shard/footprint.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
 import { EffectRecorder } from "./effects/recorder.ts";
 import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
+import { FeedWriter } from "./feeds/writer.ts";
 import { unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
@@ -62,6 +64,7 @@ export class Execution implements DataContext {
   readonly keyspace: Keyspace;
   readonly commands: CommandTable;
   readonly effects: EffectRecorder;
+  readonly feedWriter: FeedWriter;
   reply: Reply = noReply;
   db: Database;
   dbIndex = 0;
@@ -112,6 +115,8 @@ export class Execution implements DataContext {
     this.effects = new EffectRecorder(keyspace, commands);
     this.#memory = new MemoryGuard(keyspace);
     this.db = keyspace.db(0);
+    this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args));
+    this.effects.consumers.push(this.feedWriter);
   }
 
   get random(): SeededRandom {
@@ -132,6 +137,7 @@ export class Execution implements DataContext {
     this.#ordinal = 0;
     this.effects.beginStep();
     this.keyspace.beginEntry(stampMs);
+    if (this.feedWriter.isOn) this.feedWriter.write(null);
     if (this.effects.isOn) this.effects.endStep();
     if (term !== waiters.term) {
       waiters.term = term;
@@ -362,6 +368,7 @@ export class Execution implements DataContext {
     this.#perform(command, args);
     this.#isLimited = false;
     this.#memory.end(call);
+    if (this.feedWriter.isOn) this.feedWriter.write(null);
   }
 
   #performUnlessGrowing(command: DataCommand, args: readonly string[]): void {
@@ -384,6 +391,23 @@ export class Execution implements DataContext {
       if (isRecorded) this.effects.abortCommand(this, command, args);
       this.reply.error(errors.collectionTooLarge);
     }
+    if (this.feedWriter.isOn && !this.#isRead) this.feedWriter.write(command, args);
+  }
+
+  /** Also between commands, where the fields of this object may be those of a read that only this node has run. */
+  #performForFeed(args: readonly string[]): void {
+    const found = this.commands.lookup(args);
+    assert(found.kind === "command" && found.command.scope === "data", "a data command");
+    const { dbIndex, nowMs, reply, value } = this;
+    this.#isRead = false;
+    this.nowMs = this.keyspace.clockMs;
+    this.value = null;
+    this.#select(0, noReply);
+    this.keyspace.observer?.commandBegins(found.command, this.#depth === 0 ? noReply : null);
+    this.#perform(found.command, args);
+    this.#select(dbIndex, reply);
+    this.nowMs = nowMs;
+    this.value = value;
   }
 
   /** Whose the slots are is decided here, at the command's place in the log, and not where it came in. */
@@ -440,6 +464,7 @@ export class Execution implements DataContext {
     const { effects } = this;
     effects.beginStep();
     this.keyspace.beginCommand();
+    if (this.feedWriter.isOn) this.feedWriter.write(null);
     // The keys that were freed just now are a step of their own.
     if (effects.isOn) effects.endStep();
     this.#ordinal++;

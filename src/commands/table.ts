@@ -5,7 +5,7 @@
 // are keys of the map and a command costs one map access; only other spellings are lower-cased first.
 
 import { assert } from "../base/assert.ts";
-import { redis8Level } from "../base/version.ts";
+import { effectsLevel, redis8Level } from "../base/version.ts";
 import { errorFor } from "../resp/errors.ts";
 import {
   type Command,
@@ -83,10 +83,11 @@ export class CommandTable {
     return checkedArity(subcommand, args);
   }
 
-  /** As {@link lookup} for a call within a logged command: below feature level 10, the commands that it brought are unknown. */
+  /** As {@link lookup} for a call within a logged command: below feature levels 10 and 13, the commands that they brought are unknown. */
   lookupAt(level: number, args: readonly string[]): FoundCommand | LookupError {
-    if (level >= redis8Level) return this.lookup(args);
+    if (level >= effectsLevel) return this.lookup(args);
     const [name = "", subName = ""] = args;
+    if (level >= redis8Level && !this.isLaterThan(effectsLevel - 1, name)) return this.lookup(args);
     if (this.isLaterThan(level, name))
       return { kind: "error", fullName: "", text: errorFor.unknownCommand(args) };
     if (!this.isLaterThan(level, `${name}|${subName}`)) return this.lookup(args);

@@ -244,9 +244,9 @@ export class Database {
     this.#timeline.note("changed", this.index, entry.key, event);
   }
 
-  /** Tells observers of an event that goes with a change and is none of its own. Changes nothing. */
+  /** Tells observers and feeds of an event that goes with a change and is none of its own. Changes nothing. */
   notice(key: string, event: string): void {
-    this.#timeline.observer?.keyChanged("changed", this.index, key, event);
+    this.#timeline.notice(this.index, key, event);
   }
 
   /** Removes `key`; false when there was none, or only one whose deadline had come. */

@@ -4,11 +4,12 @@
 
 import { definitionBytes } from "./collections/data-size.ts";
 
-/** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules. */
-export type DefinitionKind = "script" | "library" | "user";
+/** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
+export type DefinitionKind = "script" | "library" | "user" | "feed";
 
-/** In the order of a snapshot. New kinds are added at the end. */
-export const definitionKinds: readonly DefinitionKind[] = ["script", "library", "user"];
+/** The kinds in the part `definitions` of a snapshot, in its order. Change feeds have a part of their own. */
+export const basicDefinitionKinds: readonly DefinitionKind[] = ["script", "library", "user"];
+export const definitionKinds: readonly DefinitionKind[] = [...basicDefinitionKinds, "feed"];
 
 /** All operations are O(1) but `clear` and `entries`. */
 export class Definitions {
@@ -16,8 +17,9 @@ export class Definitions {
     script: new Map(),
     library: new Map(),
     user: new Map(),
+    feed: new Map(),
   };
-  readonly #revisions: Record<DefinitionKind, number> = { script: 0, library: 0, user: 0 };
+  readonly #revisions: Record<DefinitionKind, number> = { script: 0, library: 0, user: 0, feed: 0 };
   #dataBytes = 0;
   /** How often `clear` was called; of this node alone. */
   clearCount = 0;
@@ -82,9 +84,9 @@ export class Definitions {
     return this.#revisions[kind];
   }
 
-  /** There is nothing at all. */
+  /** There is none of the basic kinds. */
   get isEmpty(): boolean {
-    return definitionKinds.every((kind) => this.#texts[kind].size === 0);
+    return basicDefinitionKinds.every((kind) => this.#texts[kind].size === 0);
   }
 }
 

@@ -8,7 +8,7 @@
 import type { DefinitionKind } from "./definitions.ts";
 
 /** Those that all shards have in common: scripts are told to each by its clients. */
-export const sharedKinds = ["library", "user"] as const satisfies readonly DefinitionKind[];
+export const sharedKinds = ["library", "user", "feed"] as const satisfies readonly DefinitionKind[];
 /** One of them. */
 export type SharedKind = (typeof sharedKinds)[number];
 
@@ -48,6 +48,10 @@ export class Editions {
   changed(kind: SharedKind, name: string, nowMs: number, shardId: string): void {
     const known = this.#editions.get(`${kind} ${name}`);
     this.take(kind, name, { atMs: Math.max(nowMs, (known?.atMs ?? 0) + 1), shardId });
+  }
+
+  of(kind: SharedKind, name: string): Edition | undefined {
+    return this.#editions.get(`${kind} ${name}`);
   }
 
   /** Whether a change is newer than what is here. */

@@ -81,7 +81,7 @@ export function chooseVictims(keyspace: Keyspace, wish: EvictionWish): Victims[]
 
 /** Keys drawn evenly from those that the policy is about, of which each database has as many as `sizes` says. */
 function drawCandidates(
-  { databases, frequency }: Keyspace,
+  { databases, feeds, frequency }: Keyspace,
   wish: EvictionWish,
   sizes: readonly number[],
 ): Candidate[] {
@@ -93,7 +93,8 @@ function drawCandidates(
     let dbIndex = 0;
     while (place >= sizes[dbIndex]!) place -= sizes[dbIndex++]!;
     const entry = databases[dbIndex]!.sample(wish.random, isVolatile);
-    if (entry !== undefined) candidates.push({ dbIndex, entry, worth: worthOf(entry, wish, frequency) });
+    if (entry !== undefined && !feeds.isSpared(dbIndex, entry))
+      candidates.push({ dbIndex, entry, worth: worthOf(entry, wish, frequency) });
   }
   return candidates;
 }

@@ -43,7 +43,7 @@ export function evictDownTo(keyspace: Keyspace, targetBytes: number, spared: Rea
   }
 }
 
-function leastRecentlyWritten({ databases }: Keyspace, spared: ReadonlySet<string>): Victim | null {
+function leastRecentlyWritten({ databases, feeds }: Keyspace, spared: ReadonlySet<string>): Victim | null {
   const total = databases.reduce((sum, { size }) => sum + size, 0);
   let best: Victim | null = null;
   let lastResort: Victim | null = null;
@@ -51,6 +51,7 @@ function leastRecentlyWritten({ databases }: Keyspace, spared: ReadonlySet<strin
     let place = random.below(total);
     const database = databases.find(({ size }) => (place -= size) < 0)!;
     const entry = database.sample(random, false)!;
+    if (feeds.isSpared(database.index, entry)) continue;
     if (spared.has(entry.key)) lastResort = { database, entry };
     else {
       sampled++;

@@ -18,6 +18,7 @@ import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
 import { type Editions, isShared } from "./editions.ts";
 import { digestOf } from "./digest.ts";
+import { Feeds } from "./feeds/feeds.ts";
 import { type FrozenKeys, Moment } from "./frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
@@ -52,7 +53,12 @@ export class Keyspace {
     const { clockMs, editions, shard } = this;
     if (editions !== null && shard !== null && isShared(kind))
       editions.changed(kind, name, clockMs, shard.id);
+    if (kind !== "feed") return;
+    this.feeds.redefined();
+    this.#timeline.feeds = this.feeds.all.length > 0 ? this.feeds : null;
   });
+  /** Replicated. */
+  readonly feeds: Feeds = new Feeds(this);
   /** Of the definitions that shards have in common; null where nobody has to know, or not all nodes would note the same. */
   editions: Editions | null = null;
   /** What the cluster was told of its options, by name: texts that all replicas share and that mean nothing to the data. */
@@ -116,6 +122,7 @@ export class Keyspace {
     // Others have other definitions.
     if (shard?.shardedClusterId !== this.shard?.shardedClusterId) this.editions = null;
     this.#timeline.shard = shard;
+    this.feeds.forgetStreamKeys();
   }
 
   /** Replicated; which databases are pinned. */

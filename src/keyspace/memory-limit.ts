@@ -18,9 +18,12 @@ export function excessBytes(keyspace: Keyspace, { memoryBytes }: Limits): number
 }
 
 /** Whether the policy allows evicting any of the stored keys. During a live import nothing is evicted. */
-export function hasEvictableKeys({ databases, following }: Keyspace, { evicts }: Limits): boolean {
+export function hasEvictableKeys({ databases, feeds, following }: Keyspace, { evicts }: Limits): boolean {
   if (evicts === "none" || following !== null) return false;
-  return databases.some((database) => (evicts === "all" ? database.size : database.volatileSize) > 0);
+  if (evicts !== "all") return databases.some(({ volatileSize }) => volatileSize > 0);
+  return databases.some(
+    ({ index, size }) => size > (index === 0 && feeds.all.length > 0 ? feeds.sparedCount : 0),
+  );
 }
 
 /** Whether commands that need memory are refused: the data exceed the limit, and eviction cannot help. */

@@ -3,6 +3,7 @@
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/stream-settings.ts";
+import { readFeeds, writeFeeds } from "./feeds/feeds-part.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
 import { readPins, writePins } from "./pins-part.ts";
@@ -55,6 +56,8 @@ export const stateParts: readonly StatePart[] = [
     write: writeDefinitions,
     read: readDefinitions,
   },
+  // Before `editions`, which would take the loading of a definition for a change.
+  { kind: "feeds", isPresent: ({ feeds }) => feeds.all.length > 0, write: writeFeeds, read: readFeeds },
   {
     kind: "settings",
     isPresent: ({ settings }) => settings.size > 0,

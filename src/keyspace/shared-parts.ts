@@ -3,7 +3,7 @@
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
 import { anyInteger, more } from "./collections/collection.ts";
-import { definitionKinds } from "./definitions.ts";
+import { basicDefinitionKinds } from "./definitions.ts";
 import { Editions, sharedKinds } from "./editions.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { evictionScopes } from "./limits.ts";
@@ -17,7 +17,7 @@ export function* writeDefinitions(
   { definitions }: Keyspace,
   writer: PartWriter,
 ): Generator<void, void, void> {
-  for (const kind of definitionKinds) {
+  for (const kind of basicDefinitionKinds) {
     writer.number(definitions.count(kind));
     for (const [name, text] of definitions.entries(kind)) {
       writer.text(name);
@@ -30,7 +30,7 @@ export function* writeDefinitions(
 /** Reads what `writeDefinitions` wrote into a keyspace without any. */
 export function* readDefinitions(first: PartReader, { definitions }: Keyspace): PartSteps<void> {
   let reader = first;
-  for (const kind of definitionKinds) {
+  for (const kind of basicDefinitionKinds) {
     reader = yield* more(reader);
     for (let count = reader.integer("count of definitions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
       reader = yield* more(reader);

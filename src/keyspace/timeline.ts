@@ -4,6 +4,7 @@ import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import type { ChangeRecorder } from "./change-recorder.ts";
 import type { ChangeWatcher, WatchedChange } from "./change-watcher.ts";
+import type { Feeds } from "./feeds/feeds.ts";
 import type { Following } from "./following.ts";
 import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../shard-state/shard.ts";
@@ -19,6 +20,7 @@ import { Waiters } from "./waiters.ts";
  */
 export const revisionMax = 2 ** 53 - 2 ** 48;
 
+/** Every change of a key is reported through it. */
 export class Timeline {
   /** The keyspace's clock: the stamp of the newest applied entry, milliseconds since 1970. */
   clockMs = 0;
@@ -46,6 +48,8 @@ export class Timeline {
   observer: KeyspaceObserver | null = null;
   /** Null while nobody needs effects. */
   recorder: ChangeRecorder | null = null;
+  /** Null while there is no change feed. */
+  feeds: Feeds | null = null;
   /** Judges how often keys are used; null while no policy goes by it, and only the time of the last access is noted. */
   frequency: AccessFrequency | null = null;
   /** Of the incoming stepwise slot migrations, by their ids. */
@@ -78,8 +82,9 @@ export class Timeline {
     this.dueMs = this.following === null ? clockMs : 0;
   }
 
-  /** Tells whom it concerns what has happened to a key. Costs four looks while nobody waits or listens. */
+  /** Tells whom it concerns what has happened to a key. Costs five checks while nobody waits or listens. */
   note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
+    if (this.feeds !== null) this.feeds.keyChanged(change, dbIndex, key, event);
     if (this.shard !== null) {
       const departure = this.shard.keyChanged(dbIndex, key, this.revision, this.pins);
       if (departure !== undefined) {
@@ -102,18 +107,26 @@ export class Timeline {
       this.recorder.fieldExpired(dbIndex, key, field);
   }
 
+  /** As `Database.notice`. */
+  notice(dbIndex: number, key: string, event: string): void {
+    if (event !== "" && event !== "new") this.feeds?.keyChanged("changed", dbIndex, key, event);
+    this.observer?.keyChanged("changed", dbIndex, key, event);
+  }
+
   /** As {@link note} for all keys of a database. */
   noteAll(dbIndex: number): void {
     if (this.shard !== null) this.shard.databaseEmptied(dbIndex, this.revision);
     for (const watcher of this.watchers.values()) watcher.databaseEmptied();
     restartStagings(this, dbIndex);
+    this.feeds?.databaseChanged(dbIndex);
     if (this.waiters.count > 0) this.waiters.signalAll(dbIndex);
     if (this.observer !== null) this.observer.databaseChanged(dbIndex);
     this.recorder?.databaseChanged();
   }
 }
 
-function isAutomatic(change: KeyChange, event: string | undefined): boolean {
+/** Whether no command has asked for the change. */
+export function isAutomatic(change: KeyChange, event: string | undefined): boolean {
   return change === "expired" || change === "evicted" || event === "hexpired";
 }
 

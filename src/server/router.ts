@@ -6,7 +6,7 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
-import { changesPins } from "../commands/cluster/pinning.ts";
+import { changesAllShards } from "../commands/cross-shard/all-shard-changes.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
@@ -260,7 +260,7 @@ export class Router {
 
   /** With several shards: the command is sent to another one, or to several. */
   #isForOtherShards(client: Client, request: Request): boolean {
-    if (changesPins(request.command)) return this.#node.crossShard !== null;
+    if (changesAllShards(request.command)) return this.#node.crossShard !== null;
     if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
     if (this.#routing.spansShards(client) && this.#node.crossShard?.spans(request) === true) return true;
     return this.#node.remoteShards?.wayFor(request) != null;

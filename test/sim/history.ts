@@ -22,6 +22,7 @@ import { drawSwarm, type Swarm } from "./swarm.ts";
 import { VirtualWorld } from "./world/virtual-world.ts";
 import type { WorkloadCounts, WorkloadMaker } from "./workload.ts";
 import { CheckedLoad } from "./workload/checked-load.ts";
+import { FeedTrial } from "./workload/feed-trial.ts";
 import { StreamReaders } from "./workload/stream-readers.ts";
 
 export interface HistoryOptions {
@@ -75,6 +76,7 @@ class History {
   readonly #injector: FaultInjector;
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
+  #feed: FeedTrial | null = null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
 
@@ -124,11 +126,14 @@ class History {
     assert(make !== undefined, "a workload to choose");
     const workload = make(world, swarm.clients);
     this.#workloadCounts = () => workload.counts;
+    if (builds === featureLevel) this.#feed = FeedTrial.of(this.#seed, world);
+    this.#feed?.start();
     workload.start();
     this.#streamReaders?.start();
     world.run(calmMs);
     this.#letFaultsStrike();
     this.#injector.end();
+    this.#feed?.stop();
     this.#streamReaders?.stop();
     const parts = { world, swarm, supervisor: this.#supervisor, operator: this.#operator, workload };
     this.#recovery = new Liveness(parts).run();
@@ -140,6 +145,7 @@ class History {
     // Who has just given up has yet to be missed.
     world.run(200);
     workload.check();
+    this.#feed?.check();
     this.#archive?.check(null, Object.fromEntries(this.#injector.counts));
   }
 
@@ -187,6 +193,7 @@ class History {
       faults: {
         ...Object.fromEntries(this.#injector.counts),
         ...this.#archive?.counts,
+        ...this.#feed?.counts,
         ...this.#streamReaders?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),

@@ -108,6 +108,16 @@ export class Selector {
     );
   }
 
+  /** Whether one rule covers all keys that match `wanted`: it has the same pattern, or a literal prefix of it and a star. */
+  allowsPattern(wanted: string, { reads, writes }: KeyUse): boolean {
+    if (this.#allKeys) return true;
+    return this.#keys.some(({ pattern, mayRead, mayWrite }) => {
+      const prefix = /^([^*?[\\]*)\*+$/.exec(pattern)?.[1];
+      const isCovered = pattern === wanted || (prefix !== undefined && wanted.startsWith(prefix));
+      return isCovered && (mayRead || !reads) && (mayWrite || !writes);
+    });
+  }
+
   /** Whether all keys there are may be read. */
   get readsAllKeys(): boolean {
     return this.#allKeys || this.#keys.some(({ pattern, mayRead }) => mayRead && pattern === "*");

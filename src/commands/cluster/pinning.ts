@@ -114,7 +114,8 @@ function refusalOf(keyspace: Keyspace, dbIndex: number, isWanted: boolean): stri
   return keyspace.db(dbIndex).size > 0 ? crossShardErrors.pinOfUsedDatabase(dbIndex) : null;
 }
 
-function isOnlyShard({ shard }: Keyspace): boolean {
+/** Whether the shard owns all slots, and knows no other. */
+export function isOnlyShard({ shard }: Keyspace): boolean {
   if (shard === null) return true;
   const ownsAll = shard.table.runs().every(({ owner }) => owner === shard.id);
   return ownsAll && shard.remoteShards.size === 0 && shard.departures.size === 0;

@@ -3,6 +3,7 @@
 
 import { errors } from "../../resp/errors.ts";
 import { pinCheckCommand } from "../cluster/pinning.ts";
+import { changesFeeds, feedCheckCommand } from "../feeds/definition.ts";
 import { keysOf } from "../keys-of.ts";
 import { parseId } from "../streams/ids.ts";
 import { deadlineIn, parseSetOptions } from "../strings/set-options.ts";
@@ -178,12 +179,13 @@ function readingAsConsumer(call: FoundCall, layout: Layout): Conditional {
   };
 }
 
-/** CLUSTER PINDB and UNPINDB run on all shards, unless one objects. */
-function changingPins({ command, args }: FoundCall, { owners }: Layout): Conditional {
+/** A command of all-shard-changes.ts runs on all shards, unless one objects. */
+function changingAllShards({ command, args }: FoundCall, { owners }: Layout): Conditional {
+  const check = changesFeeds(command) ? feedCheckCommand : pinCheckCommand;
   const onAll = (each: readonly string[]): Step[] =>
     owners.map((shardId) => ({ shardId, dbIndex: 0, args: each }));
   return {
-    probes: onAll([pinCheckCommand.name, command.name, args[2]!]),
+    probes: onAll([check.name, command.name, ...args.slice(2)]),
     steps: onAll(args),
     decide(probes) {
       const objection = probes.find(isErrorReply);
@@ -200,8 +202,8 @@ type Planner = (call: FoundCall, layout: Layout) => Conditional;
 export const conditionals: ReadonlyMap<string, Planner> = new Map<string, Planner>([
   ["msetnx", settingIfNew],
   ["msetex", settingWithOptions],
-  ["pindb", changingPins],
-  ["unpindb", changingPins],
+  // XGROUP CREATE has one key, and so needs no planner.
+  ...["pindb", "unpindb", "create", "drop"].map((name) => [name, changingAllShards] as const),
   ["smove", movingMember],
   ["xreadgroup", readingAsConsumer],
   ...["lmove", "blmove", "rpoplpush", "brpoplpush"].map((name) => [name, movingElement] as const),

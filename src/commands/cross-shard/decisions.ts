@@ -121,7 +121,7 @@ const finish = entry(
   "Internal: runs or drops a prepared part of a cross-shard transaction.",
   (context, { transactions }, reader) => {
     const id = reader.text();
-    const ending = reader.flag() ? readEnding(reader) : null;
+    const ending = reader.flag() ? { ...readEnding(reader), events: reader.keyEvents() } : null;
     if (!reader.isValid) return errors.syntax;
     if (transactions.decisions.has(id)) return { id };
     const part = transactions.end(id, ending !== null, context.keyspace.clockMs);
@@ -165,6 +165,8 @@ export function runPart(context: DataContext, part: PreparedPart, ending: Ending
   const found = foundCalls(context.commands, calls);
   const scope = { atMs: ending.atMs, caller, refusalOf: null, hasPatternKeys: hasPatternKeys(part, found) };
   return context.within(scope, () => {
+    if (ending.pieces.length > 0) context.feedWriter.keepEntriesOf(part.keys);
+    for (const events of ending.events ?? []) keyspace.feeds.add(events);
     // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
     context.effects.recordResultsOf(() =>
       unobserved(keyspace, () => {

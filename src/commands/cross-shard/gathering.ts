@@ -21,7 +21,7 @@ import {
 } from "./travelling-values.ts";
 
 /** What the home has done to the keys of one other shard. */
-export type Changes = Pick<Ending, "pieces" | "removed">;
+export type Changes = Pick<Ending, "pieces" | "removed" | "events">;
 
 type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
 
@@ -80,6 +80,7 @@ export class Gathering {
 
   begin(): void {
     const keyspace = this.#keyspace;
+    keyspace.feeds.isGathering = true;
     unobserved(keyspace, () => {
       for (const { keys, pieces, existing } of this.#gathered) {
         for (const key of keys) this.#displace(key);
@@ -118,20 +119,26 @@ export class Gathering {
     const keyspace = this.#keyspace;
     const changed = this.#gathered.map(({ shardId, keys }) => ({
       shardId,
+      events: keyspace.feeds.foreignEventsOf(keys),
       keys: keys.filter((key) => this.#versionOf(key) !== this.#versions.get(idOfKey(key))),
     }));
     const sizeBytes = changed.reduce((sum, { keys }) => sum + sizeOfKeys(keyspace, keys), 0);
     if (sizeBytes > travelBytesMax && this.#isOneStore) return null;
     return new Map(
-      changed.map(({ shardId, keys }) => [
+      changed.map(({ shardId, events, keys }) => [
         shardId,
-        { pieces: piecesOf(keyspace, keys), removed: keys.filter((key) => this.#versionOf(key) === 0) },
+        {
+          events,
+          pieces: piecesOf(keyspace, keys),
+          removed: keys.filter((key) => this.#versionOf(key) === 0),
+        },
       ]),
     );
   }
 
   end(): void {
     const keyspace = this.#keyspace;
+    keyspace.feeds.endGathering();
     unobserved(keyspace, () => {
       for (const { keys } of this.#gathered)
         for (const { dbIndex, key } of keys) keyspace.db(dbIndex).remove(key);

@@ -9,6 +9,7 @@
 //   RAFT.READ, RAFT.VALIDATE               the two rounds of a read; not logged
 //   RAFT.AWAIT                             waits until a blocking command may have something to take; not logged
 
+import type { KeyEvents } from "../../keyspace/feeds/feed.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { InnerCall, WatchedKey } from "../transactions/execute.ts";
 import { type NamedKey, type TextReader, TextWriter } from "./text-lists.ts";
@@ -70,6 +71,8 @@ export interface Ending {
   /** Its keys that the home has changed, and removed. */
   readonly pieces: Pieces;
   readonly removed: readonly NamedKey[];
+  /** What the home has done to those keys, for change feeds. Only a decision has them, at its end, and only if there are any. */
+  readonly events?: readonly KeyEvents[];
 }
 
 /** The keys of one other shard, for a home that runs the whole transaction. */
@@ -170,11 +173,19 @@ export function readPrepared(reader: TextReader): Prepared {
 }
 
 /** As a home stores it in a decision, and RAFT.FINISH carries it. */
-export function endingTexts({ atMs, runsPart, calls, pieces, removed }: Ending): readonly string[] {
-  return writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed).texts;
+export function endingTexts({
+  atMs,
+  runsPart,
+  calls,
+  pieces,
+  removed,
+  events = [],
+}: Ending): readonly string[] {
+  const writer = writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed);
+  return (events.length > 0 ? writer.keyEvents(events) : writer).texts;
 }
 
-/** The inverse of `endingTexts`. */
+/** The inverse of `endingTexts`, up to the events. */
 export function readEnding(reader: TextReader): Ending {
   return {
     atMs: reader.number(),

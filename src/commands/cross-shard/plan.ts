@@ -8,7 +8,7 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { isPinned, type Pins } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import { changesPins } from "../cluster/pinning.ts";
+import { changesAllShards } from "./all-shard-changes.ts";
 import { keyAccesses } from "../introspection/key-access.ts";
 import type { CommandTable } from "../table.ts";
 import type { WatchedKey } from "../transactions/execute.ts";
@@ -84,7 +84,7 @@ export function planOf(
   for (const key of watched) shareOf(shares, layout.shardOf(key)).watched.push(key);
   if (shares.has("")) return shardErrors.slotNotServed;
   const isClusterWide = calls.some(
-    (call) => clusterWideSplitterOf(call) !== undefined || changesPins(call.command),
+    (call) => clusterWideSplitterOf(call) !== undefined || changesAllShards(call.command),
   );
   if (isClusterWide && layout.owners.length === 0) return shardErrors.slotNotServed;
   const divided =
@@ -150,7 +150,7 @@ function divide(calls: readonly FoundCall[], layout: Layout, keyless: ShardId): 
 
 function splitOf(call: FoundCall, layout: Layout, keyless: ShardId): Split | null {
   const { command, args, dbIndex } = call;
-  if (changesPins(command)) return null;
+  if (changesAllShards(command)) return null;
   const clusterWide = clusterWideSplitterOf(call);
   if (clusterWide !== undefined) return clusterWide(call, layout);
   const [shardId = keyless, ...others] = new Set(

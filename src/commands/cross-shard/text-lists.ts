@@ -1,6 +1,7 @@
 // Nested lists as a flat row of texts, for arguments and replies between shards: each list is its length followed by its items.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { KeyEvents } from "../../keyspace/feeds/feed.ts";
 import { databaseCount } from "../../keyspace/keyspace.ts";
 import type { InnerCall } from "../transactions/execute.ts";
 
@@ -39,6 +40,10 @@ export class TextWriter {
 
   keys(keys: readonly NamedKey[]): this {
     return this.list(keys, ({ dbIndex, key }) => this.number(dbIndex).text(key));
+  }
+
+  keyEvents(all: readonly KeyEvents[]): this {
+    return this.list(all, ({ dbIndex, key, events }) => this.number(dbIndex).text(key).textList(events));
   }
 
   calls(calls: readonly InnerCall[]): this {
@@ -94,6 +99,13 @@ export class TextReader {
 
   keys(): NamedKey[] {
     return this.list(() => this.key());
+  }
+
+  /** None if the texts end here. */
+  keyEvents(): KeyEvents[] {
+    return this.#at >= this.#texts.length
+      ? []
+      : this.list(() => ({ ...this.key(), events: this.textList() }));
   }
 
   calls(): InnerCall[] {

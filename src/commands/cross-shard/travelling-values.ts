@@ -34,10 +34,12 @@ export function storePieces(keyspace: Keyspace, pieces: Pieces): void {
   keys.moveTo(keyspace);
 }
 
-/** Changes keys without notifications or invalidations. */
+/** Changes keys without notifications, invalidations or entries in change feeds. */
 export function unobserved(keyspace: Keyspace, change: () => void): void {
   const { observer } = keyspace;
   keyspace.observer = null;
+  keyspace.feeds.isMuted = true;
   change();
+  keyspace.feeds.isMuted = false;
   keyspace.observer = observer;
 }

@@ -27,7 +27,13 @@ export const evictCommand: DataCommand = {
     const revision = Number(args[1]);
     let count = 0;
     const locks = keyspace.shard?.transactions.locks;
-    for (const key of args.slice(2)) if (locks?.has(key) !== true && db.evict(key, revision)) count++;
+    const { feeds } = keyspace;
+    for (const key of args.slice(2)) {
+      // The feed may have been created after the leader chose the key.
+      const entry = feeds.all.length > 0 ? db.peek(key) : undefined;
+      if (entry !== undefined && feeds.isSpared(db.index, entry)) continue;
+      if (locks?.has(key) !== true && db.evict(key, revision)) count++;
+    }
     reply.integer(count);
   },
 };

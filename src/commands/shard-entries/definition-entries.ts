@@ -1,4 +1,4 @@
-// The entries by which all shards come to the same users and function libraries (keyspace/editions.ts).
+// The entries by which all shards come to the same users, function libraries and change feeds (keyspace/editions.ts).
 //
 //   RAFT.DEFINE begin                                                   from here on this shard notes which changes are the newest
 //   RAFT.DEFINE hear { kind name time shard present text } …            what another shard has; older than what is here, it is void
@@ -6,7 +6,7 @@
 // Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, sharedDefinitionsLevel } from "../../base/version.ts";
+import { crossShardLevel, effectsLevel, sharedDefinitionsLevel } from "../../base/version.ts";
 import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
@@ -50,7 +50,8 @@ export const defineCommand: DataCommand = {
         keyspace.level < crossShardLevel ? { pins: noPins, rows: rest } : splitPins(rest);
       const told = word === "hear" ? toldIn(rows) : null;
       const { editions } = keyspace;
-      if (told === null) return reply.error(errors.syntax);
+      const isUnknown = keyspace.level < effectsLevel && told?.some(({ kind }) => kind === "feed") === true;
+      if (told === null || isUnknown) return reply.error(errors.syntax);
       if (editions === null) return reply.error(shardErrors.notListening);
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);

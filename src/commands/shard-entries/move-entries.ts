@@ -24,6 +24,7 @@ import { hasSlot, overlap, parseSlots } from "../../shard-state/slots.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { unobserved } from "../cross-shard/travelling-values.ts";
+import { acceptFeeds, unmarkedDigest } from "../feeds/migration.ts";
 import { adoptPins } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
@@ -151,7 +152,8 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     if (arrival?.stage === "staging") arrivedKeys(arrival);
     return true;
   },
-  accept({ keyspace }, shard, id, [countText = "", digestText = "", clockText = ""]) {
+  accept({ keyspace }, shard, id, [countText = "", markedDigest = "", clockText = "", ...feedWords]) {
+    const digestText = unmarkedDigest(keyspace, markedDigest);
     const [digest = "", pinsText = ""] =
       keyspace.level < crossShardLevel ? [digestText] : digestText.split(pinsMark);
     const clockMs = parseSafeInteger(clockText);
@@ -163,6 +165,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     // What is not as the source has it must never be served.
     if (keys?.digest !== digest) shard.refuse(arrival);
     else {
+      acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feedWords);
       // What was seen expired there is gone here.
       if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
       adoptPins(keyspace, parsePins(pinsText) ?? noPins);
@@ -170,8 +173,10 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       keyspace.stagings.delete(id);
       // Redis replicas get the keys by a full sync.
       if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
+      keyspace.feeds.isArriving = true;
       // Migrated keys cause no notifications or invalidations.
       unobserved(keyspace, () => keys.moveTo(keyspace));
+      keyspace.feeds.isArriving = false;
     }
     return true;
   },

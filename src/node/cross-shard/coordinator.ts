@@ -2,7 +2,7 @@
 
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
-import { changesPins } from "../../commands/cluster/pinning.ts";
+import { changesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
 import { readsIndirectly } from "../../commands/call-report.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
@@ -78,7 +78,7 @@ export class Coordinator {
     const { commands, member } = this.#options;
     const { pins } = member.sharding.proxy;
     if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
-    if (changesPins(call.command) || sortsByPatterns(call, pins)) return true;
+    if (changesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];

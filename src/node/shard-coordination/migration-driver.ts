@@ -2,6 +2,7 @@
 // essential state is in the logs; this class only caches it.
 
 import { assert } from "../../base/assert.ts";
+import { acceptArgsWithFeeds } from "../../commands/feeds/migration.ts";
 import {
   digestWithPins,
   moveCommand,
@@ -208,11 +209,11 @@ export class MigrationDriver {
       case "piece":
         return this.#pieceArgs(keyspace, departure);
       case "accept":
-        return [
+        return acceptArgsWithFeeds(keyspace, slots, [
           String(this.#told?.pieceCount),
           digestWithPins(this.#stepwise?.digest ?? digestOfSlots(keyspace, departure), keyspace.pins),
           String(keyspace.clockMs),
-        ];
+        ]);
     }
   }
 

@@ -21,7 +21,7 @@ export function isAfter72(since: string | undefined): boolean {
 
 /** The commands of Redis 7.2 with the options that they have there; not SENTINEL, which only a Sentinel has (../sentinel.test.ts). */
 export const comparableCommands: readonly Command[] = allCommands
-  .filter(({ since, group }) => !isAfter72(since) && group !== "sentinel")
+  .filter(({ name, since, group }) => !isAfter72(since) && group !== "sentinel" && name !== "changefeed")
   .map(commandIn72);
 
 /** The data commands that came after Redis 7.2, or have an option that did, and are compared with `release`. */

@@ -4,6 +4,7 @@
 import { archive } from "./archive.ts";
 import { counters } from "./counters.ts";
 import { crossShard } from "./cross-shard.ts";
+import { feeds } from "./feeds.ts";
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
@@ -579,4 +580,5 @@ export const mutants: readonly Mutant[] = [
   ...takeovers,
   ...archive,
   ...crossShard,
+  ...feeds,
 ];

@@ -27,6 +27,7 @@ import type { HistoryOptions, SeedResult } from "../history.ts";
 import { Operator } from "../operator.ts";
 import { drawSwarm, type Swarm } from "../swarm.ts";
 import { type ChapterMaker, CheckedLoad } from "../workload/checked-load.ts";
+import { FeedTrial } from "../workload/feed-trial.ts";
 import { Supervisor } from "../world/supervisor.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { DefinitionMaker } from "./definition-maker.ts";
@@ -88,6 +89,7 @@ class ShardedHistory {
   readonly #transactions: TransactionWatch;
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
+  readonly #feed: FeedTrial | null;
   #load: CheckedLoad | null = null;
 
   constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
@@ -97,6 +99,7 @@ class ShardedHistory {
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.#archive = isOneServer ? null : ArchiveTrial.of(seed, this.#whole);
     this.#streamReaders = StreamReaders.of(seed, this.#whole);
+    this.#feed = FeedTrial.of(seed, this.#whole, isOneServer);
     this.#watch = new OwnershipWatch(this.#whole.invariants, slots);
     this.#transactions = new TransactionWatch(this.#whole.invariants);
     this.#whole.observers.push(this.#watch, this.#transactions, new DefinitionWatch(this.#whole.invariants));
@@ -123,6 +126,7 @@ class ShardedHistory {
       handover: this.#watch.handovers,
       ...this.#transactions.counts,
       ...this.#archive?.counts,
+      ...this.#feed?.counts,
       ...this.#streamReaders?.counts,
       ...crossings(invariants.committedStates.values(), boundaryOf(this.#seed)),
     };
@@ -188,6 +192,7 @@ class ShardedHistory {
       : usualChapter;
     const load = new CheckedLoad(whole, 1 + this.#random.below(clientsMax), makeChapter);
     this.#load = load;
+    this.#feed?.start();
     load.start();
     whole.run(calmMs);
     this.#streamReaders?.start();
@@ -198,6 +203,7 @@ class ShardedHistory {
       supervisor.hurry();
     }
     load.stop();
+    this.#feed?.stop();
     this.#until(() => load.openCount === 0 && this.#isAtRest);
     whole.invariants.checkAtRest();
     this.#watch.checkAtRest();
@@ -211,6 +217,8 @@ class ShardedHistory {
     // A node that has joined meanwhile has an old state at first.
     this.#until(() => whole.isAtRest);
     load.check();
+    if (this.#feed !== null) this.#until(() => this.#isAtRest);
+    this.#feed?.check();
     const fullDisks = this.#parts.reduce(
       (sum, { injector }) => sum + (injector.counts.get("disk-full") ?? 0),
       0,

@@ -1,0 +1,173 @@
+// CHANGEFEED CREATE and DROP. With several shards, each is a cross-shard transaction that locks every shard that owns slots: each shard
+// answers RAFT.FEEDCHECK under its lock, and if none objects, each runs the command as its part. Other shards get the definition by
+// gossip, and at the latest with their first slots (migration.ts).
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { effectsLevel } from "../../base/version.ts";
+import { definitionText, type FeedDefinition } from "../../keyspace/feeds/feed.ts";
+import { hasNumberTag, withTag } from "../../keyspace/feeds/stream-names.ts";
+import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
+import { feedErrors } from "../../resp/feed-errors.ts";
+import { defaultUserName } from "../acl/user.ts";
+import { restrictedUser, usersOf } from "../acl/users.ts";
+import { isOnlyShard } from "../cluster/pinning.ts";
+import type { DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { globCost } from "../costs/glob.ts";
+
+// Every write pays for each feed, on every replica. Changing these needs a feature level.
+const feedCountMax = 16;
+const nameBytesMax = 256;
+const patternBytesMax = 256;
+const stepsPerKeyByteMax = 8;
+const defaultLength = 100_000;
+const lengthLimit = 100_000_000;
+
+const facts = {
+  scope: "data",
+  since: "0.13.0",
+  group: "server",
+  complexity: "O(1)",
+  flags: ["write", "noscript", "no_multi"],
+  level: effectsLevel,
+  usesAllKeys: true,
+  keySpecs: [],
+} as const satisfies Partial<DataCommand>;
+
+const create: DataCommand = {
+  ...facts,
+  name: "create",
+  summary: "Creates a change feed, which appends each change of matching keys to a stream.",
+  arity: -3,
+  effects: "none",
+  categories: ["dangerous"],
+  arguments: [
+    { name: "stream", type: "string" },
+    { name: "pattern", type: "pattern", token: "MATCH", optional: true },
+    { name: "length", type: "integer", token: "MAXLEN", optional: true },
+    { name: "values", type: "pure-token", token: "VALUES", optional: true },
+  ],
+  run(context, args) {
+    const { feedWriter, keyspace, reply } = context;
+    const definition = parseCreate(args);
+    if (typeof definition === "string") return reply.error(definition);
+    const refusal = refusalOfRun(context, args);
+    if (refusal !== null) return reply.error(refusal);
+    const text = definitionText(definition);
+    // Gossip may have brought it before this part ran.
+    if (keyspace.definitions.get("feed", definition.name) !== text)
+      keyspace.definitions.set("feed", definition.name, text);
+    feedWriter.createStream(keyspace.feeds.get(definition.name)!);
+    reply.ok();
+  },
+};
+
+const drop: DataCommand = {
+  ...facts,
+  name: "drop",
+  summary: "Ends a change feed. Its streams remain as ordinary keys.",
+  arity: 3,
+  effects: "none",
+  categories: ["dangerous"],
+  arguments: [{ name: "stream", type: "string" }],
+  run(context, args) {
+    const refusal = refusalOfRun(context, args);
+    if (refusal !== null) return context.reply.error(refusal);
+    context.keyspace.definitions.delete("feed", args[2]!);
+    context.reply.ok();
+  },
+};
+
+export const feedDefinitionCommands: readonly DataCommand[] = [create, drop];
+
+/** `RAFT.FEEDCHECK create|drop stream [option …]` */
+export const feedCheckCommand: DataCommand = {
+  ...facts,
+  name: "raft.feedcheck",
+  summary: "Internal: tells whether this shard lets a change feed be created or dropped.",
+  group: "raft",
+  arity: -3,
+  flags: ["noscript", "no_multi"],
+  internal: true,
+  arguments: [
+    { name: "word", type: "string" },
+    { name: "argument", type: "string", multiple: true },
+  ],
+  run(context, args) {
+    const { level } = context.keyspace;
+    const refusal =
+      level < effectsLevel
+        ? errorFor.levelTooLow("changefeed", effectsLevel, level)
+        : refusalOf(context, args);
+    if (refusal === null) context.reply.ok();
+    else context.reply.error(refusal);
+  },
+};
+
+/** Whether it is CHANGEFEED CREATE or CHANGEFEED DROP. */
+export function changesFeeds(command: DataCommand): boolean {
+  return command === create || command === drop;
+}
+
+function refusalOfRun(context: DataContext, args: readonly string[]): string | null {
+  // Neither MULTI nor a script can call it, so within another command it is a committed part, which has been checked.
+  if (!context.mayWait) return null;
+  return isOnlyShard(context.keyspace) ? refusalOf(context, args) : feedErrors.shardsChange;
+}
+
+function refusalOf(context: DataContext, args: readonly string[]): string | null {
+  const { keyspace } = context;
+  const existing = keyspace.feeds.get(args[2]!);
+  if (args[1]!.toLowerCase() === drop.name)
+    return existing === undefined ? feedErrors.unknown : denialOf(context, existing);
+  const wanted = parseCreate(args);
+  if (typeof wanted === "string") return wanted;
+  const denial = denialOf(context, wanted);
+  if (denial !== null) return denial;
+  if (existing !== undefined)
+    return definitionText(existing) === definitionText(wanted) ? null : feedErrors.exists;
+  if (keyspace.feeds.all.length >= feedCountMax) return feedErrors.tooMany(feedCountMax);
+  if ((keyspace.db(0).peek(wanted.name)?.type ?? "stream") !== "stream") return errors.wrongType;
+  return isOutOfMemory(keyspace, keyspace.limits) ? errors.outOfMemory : null;
+}
+
+/** Who may create a feed may drop it. */
+function denialOf({ caller, commands, keyspace }: DataContext, feed: FeedDefinition): string | null {
+  // The log does not name the default user.
+  const user = restrictedUser(caller.user || defaultUserName, usersOf(keyspace.definitions, commands));
+  if (user === null) return null;
+  const reading = { reads: true, writes: false };
+  const writing = { reads: false, writes: true };
+  if (!user.selectors.some((selector) => selector.allowsPattern(feed.pattern, reading)))
+    return feedErrors.mayNotRead;
+  const tagged = withTag(feed.name.replace(/[*?[\\]/g, "\\$&"), "*");
+  const mayWrite =
+    user.selectors.some((selector) => selector.allowsKey(feed.name, writing)) &&
+    (keyspace.shard === null || user.selectors.some((selector) => selector.allowsPattern(tagged, writing)));
+  return mayWrite ? null : feedErrors.mayNotWrite;
+}
+
+/** The definition, or the error reply. */
+function parseCreate(args: readonly string[]): FeedDefinition | string {
+  const name = args[2]!;
+  let pattern = "*";
+  let lengthText = String(defaultLength);
+  let hasValues = false;
+  for (let at = 3; at < args.length; at++) {
+    const option = args[at]!.toLowerCase();
+    const hasArgument = at + 1 < args.length;
+    if (option === "values") hasValues = true;
+    else if (option === "match" && hasArgument) pattern = args[++at]!;
+    else if (option === "maxlen" && hasArgument) lengthText = args[++at]!;
+    else return errors.syntax;
+  }
+  const lengthMax = parseSafeInteger(lengthText);
+  if (lengthMax === null) return errors.notAnInteger;
+  if (lengthMax < 1 || lengthMax > lengthLimit) return feedErrors.badLength(lengthLimit);
+  if (name === "" || name.length > nameBytesMax || hasNumberTag(name))
+    return feedErrors.badName(nameBytesMax);
+  if (pattern.length > patternBytesMax) return feedErrors.patternTooLong(patternBytesMax);
+  if (globCost(pattern).perByte > stepsPerKeyByteMax) return feedErrors.patternTooSlow;
+  return { name, pattern, lengthMax, hasValues };
+}

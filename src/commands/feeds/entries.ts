@@ -1,0 +1,136 @@
+// What the entries of a change feed say: the names of a command's changes, and the fields of each entry after its number.
+// The limits here decide the results of log entries: changing one needs a feature level.
+
+import type { NamedChange, NotedChange } from "../../keyspace/feeds/feeds.ts";
+import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
+import type { Effect } from "../effects/effect.ts";
+import { eventsOf } from "../key-events.ts";
+import { keysOf } from "../keys-of.ts";
+import type { CommandTable } from "../table.ts";
+
+const keyBytesMax = 64 * 1024;
+const effectBytesMax = 64 * 1024;
+
+export interface FeedEntry {
+  /** Null for a change of whole databases, which every feed gets. */
+  readonly key: string | null;
+  readonly fields: readonly string[];
+  /** For feeds with VALUES. */
+  readonly effects: readonly Effect[];
+  readonly dbIndex: number;
+}
+
+/** Adds the events of keyspace notifications, but `new`. A key whose changes have no such event gets one with the command's name. */
+export function nameChanges(
+  noted: readonly NotedChange[],
+  command: ChangingCommand | null,
+  named: NamedChange[],
+): void {
+  const from = named.length;
+  const unnamed: NotedChange[] = [];
+  for (const each of noted) {
+    const { change, dbIndex, key } = each;
+    const count = named.length;
+    eventsOf(change, each.event, command, (_, event) => {
+      if (event !== "new") named.push({ dbIndex, key, event });
+    });
+    if (named.length === count) unnamed.push(each);
+  }
+  if (unnamed.length === 0 || command === null) return;
+  const seen = new Set(named.slice(from).map(({ dbIndex, key }) => `${dbIndex}:${key}`));
+  for (const { dbIndex, key } of unnamed) {
+    if (!seen.has(`${dbIndex}:${key}`)) named.push({ dbIndex, key, event: command.name });
+    seen.add(`${dbIndex}:${key}`);
+  }
+}
+
+/** The one entry for databases that a command has flushed or swapped. */
+export function databaseEntry(emptied: readonly number[], command: ChangingCommand | null): FeedEntry {
+  const [dbIndex = 0, other = 0] = emptied;
+  const entry = (args: readonly string[], ...fields: readonly string[]): FeedEntry => ({
+    key: null,
+    dbIndex,
+    fields: ["event", args[0]!.toLowerCase(), ...fields],
+    effects: [{ dbIndex, args }],
+  });
+  if (command?.name === "swapdb")
+    return entry(
+      ["SWAPDB", String(dbIndex), String(other)],
+      "db",
+      String(dbIndex),
+      "other-db",
+      String(other),
+    );
+  return emptied.length === 1 ? entry(["FLUSHDB"], "db", String(dbIndex)) : entry(["FLUSHALL"]);
+}
+
+/** Each of `effects` goes to one entry of each key that it names, so that a consumer can repeat the effects of a key in order. */
+export function keyEntries(
+  named: readonly NamedChange[],
+  effects: readonly Effect[],
+  commands: CommandTable,
+): FeedEntry[] {
+  const byKey = effects.length === 0 ? null : effectsByKey(effects, commands);
+  return named.map(({ dbIndex, key, event }) => {
+    const keyFields = key.length > keyBytesMax ? ["key-omitted", String(key.length)] : ["key", key];
+    const fields = ["event", event, "db", String(dbIndex), ...keyFields];
+    const own = byKey?.get(key) ?? [];
+    if (event === "expired" || event === "evicted") {
+      if (own.at(-1)?.args[0] === "DEL") own.pop();
+      return { key, dbIndex, fields, effects: [{ dbIndex, args: ["DEL", key] }] };
+    }
+    const taken = event === "hexpired" && own.at(-1)?.args[0] === "HDEL" ? own.splice(-1) : own.splice(0);
+    return { key, dbIndex, fields, effects: taken.reverse() };
+  });
+}
+
+/** The field `effect`, or `effect-omitted` with the size of the arguments; none if the entry has no effects. */
+export function effectFields({ dbIndex, effects }: FeedEntry): readonly string[] {
+  if (effects.length === 0) return [];
+  const calls: (readonly string[])[] = [];
+  let selected = dbIndex;
+  let sizeBytes = 0;
+  for (const effect of effects) {
+    if (effect.dbIndex !== selected) calls.push(["SELECT", String(effect.dbIndex)]);
+    selected = effect.dbIndex;
+    calls.push(effect.args);
+    // An empty argument takes memory too.
+    for (const arg of effect.args) sizeBytes += arg.length || 1;
+  }
+  return sizeBytes > effectBytesMax
+    ? ["effect-omitted", String(sizeBytes)]
+    : ["effect", JSON.stringify(calls)];
+}
+
+/** The newest first. */
+function effectsByKey(effects: readonly Effect[], commands: CommandTable): Map<string, Effect[]> {
+  const byKey = new Map<string, Effect[]>();
+  for (const effect of effects.toReversed()) {
+    const { args, dbIndex } = effect;
+    const found = commands.lookup(args);
+    if (found.kind === "error") continue;
+    for (const at of keysOf(found.command, args).toReversed()) {
+      const own = byKey.getOrInsert(args[at]!, []);
+      const narrowed = narrowedArgs(found.command.name, args, at);
+      if (narrowed !== null) own.push({ dbIndex, args: narrowed });
+      else if (own.at(-1) !== effect) own.push(effect);
+    }
+  }
+  return byKey;
+}
+
+/** For a command on independent keys, its share for the key at `at`: a feed must not show the values of keys that it does not match. */
+function narrowedArgs(name: string, args: readonly string[], at: number): readonly string[] | null {
+  switch (name) {
+    case "del":
+    case "unlink":
+      return ["DEL", args[at]!];
+    case "mset":
+    case "msetnx":
+      return ["SET", args[at]!, args[at + 1]!];
+    case "msetex":
+      return [args[0]!, "1", args[at]!, args[at + 1]!, ...args.slice(2 + 2 * Number(args[1]))];
+    default:
+      return null;
+  }
+}

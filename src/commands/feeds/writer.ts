@@ -1,0 +1,141 @@
+// Appends to the streams of change feeds what keyspace/feeds/feeds.ts has recorded, after each innermost command and each round of
+// expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
+// the streams as any others. No limit refuses these commands: a change that was applied is always appended.
+
+import { type Feed, matchesKey } from "../../keyspace/feeds/feed.ts";
+import type { Feeds } from "../../keyspace/feeds/feeds.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { compareIds, idAfter, idText, type StreamId } from "../../values/stream/stream-id.ts";
+import type { StreamValue } from "../../values/stream/stream-value.ts";
+import type { DataCommand } from "../command.ts";
+import type { Effect, EffectConsumer } from "../effects/effect.ts";
+import type { CommandTable } from "../table.ts";
+import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } from "./entries.ts";
+import { releaseHeldEvents } from "./migration.ts";
+import { settleStream, streamAt } from "./streams.ts";
+
+/** The part of maxmemory that the current streams of all feeds may fill. Changing it needs a feature level. */
+const memoryShare = 1 / 4;
+
+/** Runs a command in database 0 without any check, and drops its reply. */
+export type OwnCommandRunner = (args: readonly string[]) => void;
+
+/** One for each execution. */
+export class FeedWriter implements EffectConsumer {
+  readonly #keyspace: Keyspace;
+  readonly #feeds: Feeds;
+  readonly #commands: CommandTable;
+  readonly #run: OwnCommandRunner;
+  /** Since the last append. */
+  #effects: Effect[] = [];
+  /** Streams as they were before the running command replaced them, by key. */
+  readonly #replaced = new Map<string, StreamValue>();
+  #isAppending = false;
+
+  constructor(keyspace: Keyspace, commands: CommandTable, run: OwnCommandRunner) {
+    this.#keyspace = keyspace;
+    this.#feeds = keyspace.feeds;
+    this.#commands = commands;
+    this.#run = run;
+    keyspace.feeds.hasWriter = true;
+  }
+
+  /** Also while the command runs that has dropped the last feed. */
+  get isOn(): boolean {
+    return this.#feeds.all.length > 0 || this.#effects.length > 0;
+  }
+
+  get wantsEffects(): boolean {
+    return this.isOn && this.#feeds.all.some(({ hasValues }) => hasValues);
+  }
+
+  changed(effects: readonly Effect[]): void {
+    if (!this.#isAppending && this.isOn) for (const effect of effects) this.#effects.push(effect);
+  }
+
+  /** To be called after each command, within others too, and with null after changes that no command has made. */
+  write(command: DataCommand | null, args: readonly string[] = []): void {
+    if (this.#isAppending) return;
+    const feeds = this.#feeds;
+    const mayChangeSlots = command?.group === "raft" && command.runsOthers !== true && args[1] !== "piece";
+    if (mayChangeSlots) releaseHeldEvents(this.#keyspace);
+    if (feeds.noted.length > 0) nameChanges(feeds.noted.splice(0), command, feeds.named);
+    if (feeds.isGathering) feeds.setForeignAside();
+    this.#isAppending = true;
+    if (this.#replaced.size > 0) this.#restoreEntries();
+    if (mayChangeSlots) for (const feed of feeds.all) settleStream(this.#keyspace, feed);
+    if (feeds.named.length + feeds.emptied.length > 0) {
+      const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands);
+      if (feeds.emptied.length > 0) entries.push(databaseEntry(feeds.emptied.splice(0), command));
+      for (const feed of feeds.all) this.#append(feed, entries);
+    }
+    if (this.#effects.length > 0) this.#effects = [];
+    this.#isAppending = false;
+  }
+
+  /** Creates the feed's stream on this shard if it is missing, so that consumer groups can be created at once. */
+  createStream(feed: Feed): void {
+    const key = settleStream(this.#keyspace, feed);
+    if (key === null || this.#keyspace.db(0).peek(key) !== undefined) return;
+    this.#run(["XGROUP", "CREATE", key, "vlot", "0", "MKSTREAM"]);
+    this.#run(["XGROUP", "DESTROY", key, "vlot"]);
+  }
+
+  /** The home of a cross-shard transaction may replace these keys by its copies, which lack what was appended while they were locked. */
+  keepEntriesOf(keys: readonly string[]): void {
+    for (const key of this.isOn ? keys : []) {
+      const stream = this.#feeds.ownerOf(key) === undefined ? undefined : streamAt(this.#keyspace, key);
+      if (stream !== undefined) this.#replaced.set(key, stream);
+    }
+  }
+
+  #restoreEntries(): void {
+    for (const [key, old] of this.#replaced) {
+      const stream = streamAt(this.#keyspace, key);
+      const from = stream === undefined || stream === old ? null : idAfter(stream.lastId);
+      if (from === null) continue;
+      for (const entry of old.entries(from)) this.#run(["XADD", key, idText(entry), ...entry.fields]);
+    }
+    this.#replaced.clear();
+  }
+
+  #append(feed: Feed, entries: readonly FeedEntry[]): void {
+    const matching = entries.filter(({ key }) => key === null || matchesKey(feed, key));
+    const key = matching.length === 0 ? null : settleStream(this.#keyspace, feed);
+    if (key === null) return;
+    const lengthMax = String(feed.lengthMax);
+    for (const entry of matching) {
+      const id = idText(this.#nextId(feed, key));
+      const args = ["XADD", key, "MAXLEN", lengthMax, id, "seq", String(++feed.cursor.sequence)];
+      args.push(...entry.fields);
+      if (feed.hasValues) args.push(...effectFields(entry));
+      this.#run(args);
+      if (this.#keyspace.limits.memoryBytes > 0) this.#trimToMemoryShare(key);
+    }
+  }
+
+  /** Deletes the key if a client has left it unable to take another entry. */
+  #nextId({ cursor }: Feed, key: string): StreamId {
+    const keyspace = this.#keyspace;
+    const nowMs = Math.floor(keyspace.clockMs);
+    cursor.idCount = nowMs > cursor.idMs ? 0 : cursor.idCount + 1;
+    cursor.idMs = Math.max(cursor.idMs, nowMs);
+    const own = { ms: cursor.idMs, seq: cursor.idCount };
+    const stream = streamAt(keyspace, key);
+    const lowest = stream === undefined ? null : idAfter(stream.lastId);
+    if (lowest !== null) return compareIds(lowest, own) > 0 ? lowest : own;
+    if (keyspace.db(0).peek(key) !== undefined) this.#run(["DEL", key]);
+    return own;
+  }
+
+  /** Streams are not evicted, so they must leave memory for the data. */
+  #trimToMemoryShare(key: string): void {
+    const bytesMax = (this.#keyspace.limits.memoryBytes * memoryShare) / this.#feeds.all.length;
+    const stream = streamAt(this.#keyspace, key);
+    while (stream !== undefined && stream.nodeCount > 1 && stream.dataBytes > bytesMax) {
+      const oldestCount = Math.max(1, stream.nodes().next().value?.size ?? 0);
+      if (oldestCount >= stream.size) return;
+      this.#run(["XTRIM", key, "MAXLEN", String(stream.size - oldestCount)]);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+// Planted bugs of change feeds.
+
+import type { Mutant } from "./mutant.ts";
+
+export const feeds: readonly Mutant[] = [
+  {
+    name: "feed-misses-expiry",
+    summary:
+      "keys that expire at the start of an entry are appended with the next command, which a snapshot forgets",
+    edits: [
+      {
+        file: "commands/execution.ts",
+        find: "this.keyspace.beginEntry(stampMs);\n    if (this.feedWriter.isOn) this.feedWriter.write(null);",
+        replace: "this.keyspace.beginEntry(stampMs);",
+      },
+    ],
+  },
+  {
+    name: "feed-records-copies",
+    summary: "keys that are copied between shards count as changes",
+    histories: "crossShard",
+    edits: [
+      {
+        file: "commands/cross-shard/travelling-values.ts",
+        find: "keyspace.feeds.isMuted = true;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "feed-misses-gathered-writes",
+    summary: "a shard does not record what the home of a transaction has done to its keys",
+    histories: "crossShard",
+    edits: [{ file: "commands/cross-shard/decisions.ts", find: "keyspace.feeds.add(events);", replace: ";" }],
+  },
+  {
+    name: "feed-loses-locked-entries",
+    summary:
+      "the home's copy of a stream replaces the entries that were appended while the stream was locked",
+    histories: "crossShard",
+    edits: [
+      {
+        file: "commands/cross-shard/decisions.ts",
+        find: "context.feedWriter.keepEntriesOf(part.keys);",
+        replace: ";",
+      },
+    ],
+  },
+  {
+    name: "feed-misses-fenced-expiry",
+    summary: "keys that expire in a fenced slot are in no shard's feed",
+    histories: "crossShard",
+    edits: [
+      {
+        file: "keyspace/feeds/feeds.ts",
+        find: 'else if (standing === "fenced") this.#holdIfAutomatic(noted);',
+        replace: "",
+      },
+    ],
+  },
+];

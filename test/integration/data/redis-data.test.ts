@@ -111,10 +111,10 @@ else {
   });
 
   scenario(
-    "a Redis that is told to replicate vlot hears that it cannot, and keeps its data",
+    "below feature level 13, a Redis that is told to replicate vlot is refused, and keeps its data",
     30,
     async (place) => {
-      const cluster = await Cluster.form(place, 1);
+      const cluster = await Cluster.form(place, 1, { flags: ["--max-feature-level", "12"] });
       const [node] = cluster.nodes as [VlotProcess];
       await node.ask("SET", "k", "v");
       const { port } = await startRedis(place);

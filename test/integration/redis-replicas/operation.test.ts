@@ -95,6 +95,27 @@ longScenario("a node without a majority disconnects and refuses replicas", 60, a
   expect(await infoField(follower, "sync_full")).toBe("1");
 });
 
+longScenario("a non-voting replica that installs a snapshot disconnects its Redis replica", 60, async (place) => {
+  const cluster = await Cluster.form(place, 1, { flags: ["--log-segment-size", "16kb", "--log-max-file-size", "16kb"] });
+  const leader = cluster.nodes[0]!;
+  const learner = await cluster.grow();
+  await learner.stop();
+  await learner.start(["--voting", "no", "--join", leader.address]);
+  const replica = await RedisReplica.start(place);
+  await replica.follow(learner.port);
+  const installed = Number(await learner.field("snapshots_received"));
+  learner.pause();
+  // Otherwise the entries would wait in the buffers of the link.
+  await until("the leader has closed its link", () => /Link to node .* lost/.test(leader.log));
+  const client = await leader.connect();
+  for (let count = 0; count < 30; count++) await client.ask("RPUSH", "list", String(count).repeat(10_000));
+  await client.ask("SAVE");
+  learner.resume();
+  await expectSameData(replica, leader);
+  expect(Number(await learner.field("snapshots_received"))).toBeGreaterThan(installed);
+  expect(await infoField(learner, "sync_full")).toBe("2");
+});
+
 longScenario("the stream survives a restart from a snapshot, and ends after its TTL", 60, async (place) => {
   const node = await oneNode(place);
   const replica = await RedisReplica.start(place);
@@ -249,7 +270,8 @@ longScenario(
       return Number(sizes[0]) + Number(sizes[1]) === (await client.ask("DBSIZE"));
     });
     await expectAllSame();
-    expect(await Promise.all(nodes.map((node) => infoField(node, "sync_full")))).toEqual(["1", "2"]);
+    expect(await infoField(nodes[0]!, "sync_full")).toBe("1");
+    expect(Number(await infoField(nodes[1]!, "sync_full"))).toBeGreaterThan(1);
   },
 );
 

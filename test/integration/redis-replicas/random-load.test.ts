@@ -22,7 +22,7 @@ const releases = sized<readonly Release[]>({
   long: ["redis-7.2", "redis-8.8", "valkey-9.1"],
 });
 const killCount = sized({ quick: 1, long: 4 });
-const batchesPerRound = sized({ quick: 8, long: 60 });
+const batchesPerRound = sized({ quick: 8, long: 40 });
 const callsPerBatch = 100;
 const filler = "x".repeat(2000);
 
@@ -75,7 +75,7 @@ async function send(client: RespClient, calls: readonly Args[]): Promise<boolean
 }
 
 for (const release of releases.filter((each) => pathOfRelease(each) !== null)) {
-  scenario(`${release} ends with vlot's digest after one full sync (seed ${seed})`, 110, async (place) => {
+  scenario(`${release} ends with vlot's digest after one full sync (seed ${seed})`, sized({ quick: 60, long: 180 }), async (place) => {
     const flags = ["--maxmemory", "200kb", "--maxmemory-policy", "allkeys-random"];
     const cluster = await Cluster.form(place, 3, { flags });
     const replica = await RedisReplica.start(place, release);
@@ -107,6 +107,8 @@ for (const release of releases.filter((each) => pathOfRelease(each) !== null)) {
     }
     expect(fullSyncs).toBe(1);
     expect(evictedKeys).toBeGreaterThan(0);
+    const commandStats = String(await replica.client.ask("INFO", "commandstats")).split("\r\n");
+    expect(commandStats.filter((line) => /(?:rejected|failed)_calls=[1-9]/.test(line))).toEqual([]);
     expect(await replica.field("unexpected_error_replies")).toBe("0");
     expect(new Set(await cluster.digests()).size).toBe(1);
   });

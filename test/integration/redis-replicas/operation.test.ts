@@ -95,26 +95,32 @@ longScenario("a node without a majority disconnects and refuses replicas", 60, a
   expect(await infoField(follower, "sync_full")).toBe("1");
 });
 
-longScenario("a non-voting replica that installs a snapshot disconnects its Redis replica", 60, async (place) => {
-  const cluster = await Cluster.form(place, 1, { flags: ["--log-segment-size", "16kb", "--log-max-file-size", "16kb"] });
-  const leader = cluster.nodes[0]!;
-  const learner = await cluster.grow();
-  await learner.stop();
-  await learner.start(["--voting", "no", "--join", leader.address]);
-  const replica = await RedisReplica.start(place);
-  await replica.follow(learner.port);
-  const installed = Number(await learner.field("snapshots_received"));
-  learner.pause();
-  // Otherwise the entries would wait in the buffers of the link.
-  await until("the leader has closed its link", () => /Link to node .* lost/.test(leader.log));
-  const client = await leader.connect();
-  for (let count = 0; count < 30; count++) await client.ask("RPUSH", "list", String(count).repeat(10_000));
-  await client.ask("SAVE");
-  learner.resume();
-  await expectSameData(replica, leader);
-  expect(Number(await learner.field("snapshots_received"))).toBeGreaterThan(installed);
-  expect(await infoField(learner, "sync_full")).toBe("2");
-});
+longScenario(
+  "a non-voting replica that installs a snapshot disconnects its Redis replica",
+  60,
+  async (place) => {
+    const cluster = await Cluster.form(place, 1, {
+      flags: ["--log-segment-size", "16kb", "--log-max-file-size", "16kb"],
+    });
+    const leader = cluster.nodes[0]!;
+    const learner = await cluster.grow();
+    await learner.stop();
+    await learner.start(["--voting", "no", "--join", leader.address]);
+    const replica = await RedisReplica.start(place);
+    await replica.follow(learner.port);
+    const installed = Number(await learner.field("snapshots_received"));
+    learner.pause();
+    // Otherwise the entries would wait in the buffers of the link.
+    await until("the leader has closed its link", () => /Link to node .* lost/.test(leader.log));
+    const client = await leader.connect();
+    for (let count = 0; count < 30; count++) await client.ask("SET", "a", String(count).repeat(10_000));
+    await client.ask("SAVE");
+    learner.resume();
+    await expectSameData(replica, leader);
+    expect(Number(await learner.field("snapshots_received"))).toBeGreaterThan(installed);
+    expect(await infoField(learner, "sync_full")).toBe("2");
+  },
+);
 
 longScenario("the stream survives a restart from a snapshot, and ends after its TTL", 60, async (place) => {
   const node = await oneNode(place);
@@ -297,3 +303,43 @@ longScenario("the way back to Redis loses no acknowledged write", 60, async (pla
   expect(acknowledged).toBeGreaterThan(0);
   expect(await replica.client.ask("INCR", "count")).toBe(acknowledged + 1);
 });
+
+for (const [release, hasFieldTtls] of [
+  ["redis-7.2", false],
+  ["redis-8.8", true],
+  ["valkey-9.1", true],
+] as const) {
+  if (pathOfRelease(release) === null) continue;
+  longScenario(
+    `${release} loads the RDB file, and ${hasFieldTtls ? "takes" : "rejects"} a later TTL of a field`,
+    60,
+    async (place) => {
+      const node = await oneNode(place);
+      const client = await node.connect();
+      await client.askAll([
+        ["HSET", "hash", "a", "1"],
+        ["SET", "text", "v", "EX", "1000"],
+        ["XADD", "stream", "*", "a", "1"],
+        ["XGROUP", "CREATE", "stream", "group", "0"],
+        ["XREADGROUP", "GROUP", "group", "reader", "STREAMS", "stream", ">"],
+      ]);
+      const replica = await RedisReplica.start(place, release);
+      await replica.follow(node.port);
+      await expectSameData(replica, node);
+      await client.ask("HEXPIRE", "hash", "1000", "FIELDS", "1", "a");
+      await replica.catchUp(node);
+      expect(await replica.field("unexpected_error_replies")).toBe(hasFieldTtls ? "0" : "1");
+      const later = await RedisReplica.start(place, release);
+      await later.client.ask("REPLICAOF", "127.0.0.1", String(node.port));
+      if (release === "redis-8.8") {
+        await later.catchUp(node);
+        expect(await later.client.ask("HPEXPIRETIME", "hash", "FIELDS", "1", "a")).toEqual(
+          await client.ask("HPEXPIRETIME", "hash", "FIELDS", "1", "a"),
+        );
+      } else {
+        await until("it asks for the file again", async () => Number(await infoField(node, "sync_full")) > 2);
+        expect(await later.field("master_link_status")).toBe("down");
+      }
+    },
+  );
+}

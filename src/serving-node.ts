@@ -172,7 +172,8 @@ export class ServingNode {
       clock,
       logger,
       drainTimeoutMs: config.watch("shutdown-drain-timeout"),
-      clientCount: () => this.server.clientCount,
+      // Redis replicas do not leave by themselves.
+      clientCount: () => this.server.clientCount - this.server.redisReplicas.length,
       openRequests: () => this.node.openRequests,
       isLeading: () => this.node.leading,
       prepare: (done) =>

@@ -181,6 +181,27 @@ longScenario("a cluster that is restored from a backup has another replication i
   expect(await replica.client.ask("GET", "a")).toBe("in the backup");
 });
 
+longScenario(
+  "a recovered cluster has another replication id, and stops without waiting for its replica",
+  60,
+  async (place) => {
+    const cluster = await Cluster.form(place, 2);
+    const node = cluster.nodes[0]!;
+    const replica = await RedisReplica.start(place);
+    await replica.follow(node.port);
+    await node.ask("SET", "a", "1");
+    const id = await infoField(node, "master_replid");
+    await Promise.all(cluster.nodes.map((each) => each.kill()));
+    expect(
+      (await runVlot(place, ["recover", "--dir", node.directory, "--force-new-cluster", "--yes"])).status,
+    ).toBe(0);
+    await node.start(["--shutdown-drain-timeout", "120000"]);
+    await expectSameData(replica, node);
+    expect(await replica.field("master_replid")).not.toBe(id);
+    expect(await node.stop()).toBe(0);
+  },
+);
+
 longScenario("a replica that stops reading is disconnected, and holds up no write", 60, async (place) => {
   const node = await oneNode(place, ["--repl-backlog-size", "1mb"]);
   await node.ask("CONFIG", "SET", "client-output-buffer-limit", "replica 4mb 0 0");
@@ -225,22 +246,30 @@ longScenario("a replica connects over TLS as a user, and syncs under load", 60, 
   expect(await infoField(node, "sync_full")).toBe("1");
 });
 
-longScenario("redis-cli --replica prints the writes, and --rdb still ends", 60, async (place) => {
-  const node = await oneNode(place);
-  const command = [redisCliPath!, "-h", "127.0.0.1", "-p", String(node.port), "--replica"];
-  const child = place.adopt(Bun.spawn(command, { stdout: "pipe", stderr: "ignore" }));
-  await until("redis-cli is online", async () => (await infoField(node, "slave0")).includes("state=online"));
-  await node.ask("SET", "greeting", "hello");
-  let printed = "";
-  for await (const chunk of child.stdout) {
-    printed += Buffer.from(chunk).toString();
-    if (printed.includes("hello")) break;
-  }
-  expect(printed).toContain('"SELECT","0"\n"SET","greeting","hello"\n');
-  const file = join(place.folder, "dump.rdb");
-  await redisCli(node.port, "--rdb", file);
-  expect(await Bun.file(file).text()).toContain("greeting");
-});
+longScenario(
+  "redis-cli --replica prints the writes, while --rdb and vlot import get the data once",
+  60,
+  async (place) => {
+    const node = await oneNode(place);
+    const command = [redisCliPath!, "-h", "127.0.0.1", "-p", String(node.port), "--replica"];
+    const child = place.adopt(Bun.spawn(command, { stdout: "pipe", stderr: "ignore" }));
+    await until("redis-cli is online", async () =>
+      (await infoField(node, "slave0")).includes("state=online"),
+    );
+    await node.ask("SET", "greeting", "hello");
+    let printed = "";
+    for await (const chunk of child.stdout) {
+      printed += Buffer.from(chunk).toString();
+      if (printed.includes("hello")) break;
+    }
+    expect(printed).toContain('"SELECT","0"\n"SET","greeting","hello"\n');
+    const file = join(place.folder, "dump.rdb");
+    await redisCli(node.port, "--rdb", file);
+    expect(await Bun.file(file).text()).toContain("greeting");
+    const imported = await runVlot(place, ["import", `redis://${node.address}`, "--dir", "imported"]);
+    expect([imported.status, imported.output]).toEqual([0, expect.stringContaining("1 key")]);
+  },
+);
 
 longScenario(
   "each shard has its replica, through cross-shard commands and a migration",

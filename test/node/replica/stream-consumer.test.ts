@@ -9,6 +9,7 @@ import { CommandTable, type FoundCommand } from "../../../src/commands/table.ts"
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { KeyspaceLoader, keyspaceChunks } from "../../../src/keyspace/snapshot.ts";
 import { type EntryPlan, StateMachine } from "../../../src/node/replica/state-machine.ts";
+import { StreamConsumer } from "../../../src/node/replica/stream-consumer.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 
 const commands = new CommandTable(allCommands);
@@ -59,6 +60,13 @@ test("a skipped command ends the stream", () => {
   const log = new Log();
   log.apply(0, renewal("a"));
   log.apply(0, ["SET", "a", "1"], 0, { skipped: [1], watcher: null });
+  expect(log.machine.keyspace.replicationStream).toBeNull();
+});
+
+test("a step whose effects were dropped ends the stream", () => {
+  const log = new Log();
+  log.apply(0, renewal("a"));
+  new StreamConsumer(log.machine.keyspace).stepDropped();
   expect(log.machine.keyspace.replicationStream).toBeNull();
 });
 

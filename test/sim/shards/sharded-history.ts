@@ -216,6 +216,9 @@ class ShardedHistory {
     );
     // A node that has joined meanwhile has an old state at first.
     this.#until(() => whole.isAtRest);
+    // A leader holds writes while an overdue snapshot is made, which can take longer than the shortest timeout of the swarm.
+    for (const { name } of whole.running)
+      whole.tryCall(name, ["CONFIG", "SET", "proxy-response-timeout", "4000"]);
     load.check();
     if (this.#feed !== null) this.#until(() => this.#isAtRest);
     this.#feed?.check();

@@ -5,7 +5,7 @@ import type { PartReader, PartSteps, PartWriter } from "./collections/collection
 import { anyInteger, more } from "./collections/collection.ts";
 import { basicDefinitionKinds } from "./definitions.ts";
 import { Editions, sharedKinds } from "./editions.ts";
-import type { Keyspace } from "./keyspace.ts";
+import { databaseCount, type Keyspace } from "./keyspace.ts";
 import { evictionScopes } from "./limits.ts";
 import { valueTypeNames } from "../values/table.ts";
 import { type Wait, Waiter } from "./waiters.ts";
@@ -175,14 +175,14 @@ export function* writeWaiters({ waiters }: Keyspace, writer: PartWriter): Genera
 }
 
 /** Reads what `writeWaiters` wrote into a keyspace in which nobody waits. */
-export function* readWaiters(first: PartReader, { waiters, databases }: Keyspace): PartSteps<void> {
+export function* readWaiters(first: PartReader, { waiters }: Keyspace): PartSteps<void> {
   waiters.term = first.integer("term of a waiter", 0, MAX_SAFE_INTEGER);
   let reader = first;
   for (let count = first.integer("count of waiters", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     // Below feature level 9 ids pass 2^53 at log index 2^33, and neighbours are rounded to the same.
     const id = reader.integer("number of a waiter", 1, Number.MAX_VALUE);
-    const dbIndex = reader.integer("database", 0, databases.length - 1);
+    const dbIndex = reader.integer("database", 0, databaseCount - 1);
     const noMemory = reader.integer("flag", 0, 1) === 1;
     const user = reader.text();
     reader = yield* more(reader);

@@ -1,7 +1,7 @@
 // The change feeds in snapshots and digests: each definition with its cursor, then the held events.
 
 import { more, type PartReader, type PartSteps, type PartWriter } from "../collections/collection.ts";
-import type { Keyspace } from "../keyspace.ts";
+import { databaseCount, type Keyspace } from "../keyspace.ts";
 import { definitionText } from "./feed.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
@@ -28,7 +28,7 @@ export function* writeFeeds({ feeds }: Keyspace, writer: PartWriter): Generator<
 }
 
 /** Reads what `writeFeeds` wrote into a keyspace without feeds. */
-export function* readFeeds(first: PartReader, { databases, definitions, feeds }: Keyspace): PartSteps<void> {
+export function* readFeeds(first: PartReader, { definitions, feeds }: Keyspace): PartSteps<void> {
   let reader = first;
   for (let count = reader.integer("count of feeds", 1, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
@@ -44,7 +44,7 @@ export function* readFeeds(first: PartReader, { databases, definitions, feeds }:
   reader = yield* more(reader);
   for (let count = reader.integer("count of held keys", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    const dbIndex = reader.integer("database", 0, databases.length - 1);
+    const dbIndex = reader.integer("database", 0, databaseCount - 1);
     const key = reader.text();
     feeds.held.set(`${dbIndex}:${key}`, { dbIndex, key, events: reader.text().split(" ") });
   }

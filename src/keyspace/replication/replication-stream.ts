@@ -5,7 +5,7 @@
 // The next PSYNC then starts a stream with a new id, and all Redis replicas need a full sync.
 
 import { more, type PartReader, type PartSteps, type PartWriter } from "../collections/collection.ts";
-import type { Keyspace } from "../keyspace.ts";
+import { databaseCount, type Keyspace } from "../keyspace.ts";
 import { Backlog } from "./backlog.ts";
 
 /** The Redis replicas of one node, as the stream sees them. */
@@ -82,7 +82,7 @@ export function* readStreamPosition(first: PartReader, keyspace: Keyspace): Part
     reader.integer("replication offset", 0, Number.MAX_SAFE_INTEGER),
     reader.integer("checksum", 0, 0xffff_ffff),
   );
-  stream.dbIndex = reader.integer("database", -1, keyspace.databases.length - 1);
+  stream.dbIndex = reader.integer("database", -1, databaseCount - 1);
   stream.keptUntilMs = reader.integer("time", 0, Number.MAX_SAFE_INTEGER);
   stream.pingedAtMs = reader.integer("time", 0, Number.MAX_SAFE_INTEGER);
   keyspace.replicationStream = stream;

@@ -2,7 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { streamAt } from "../../src/commands/feeds/streams.ts";
 import { streamKeyIn } from "../../src/keyspace/feeds/stream-names.ts";
 import { keySlot } from "../../src/base/key-slot.ts";
+import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { hasEvictableKeys } from "../../src/keyspace/memory-limit.ts";
+import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
 import { feedErrors } from "../../src/resp/feed-errors.ts";
 import { CommandHarness } from "./harness.ts";
 
@@ -101,6 +103,12 @@ describe("CHANGEFEED", () => {
     expect(entriesOf(h)).toEqual(["1 set 0 a", "2 set 0 c"]);
   });
 
+  test("trims a long stream in batches, and never exceeds MAXLEN", () => {
+    const h = harnessAfter("CHANGEFEED CREATE f MAXLEN 10001");
+    h.runArgs(["MSET", ...Array.from({ length: 10_002 }, (_, at) => [`k${at}`, "v"]).flat()]);
+    expect(h.run("XLEN f")).toBe("(integer) 9902");
+  });
+
   test("refuses what exceeds its limits", () => {
     const h = harnessAfter("CHANGEFEED CREATE f", "SET text v");
     const refusals = {
@@ -143,6 +151,23 @@ describe("CHANGEFEED", () => {
     for (let count = 0; count < 2000; count++) h.run("INCR counter");
     expect(streamAt(keyspace, "f")!.dataBytes).toBeLessThanOrEqual(25_000);
     expect(entriesOf(h).at(-1)).toBe("2002 incrby 0 counter");
+  });
+
+  test("is in a snapshot, also for a tool that loads the keys apart from the rest", () => {
+    const h = harnessAfter("CHANGEFEED CREATE f MATCH a* VALUES", "SET a v", "DEL f");
+    h.send(["BLPOP", "list", "0"]);
+    h.keyspace.feeds.held.set("3:ab", { dbIndex: 3, key: "ab", events: ["hexpired", "del"] });
+    const [copy, rest] = [new Keyspace(databaseCount), new Keyspace(0)];
+    for (const loader of [
+      new KeyspaceLoader(copy),
+      new KeyspaceLoader(rest, new Keyspace(databaseCount).databases),
+    ]) {
+      for (const chunk of keyspaceChunks(h.keyspace)) loader.load(chunk);
+      loader.finish();
+    }
+    expect(copy.digest()).toBe(h.keyspace.digest());
+    expect(rest.feeds.all).toEqual(h.keyspace.feeds.all);
+    expect([rest.feeds.held, rest.waiters.count]).toEqual([h.keyspace.feeds.held, 1]);
   });
 
   test("is unknown to logged scripts below feature level 13", () => {

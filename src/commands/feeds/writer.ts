@@ -14,8 +14,10 @@ import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } 
 import { releaseHeldEvents } from "./migration.ts";
 import { settleStream, streamAt } from "./streams.ts";
 
-/** The part of maxmemory that the current streams of all feeds may fill. Changing it needs a feature level. */
+/** The part of maxmemory that the current streams of all feeds may fill. Changing these needs a feature level. */
 const memoryShare = 1 / 4;
+/** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. */
+const exactLengthMax = 10_000;
 
 /** Runs a command in database 0 without any check, and drops its reply. */
 export type OwnCommandRunner = (args: readonly string[]) => void;
@@ -103,13 +105,14 @@ export class FeedWriter implements EffectConsumer {
     const matching = entries.filter(({ key }) => key === null || matchesKey(feed, key));
     const key = matching.length === 0 ? null : settleStream(this.#keyspace, feed);
     if (key === null) return;
-    const lengthMax = String(feed.lengthMax);
+    const isExact = feed.lengthMax <= exactLengthMax;
+    const head = isExact ? ["XADD", key, "MAXLEN", String(feed.lengthMax)] : ["XADD", key];
     for (const entry of matching) {
       const id = idText(this.#nextId(feed, key));
-      const args = ["XADD", key, "MAXLEN", lengthMax, id, "seq", String(++feed.cursor.sequence)];
-      args.push(...entry.fields);
+      const args = [...head, id, "seq", String(++feed.cursor.sequence), ...entry.fields];
       if (feed.hasValues) args.push(...effectFields(entry));
       this.#run(args);
+      if (!isExact) this.#trimToLength(key, feed.lengthMax);
       if (this.#keyspace.limits.memoryBytes > 0) this.#trimToMemoryShare(key);
     }
   }
@@ -126,6 +129,14 @@ export class FeedWriter implements EffectConsumer {
     if (lowest !== null) return compareIds(lowest, own) > 0 ? lowest : own;
     if (keyspace.db(0).peek(key) !== undefined) this.#run(["DEL", key]);
     return own;
+  }
+
+  /** Leaves at least 99 % of `lengthMax`. */
+  #trimToLength(key: string, lengthMax: number): void {
+    const stream = streamAt(this.#keyspace, key);
+    if (stream === undefined || stream.size <= lengthMax) return;
+    const count = Math.min(stream.nodes().next().value?.size ?? 0, Math.floor(lengthMax / 100));
+    this.#run(["XTRIM", key, "MAXLEN", String(Math.min(lengthMax, stream.size - count))]);
   }
 
   /** Streams are not evicted, so they must leave memory for the data. */

@@ -86,6 +86,8 @@ for (const release of releases.filter((each) => pathOfRelease(each) !== null)) {
       const load = new RandomLoad([...comparableCommands, ...later]);
       let leader = await cluster.leader();
       await send(await leader.connect(), load.batch());
+      // Its entries are changes that no command declares.
+      expect(await leader.ask("CHANGEFEED", "CREATE", "changes", "MAXLEN", "20")).toBe("OK");
       let fullSyncs = 0;
       let evictedKeys = 0;
       for (let round = 0; round <= killCount; round++) {

@@ -93,10 +93,11 @@ for (const release of releases.filter((each) => pathOfRelease(each) !== null)) {
       for (let round = 0; round <= killCount; round++) {
         const client = await leader.connect();
         const source = round % 2 === 0 ? leader : cluster.others(leader)[0]!;
-        const following = replica.follow(source.port);
-        for (let left = batchesPerRound; left > 0; left--)
-          expect(await send(client, load.batch())).toBe(true);
-        await following;
+        const write = async (): Promise<void> => {
+          for (let left = batchesPerRound; left > 0; left--)
+            expect(await send(client, load.batch())).toBe(true);
+        };
+        await Promise.all([replica.follow(source.port), write()]);
         const digests = await replica.digests(leader);
         expect(digests.replica).toBe(digests.node);
         expect(digests.node).not.toBe("0".repeat(40));

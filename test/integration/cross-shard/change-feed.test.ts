@@ -18,6 +18,8 @@ interface Line {
 }
 
 const rounds = sized({ quick: 1, long: 6 });
+/** Without it, the writers take both cores. */
+const writePauseMs = 3;
 const keys = Array.from({ length: 8 }, (_, at) => `list:${at}`);
 
 scenario("vlot feed prints each write once, in order for each key", 120, async (place) => {
@@ -88,6 +90,7 @@ function keepPushing(node: VlotProcess): () => Promise<string[]> {
     while (state.isWanted) {
       const token = String(state.count++);
       if (typeof (await client.ask("RPUSH", key, token)) === "number") acknowledged.push(token);
+      await Bun.sleep(writePauseMs);
     }
     client.close();
   });

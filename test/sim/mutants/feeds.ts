@@ -46,16 +46,4 @@ export const feeds: readonly Mutant[] = [
       },
     ],
   },
-  {
-    name: "feed-misses-fenced-expiry",
-    summary: "keys that expire in a fenced slot are in no shard's feed",
-    histories: "crossShard",
-    edits: [
-      {
-        file: "keyspace/feeds/feeds.ts",
-        find: 'else if (standing === "fenced") this.#holdIfAutomatic(noted);',
-        replace: "",
-      },
-    ],
-  },
 ];

@@ -65,7 +65,7 @@ export class Progress {
    * otherwise fill with copies faster than it drains.
    */
   #resendFactor = 1;
-  /** Entries have been sent again since the last progress, so the next acknowledgement may be for an earlier copy. */
+  /** Entries have been sent again since the follower last acknowledged everything, so copies may still fill the link. */
   #hasResent = false;
 
   constructor(id: NodeId, voting: boolean, nextIndex: LogIndex, nowMs: number) {
@@ -121,13 +121,15 @@ export class Progress {
     if (advanced) {
       this.matchIndex = matchIndex;
       this.#waitingSinceMs = nowMs;
-      if (!this.#hasResent) this.#resendFactor = Math.max(1, this.#resendFactor / 2);
-      this.#hasResent = false;
       while (this.#inflightCount > 0 && (this.#inflight[this.#inflightStart] ?? 0) <= matchIndex) {
         this.#inflightStart = (this.#inflightStart + 1) % this.#inflight.length;
         this.#inflightCount--;
       }
       if (this.nextIndex <= matchIndex) this.nextIndex = matchIndex + 1;
+      if (this.state === "replicate" && this.#inflightCount === 0) {
+        if (!this.#hasResent) this.#resendFactor = Math.max(1, this.#resendFactor / 2);
+        this.#hasResent = false;
+      }
     }
     if (this.state === "probe" && this.nextIndex === this.matchIndex + 1) {
       this.state = "replicate";

@@ -160,6 +160,7 @@ function signalFor(session: Session, awaited: Awaited, waitMs: number, blocking:
   return callback((done) => {
     const cancels: (() => void)[] = [];
     const end = (signal: Signal): void => {
+      if (blocking.interrupt !== end) return;
       blocking.interrupt = null;
       timer.cancel();
       for (const cancel of cancels) cancel();

@@ -65,7 +65,7 @@ export class ShardCalls {
   /** `done` is called once, after this has returned, unless the returned function is called before. */
   ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
     const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
-    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null };
+    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0 };
     client.user = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
     client.reply.protocol = call.protocol ?? 2;
@@ -107,7 +107,7 @@ export class ShardCalls {
     const { member } = this.#options;
     const { disposition, replica, sharding } = member;
     if (open.call.shardId !== replica.stateMachine.keyspace.shard?.id) {
-      const way = sharding.proxy.wayToShard(open.call.shardId);
+      const way = sharding.proxy.wayToShard(open.call.shardId, open.skipped);
       return way !== null && sharding.proxy.submit(request, way);
     }
     if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
@@ -129,6 +129,7 @@ export class ShardCalls {
     const { isRepeatable = false, untilMs } = open.call;
     const [, slot, address] = /^-MOVED (\d+) (\S+)\r\n/.exec(reply?.slice(0, 400) ?? "") ?? [];
     if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
+    open.skipped = reply === null ? open.skipped + 1 : 0;
     if (reply !== null && isUnknownOutcome(reply)) open.lostReply = reply;
     const goesAgain = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
     if (!goesAgain) this.#end(open, reply);
@@ -192,6 +193,8 @@ interface OpenCall {
   isClosed: boolean;
   /** The error of an earlier attempt whose outcome is unknown. */
   lostReply: string | null;
+  /** How many nodes in a row have sent it back. A follower names its leader only for a command with keys. */
+  skipped: number;
 }
 
 /** What a leader sees as the client of a call. It makes one call at a time. */

@@ -170,8 +170,8 @@ export class RemoteShardProxy {
     return hint?.shardId ?? shard.table.ownerOf(slot);
   }
 
-  /** The way to another shard; null when nobody can be asked. */
-  wayToShard(shardId: ShardId): ShardWay | null {
+  /** The way to another shard, by its presumed leader or the `skipped`th node after it; null when nobody can be asked. */
+  wayToShard(shardId: ShardId, skipped: number): ShardWay | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
     this.#dropOldHints(shard);
@@ -179,7 +179,12 @@ export class RemoteShardProxy {
       this.#slotHints.size === 0
         ? undefined
         : [...this.#slotHints.values()].findLast((way) => way.shardId === shardId);
-    const node = this.#leaderHints.get(shardId) ?? hinted?.node ?? shard.remoteShards.get(shardId)?.nodes[0];
+    const nodes = shard.remoteShards.get(shardId)?.nodes ?? [];
+    const leader = this.#leaderHints.get(shardId) ?? hinted?.node ?? nodes[0];
+    const node =
+      skipped === 0
+        ? leader
+        : nodes[(nodes.findIndex(({ id }) => id === leader?.id) + skipped) % nodes.length];
     const way = node === undefined ? null : this.#wayBy(shardId, node);
     return way === null || this.links.isTooOld(way.link) ? null : way;
   }

@@ -1,7 +1,7 @@
 // The error replies of CHANGEFEED.
 
 export const feedErrors = {
-  exists: "ERR a change feed of this name exists already with other options: drop it first",
+  exists: "ERR a change feed of this name exists already with another MATCH or VALUES: drop it first",
   unknown: "ERR no such change feed",
   tooMany: (countMax: number): string => `ERR there can be at most ${countMax} change feeds`,
   badName: (bytesMax: number): string =>

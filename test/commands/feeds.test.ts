@@ -96,11 +96,28 @@ describe("CHANGEFEED", () => {
     expect(entriesOf(h)).toEqual(expected);
   });
 
-  test("DROP leaves the stream, and a new feed continues it", () => {
+  test("DROP leaves the stream, marks its end, and a new feed continues it", () => {
     const h = harnessAfter("CHANGEFEED CREATE f", "SET a v", "CHANGEFEED DROP f", "SET b v");
     for (const line of ["CHANGEFEED CREATE f", "CHANGEFEED CREATE f", "SET c v"])
       expect(h.run(line)).toBe("OK");
-    expect(entriesOf(h)).toEqual(["1 set 0 a", "2 set 0 c"]);
+    expect(entriesOf(h)).toEqual(["1 set 0 a", "2 feed-dropped", "3 set 0 c"]);
+  });
+
+  test("DROP neither creates a deleted stream nor replaces another key", () => {
+    const h = harnessAfter("CHANGEFEED CREATE f", "CHANGEFEED CREATE g", "DEL f", "SET g text");
+    for (const name of ["f", "g"]) expect(h.run(`CHANGEFEED DROP ${name}`)).toBe("OK");
+    expect([h.run("EXISTS f"), h.run("STRLEN g")]).toEqual(["(integer) 0", "(integer) 4"]);
+  });
+
+  test("CREATE changes MAXLEN in place", () => {
+    const h = harnessAfter("CHANGEFEED CREATE f", "MSET a v b v", "CHANGEFEED CREATE f MAXLEN 2", "SET c v");
+    expect(entriesOf(h)).toEqual(["2 set 0 b", "3 set 0 c"]);
+  });
+
+  test("reports the streams of former shards on a single shard", () => {
+    const ended = streamKeyIn("f", 16_383);
+    const h = harnessAfter(`XADD ${ended} 1-1 seq 1 event set`, "CHANGEFEED CREATE f");
+    expect(h.run("RAFT.FEEDS")).toContain(ended);
   });
 
   test("trims a long stream in batches, and never exceeds MAXLEN", () => {

@@ -4,6 +4,7 @@
 // unknown. An entry is therefore handed out only if one listing has shown it, and a later, complete listing has shown how far all other
 // streams reach: every entry that precedes it was appended before that later listing began.
 
+import { droppedEvent } from "../../keyspace/feeds/feed.ts";
 import type { FeedSource, ListedStream, Listing, SourceEntry } from "./feed-source.ts";
 
 /** The last entry of one stream that was handed out. */
@@ -14,7 +15,7 @@ export interface StreamPosition {
 
 export type FeedItem =
   | { readonly kind: "entry"; readonly stream: string; readonly entry: SourceEntry }
-  /** `missed` is null if the stream's numbering has started over. */
+  /** `missed` is null if the stream's numbering has started over, or the feed was dropped here. */
   | {
       readonly kind: "gap";
       readonly stream: string;
@@ -31,6 +32,8 @@ export class FeedMerge {
   readonly positions: Map<string, StreamPosition>;
   /** The last step has left entries, which the next one need not wait for. */
   hasMore = false;
+  /** The feed is gone, so nothing follows once `hasMore` is false. */
+  isDropped = false;
   readonly #source: FeedSource;
   /** By stream, the entries that were read and not handed out, the newest first. */
   readonly #unread = new Map<string, SourceEntry[]>();
@@ -57,6 +60,7 @@ export class FeedMerge {
     const listing = await this.#source.list();
     const items: FeedItem[] = [];
     this.hasMore = false;
+    this.isDropped = listing.isDropped === true;
     if (!listing.isComplete) return items;
     this.#first ??= listing;
     for (const stream of listing.streams) await this.#fill(stream, items);
@@ -112,7 +116,9 @@ export class FeedMerge {
     if (!isOwn) return;
     if (seq !== afterSeq + 1)
       items.push({ kind: "gap", stream, afterSeq, missed: seq > afterSeq ? seq - afterSeq - 1 : null });
-    items.push({ kind: "entry", stream, entry });
+    if (entry.fields.get("event") === droppedEvent)
+      items.push({ kind: "gap", stream, afterSeq: seq - 1, missed: null });
+    else items.push({ kind: "entry", stream, entry });
   }
 }
 

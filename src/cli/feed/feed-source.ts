@@ -12,6 +12,8 @@ export interface ListedStream {
 export interface Listing {
   /** No stream can be missing. */
   readonly isComplete: boolean;
+  /** The feed is gone. The streams are those that were listed earlier, up to their final entries. */
+  readonly isDropped?: true;
   readonly streams: readonly ListedStream[];
 }
 
@@ -39,30 +41,51 @@ export function clusterSource(client: Pick<RoutedClient, "run">, name: string): 
       throw new ClusterError(`${args[0]} ${args[1]}: ${reply.text}`);
     return itemsOf(reply);
   };
-  return {
-    async list() {
-      const feeds = (await ask(["CHANGEFEED", "LIST"])).map(pairsOf);
-      const feed = feeds.find((pairs) => textOf(pairs.get("name")) === name);
-      if (feed === undefined)
-        throw new ClusterError(`there is no change feed '${name}'; CHANGEFEED LIST shows those that exist`);
-      const streams = itemsOf(feed.get("streams")).map(pairsOf);
-      return {
-        isComplete: textOf(feed.get("complete")) === "1",
-        streams: streams.map((pairs) => ({
-          key: textOf(pairs.get("key")),
-          lastId: textOf(pairs.get("last-id")),
-          lastSequence: Number(textOf(pairs.get("last-seq"))),
-        })),
-      };
-    },
-    async read(key, afterId, lastId) {
-      const entries = await ask(["XRANGE", key, `(${afterId}`, lastId, "COUNT", String(entriesPerRead)]);
-      return entries.map(itemsOf).map(([id, fields]) => ({
-        id: textOf(id),
-        fields: new Map(Array.from(pairsOf(fields), ([field, value]) => [field, textOf(value)])),
-      }));
-    },
+  const read: FeedSource["read"] = async (key, afterId, lastId) => {
+    const entries = await ask(["XRANGE", key, `(${afterId}`, lastId, "COUNT", String(entriesPerRead)]);
+    return entries.map(itemsOf).map(([id, fields]) => ({
+      id: textOf(id),
+      fields: new Map(Array.from(pairsOf(fields), ([field, value]) => [field, textOf(value)])),
+    }));
   };
+  const known = new Map<string, ListedStream>();
+  let final: Listing | null = null;
+  const list = async (): Promise<Listing> => {
+    if (final !== null) return final;
+    const feeds = (await ask(["CHANGEFEED", "LIST"])).map(pairsOf);
+    const feed = feeds.find((pairs) => textOf(pairs.get("name")) === name);
+    if (feed === undefined) {
+      if (known.size === 0)
+        throw new ClusterError(`there is no change feed '${name}'; CHANGEFEED LIST shows those that exist`);
+      final = await finalListing([...known.values()], read);
+      return final;
+    }
+    const streams = itemsOf(feed.get("streams"))
+      .map(pairsOf)
+      .map((pairs) => ({
+        key: textOf(pairs.get("key")),
+        lastId: textOf(pairs.get("last-id")),
+        lastSequence: Number(textOf(pairs.get("last-seq"))),
+      }));
+    for (const stream of streams) known.set(stream.key, stream);
+    return { isComplete: textOf(feed.get("complete")) === "1", streams };
+  };
+  return { list, read };
+}
+
+/** Finds the end of each stream by reading, because the user may have no command on the streams but XRANGE. */
+async function finalListing(known: readonly ListedStream[], read: FeedSource["read"]): Promise<Listing> {
+  const streams: ListedStream[] = [];
+  for (const stream of known) {
+    let { lastId } = stream;
+    for (;;) {
+      const last = (await read(stream.key, lastId, "+")).at(-1);
+      if (last === undefined) break;
+      lastId = last.id;
+    }
+    streams.push({ ...stream, lastId });
+  }
+  return { isComplete: true, isDropped: true, streams };
 }
 
 function itemsOf(reply: ReplyValue | undefined): readonly ReplyValue[] {

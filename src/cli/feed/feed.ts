@@ -13,7 +13,7 @@ import { clusterSource, type FeedSource } from "./feed-source.ts";
 const usage = `Usage: vlot feed NODE NAME [--position FILE] [--from start|now] [--once]
 
 Prints the entries of the change feed NAME from all shards as JSON lines, in order for each key, and waits for more.
-Entries that were trimmed before they were read are reported by a line with "event":"gap".
+Entries that were trimmed before they were read, and a DROP of the feed, are reported by a line with "event":"gap".
 
   --position   continue from the position in FILE if it exists, and save the position there after each batch of lines
   --from       where to begin without a saved position: at the oldest entry (start, the default), or with the next change (now)
@@ -78,11 +78,17 @@ async function print(source: FeedSource, { name, path, isFromNow, isOnce }: Read
       state.isPrinting = true;
       const text = items.map(lineOf).join("");
       const failure = await new Promise((resolve) => process.stdout.write(text, resolve));
-      if (failure instanceof Error) return 1;
+      if (failure instanceof Error) {
+        // A reader such as `head` has had enough.
+        if (!("code" in failure && failure.code === "EPIPE"))
+          console.error(`vlot feed: cannot write to standard output: ${failure.message}`);
+        return 1;
+      }
       if (path !== undefined) savePosition(path, name, merge.positions);
       state.isPrinting = false;
     }
     if (isOnce && merge.isCaughtUp) break;
+    if (merge.isDropped && !merge.hasMore) throw new ClusterError(`the change feed '${name}' was dropped`);
     if (!merge.hasMore) await pause(pollMs);
   }
   return 0;

@@ -74,6 +74,7 @@ const drop: DataCommand = {
   run(context, args) {
     const refusal = refusalOfRun(context, args);
     if (refusal !== null) return context.reply.error(refusal);
+    context.feedWriter.markDropped(args[2]!);
     context.keyspace.definitions.delete("feed", args[2]!);
     context.reply.ok();
   },
@@ -126,7 +127,9 @@ function refusalOf(context: DataContext, args: readonly string[]): string | null
   const denial = denialOf(context, wanted);
   if (denial !== null) return denial;
   if (existing !== undefined)
-    return definitionText(existing) === definitionText(wanted) ? null : feedErrors.exists;
+    return existing.pattern === wanted.pattern && existing.hasValues === wanted.hasValues
+      ? null
+      : feedErrors.exists;
   if (keyspace.feeds.all.length >= feedCountMax) return feedErrors.tooMany(feedCountMax);
   if ((keyspace.db(0).peek(wanted.name)?.type ?? "stream") !== "stream") return errors.wrongType;
   return isOutOfMemory(keyspace, keyspace.limits) ? errors.outOfMemory : null;

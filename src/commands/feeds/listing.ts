@@ -100,7 +100,9 @@ function listedStreams(keyspace: Keyspace, feed: Feed): ListedStream[] {
   const current = currentKeyOf(keyspace, feed);
   const ended = feeds
     .streamsOf(feed)
-    .filter(({ key, type }) => key !== current && type === "stream" && shard?.table.isOwn(keySlot(key)));
+    .filter(
+      ({ key, type }) => key !== current && type === "stream" && shard?.table.isOwn(keySlot(key)) !== false,
+    );
   return [...ended.map(({ key }) => key), ...(current === null ? [] : [current])].map((key) => {
     const stream = streamAt(keyspace, key);
     return {

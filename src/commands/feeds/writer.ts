@@ -2,7 +2,7 @@
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
-import { type Feed, matchesKey } from "../../keyspace/feeds/feed.ts";
+import { droppedEvent, type Feed, matchesKey } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { compareIds, idAfter, idText, type StreamId } from "../../values/stream/stream-id.ts";
@@ -81,6 +81,17 @@ export class FeedWriter implements EffectConsumer {
     if (key === null || this.#keyspace.db(0).peek(key) !== undefined) return;
     this.#run(["XGROUP", "CREATE", key, "vlot", "0", "MKSTREAM"]);
     this.#run(["XGROUP", "DESTROY", key, "vlot"]);
+  }
+
+  /** To be called before the feed `name` is dropped, if it exists: appends its last entry, unless a client has removed the stream. */
+  markDropped(name: string): void {
+    const feed = this.#feeds.get(name);
+    const key = feed === undefined ? null : settleStream(this.#keyspace, feed);
+    if (feed === undefined || key === null || streamAt(this.#keyspace, key) === undefined) return;
+    this.#isAppending = true;
+    const id = idText(this.#nextId(feed, key));
+    this.#run(["XADD", key, id, "seq", String(++feed.cursor.sequence), "event", droppedEvent]);
+    this.#isAppending = false;
   }
 
   /** The home of a cross-shard transaction may replace these keys by its copies, which lack what was appended while they were locked. */

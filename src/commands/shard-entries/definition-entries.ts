@@ -56,7 +56,13 @@ export const defineCommand: DataCommand = {
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);
       const revision = keyspace.definitions.revision("library");
-      for (const definition of told) hear(keyspace, editions, definition);
+      for (const definition of told) {
+        const { kind, name, text } = definition;
+        // Gossip can arrive before this shard's part of CHANGEFEED DROP.
+        if (kind === "feed" && text === null && editions.isNewer(kind, name, definition))
+          context.feedWriter.markDropped(name);
+        hear(keyspace, editions, definition);
+      }
       if (keyspace.definitions.revision("library") !== revision) addAllLibraries(context);
       adoptPins(keyspace, pins);
     }

@@ -26,6 +26,9 @@ export interface Feed extends FeedDefinition {
   readonly cursor: FeedCursor;
 }
 
+/** The event of the entry that a dropped feed ends with. Later changes are missing if the stream is continued. */
+export const droppedEvent = "feed-dropped";
+
 /** What has happened to one key, oldest first, by the names of keyspace notifications. */
 export interface KeyEvents {
   readonly dbIndex: number;

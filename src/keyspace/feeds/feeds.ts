@@ -55,7 +55,7 @@ export class Feeds {
   /** False in tools that change a keyspace without running commands. */
   hasWriter = false;
   readonly #keyspace: Keyspace;
-  /** With several shards, by feed: includes the keys of all its stored streams. Built when first needed. */
+  /** By feed: includes the keys of all its stored streams. Built when first needed. */
   readonly #streamKeys = new Map<string, Set<string>>();
 
   constructor(keyspace: Keyspace) {
@@ -88,16 +88,14 @@ export class Feeds {
 
   /** The feed that has a key of database 0 as one of its streams. */
   ownerOf(key: string): Feed | undefined {
-    const isSharded = this.#keyspace.shard !== null;
-    for (const feed of this.all)
-      if (key === feed.name || (isSharded && isTaggedStreamKey(feed.name, key))) return feed;
+    for (const feed of this.all) if (key === feed.name || isTaggedStreamKey(feed.name, key)) return feed;
     return undefined;
   }
 
-  /** The stored keys that are named as the feed's streams, sorted. The first call with several shards looks into every slot. */
+  /** The stored keys that are named as the feed's streams, sorted. The first call looks into every slot, also on one shard: a restore can merge shards. */
   streamsOf({ name }: Feed): readonly KeyEntry[] {
     const database = this.#keyspace.db(0);
-    let keys = this.#keyspace.shard === null ? new Set([name]) : this.#streamKeys.get(name);
+    let keys = this.#streamKeys.get(name);
     if (keys === undefined) {
       const possible = Array.from({ length: slotCount }, (_, slot) => streamKeyIn(name, slot));
       keys = new Set([name, ...possible.filter((key) => database.peekStored(key) !== undefined)]);

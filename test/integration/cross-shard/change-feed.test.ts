@@ -14,7 +14,7 @@ interface Line {
   readonly event: string;
   readonly key?: unknown;
   readonly effect?: readonly (readonly unknown[])[];
-  readonly missed?: number;
+  readonly missed?: number | null;
 }
 
 const rounds = sized({ quick: 1, long: 6 });
@@ -76,7 +76,21 @@ scenario("vlot feed prints each write once, in order for each key", 120, async (
     { event: "set", key: { base64: "/nt4fQ==" } },
     { event: "set", key: { base64: "/3t4fQ==" } },
   ]);
+
+  // A reader that is stopped during the last writes and the DROP prints them afterwards.
+  expect(await far.ask("CHANGEFEED", "CREATE", "short", "MATCH", "*{x}", "MAXLEN", "9")).toBe("OK");
+  const lastArgs = ["feed", far.address, "short", "--from", "now", "--position", "short.json"];
+  const last = place.adopt(
+    Bun.spawn([vlotExecutable(), ...lastArgs], { cwd: place.folder, stdout: "pipe", stderr: "ignore" }),
+  );
+  await until("the reader has begun", () => Bun.file(`${place.folder}/short.json`).exists());
+  last.kill("SIGSTOP");
+  for (const key of ["a{x}", "b{x}", "c{x}"]) await first.ask("SET", key, "1");
   expect(await far.ask("CHANGEFEED", "DROP", "short")).toBe("OK");
+  last.kill("SIGCONT");
+  const rest = linesOf(await new Response(last.stdout).text());
+  expect(rest.map(({ key, missed }) => key ?? missed)).toEqual(["a{x}", "b{x}", "c{x}", null, null]);
+  expect(await last.exited).toBe(1);
   const dropped = await runVlot(place, ["feed", first.address, "short"]);
   expect([dropped.status, dropped.errors]).toEqual([1, expect.stringContaining("no change feed 'short'")]);
 });

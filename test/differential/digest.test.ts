@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { digestOfAll, digestOfValue } from "../../src/commands/debug/redis-digest.ts";
+import { pauseSettingOf } from "../../src/keyspace/expiry-pause.ts";
 import { CommandHarness } from "../commands/harness.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
@@ -50,6 +51,17 @@ test("scores count with the shortest digits that read back as the same number", 
   expect(digestWith("-0", "b")).toBe("1a4dd7c1faa9bc1c30a568bcb5b79be848c815d0");
   const more = "1e300 c 3 d inf e -inf f 1.5 g 1e17 h 1e21 i 5e-324 j 123456789.125 k";
   expect(digestWith(...more.split(" "))).toBe("e584c47a726cd320ee904ec5c0d08d00ab249491");
+});
+
+test("a key that expires during CLIENT PAUSE counts until the pause ends", () => {
+  const h = new CommandHarness();
+  h.run("SET soon 1 PX 100");
+  const before = digestOf(h);
+  h.keyspace.settings.set(pauseSettingOf(1), String(h.nowMs + 1000));
+  h.keyspace.beginEntry(h.nowMs + 500);
+  expect(digestOf(h)).toBe(before);
+  h.keyspace.beginEntry(h.nowMs + 1500);
+  expect(digestOf(h)).toBe("0".repeat(40));
 });
 
 withRedis(

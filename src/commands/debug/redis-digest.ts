@@ -2,6 +2,7 @@
 // either direction can be checked. (Redis 7.0 takes more digits of scores that are no integers.) It covers what Redis' does: databases, keys, values, whether there is a deadline; no order that
 // Redis does not keep.
 
+import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isString } from "../../keyspace/value.ts";
@@ -20,11 +21,13 @@ const deadlineMark = "!!expire!!";
  */
 export function* digestOfAll(keyspace: Keyspace): Generator<void, string, void> {
   const all = new RedisDigest();
+  // Redis counts the keys that have expired during CLIENT PAUSE, and a Redis replica still has them. Staged keys never count.
+  const countsExpired = isExpiryPaused(keyspace, keyspace.clockMs) && keyspace.stagings.size === 0;
   let elements = 0;
   for (const database of keyspace.databases) {
     if (database.size === 0) continue;
     all.chain(fourBytes(database.index));
-    for (const entry of database.entries()) {
+    for (const entry of countsExpired ? database.storedEntries() : database.entries()) {
       const digest = new RedisDigest();
       digest.chain(entry.key);
       addValue(digest, entry);

@@ -59,7 +59,7 @@ export function leaderNotPreferred(nodes: readonly NodeView[]): readonly Finding
       severity: "hint",
       text: `The leader ${leader.address} has leader-priority ${leader.priority}, and ${preferred.address} has ${preferred.priority}.`,
       advice:
-        "The preferred node takes over a few seconds after it has caught up, and later after failed attempts; see its log. To transfer leadership now:",
+        "From feature level 13 on, the preferred node takes over a few seconds after it has caught up, unless its disk is full or stalled. After a failed attempt it waits longer. To transfer leadership now:",
       command: `redis-cli ${cliAddress(leader)} RAFT.TRANSFER_LEADER ${preferred.id}`,
     },
   ];

@@ -3,10 +3,11 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import { memberRolesLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
-import { type Member, type NodeId, noNode } from "../../raft/types.ts";
+import { levelOf, type Member, type NodeId, noNode } from "../../raft/types.ts";
 import { askLeader } from "../requests/leader-call.ts";
 
 /** What decides whether a node is fit to lead. */
@@ -16,7 +17,7 @@ export interface ReplicaState {
     readonly keyspace: { readonly settings: ReadonlyMap<string, string> };
   };
   readonly guard: { readonly halt: object | null };
-  readonly sync: { readonly isSlow: boolean };
+  readonly sync: { readonly overdueMs: number };
   readonly isDiskFull: boolean;
 }
 
@@ -28,6 +29,7 @@ export interface LeaderPriorityOptions {
     readonly isLoading: boolean;
     readonly leader: Member | undefined;
     memberOf(id: NodeId): Member | undefined;
+    wake(): void;
   };
   readonly clock: Clock;
   readonly config: Config;
@@ -43,6 +45,8 @@ const healthyTimeoutsMax = 256;
 const settledTimeouts = 30;
 /** Committed entries that a follower may have left to apply. */
 const unappliedMax = 100;
+/** A disk is stalled while a sync is overdue by this part of an election timeout. Past syncs do not count: an idle node has no newer ones. */
+const stalledSyncPart = 0.25;
 
 /** The name of a node's priority among the replicated settings. */
 export function prioritySettingOf(id: NodeId): string {
@@ -56,6 +60,7 @@ export function priorityOf(settings: ReadonlyMap<string, string>, id: NodeId): n
 
 /** The voter with the highest priority among those that could lead now; `noNode` if they all have the same, or there is none. */
 export function preferredSuccessor(raft: Raft, settings: ReadonlyMap<string, string>, nowMs: number): NodeId {
+  if (levelOf(raft.membership) < memberRolesLevel) return noNode;
   const able = raft
     .peers()
     .filter(({ voting, full, state }) => voting && !full && state === "replicate")
@@ -88,8 +93,8 @@ export class LeaderPriority {
   tick(): void {
     const { clock, config, member } = this.#options;
     const priority = config.get("leader-priority");
-    if (priority === 0) return;
     const { raft, replica } = member;
+    if (priority === 0 || levelOf(raft.membership) < memberRolesLevel) return;
     const nowMs = clock.monotonicMs();
     const isLeader = raft.role === "leader";
     if (raft.currentTerm !== this.#term || !(isLeader || this.#isHealthy(nowMs))) this.#sinceMs = Infinity;
@@ -97,8 +102,11 @@ export class LeaderPriority {
     this.#term = raft.currentTerm;
     const timeouts = (nowMs - this.#sinceMs) / config.get("election-timeout");
     if (isLeader && timeouts >= settledTimeouts) this.#healthyTimeouts = healthyTimeoutsMin;
-    if (isLeader || timeouts < this.#healthyTimeouts) return;
-    if (priority > priorityOf(replica.stateMachine.keyspace.settings, raft.leaderId)) this.#ask();
+    if (isLeader || timeouts < 0) return;
+    if (priority <= priorityOf(replica.stateMachine.keyspace.settings, raft.leaderId)) return;
+    // An idle node would tick only every few seconds.
+    member.wake();
+    if (timeouts >= this.#healthyTimeouts) this.#ask();
   }
 
   #isHealthy(nowMs: number): boolean {
@@ -107,7 +115,8 @@ export class LeaderPriority {
     if (this.#isWithdrawn || member.isLoading || member.memberOf(member.id)?.voting !== true) return false;
     if (raft.leaderId === noNode || replica.guard.halt !== null || replica.isDiskFull) return false;
     if (raft.commitIndex - replica.stateMachine.appliedIndex > unappliedMax) return false;
-    return !replica.sync.isSlow && nowMs - raft.leaderHeardMs <= this.#options.config.get("election-timeout");
+    const timeoutMs = this.#options.config.get("election-timeout");
+    return replica.sync.overdueMs < stalledSyncPart * timeoutMs && nowMs - raft.leaderHeardMs <= timeoutMs;
   }
 
   #ask(): void {

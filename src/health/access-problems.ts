@@ -33,7 +33,7 @@ export function tlsAdvice(problem: string): string | null {
   if (problem.startsWith("no TLS"))
     return "Check that this is the node's TLS port, that --cacert is the CA that signed its certificate, and that the certificate is valid for this host.";
   if (/connection closed|ECONNRESET|Protocol error/i.test(problem))
-    return "The node accepts connections and then closes them. If it expects TLS, add --tls with --cacert, and --cert and --key for a client certificate.";
+    return "The node accepts connections and then closes them. If you use --tls, it probably requires a client certificate: give --cert and --key. Otherwise, if it expects TLS, add --tls with --cacert.";
   return null;
 }
 

@@ -76,10 +76,11 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   const away = members.filter(({ isAway }) => isAway);
   const majority = Math.floor(members.length / 2) + 1;
   if (members.length - away.length >= majority) return [electionPending(members)];
+  const counted = nodes.some(({ isNonVoting }) => isNonVoting) ? "voters" : "nodes";
   return [
     {
       severity: "down",
-      text: `There is no majority: ${members.length - away.length} of ${members.length} nodes answer, and ${majority} are needed. Reads and writes fail.`,
+      text: `There is no majority: ${members.length - away.length} of ${members.length} ${counted} answer, and ${majority} are needed. Reads and writes fail.`,
       advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyNote(away)}`,
       command: "systemctl start vlot",
     },

@@ -35,6 +35,8 @@ const failover: LocalCommand = {
     if (error !== null) return reply.error(error);
     if (cluster.leading) return reply.error(errors.failoverOfMaster);
     const members = cluster.slots();
+    if (members.some(({ myself, staysLearner }) => myself && staysLearner))
+      return reply.error(errorFor.electionFailed("this node is a non-voting replica"));
     if (!members.some(({ myself, voting }) => myself && voting))
       return reply.error(errorFor.electionFailed("this node is a learner (non-voting)"));
     if (option === "takeover")

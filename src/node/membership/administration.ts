@@ -200,6 +200,10 @@ export class Administration {
       target || preferredSuccessor(member.raft, settings, nowMs),
       nowMs,
     );
+    const isNonVoting = member.raft.membership.members.some(
+      ({ id, staysLearner }) => id === target && staysLearner,
+    );
+    if (refusal === "unknown-id" && isNonVoting) return done(errors.transferTargetNonVoting);
     if (refusal !== null) return done(transferRefusals[refusal]);
     this.#transfer = new LeadershipTransfer(member.id, target, nowMs + config.get("election-timeout"), done);
     member.settle();
@@ -243,8 +247,10 @@ export class Administration {
     const { member, clock } = this.#options;
     const needsLevel = change.kind === "demote" || "staysLearner" in change;
     const level = levelOf(member.raft.membership);
-    if (needsLevel && level < memberRolesLevel)
-      return done(errorFor.levelTooLow("voting no", memberRolesLevel, level));
+    if (needsLevel && level < memberRolesLevel) {
+      const wanted = change.kind === "demote" ? "raft.node|demote" : "voting no";
+      return done(errorFor.levelTooLow(wanted, memberRolesLevel, level));
+    }
     const losesVoter = change.kind === "remove" || change.kind === "replace" || change.kind === "demote";
     if (member.raft.role === "leader" && losesVoter) {
       // It takes effect before it is committed: there would be no way back.

@@ -4,6 +4,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import { memberRolesLevel } from "../../base/version.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Network } from "../../peer/connection.ts";
@@ -49,6 +50,7 @@ const retryMs = 100;
 const redirectsMax = 5;
 /** How nodes of feature level 1 answer who tells its own. */
 const levelUnknown = errorFor.wrongArity("raft.node");
+const nonVotingUnknown = `this cluster does not support non-voting replicas yet: upgrade all its nodes, so that it reaches feature level ${memberRolesLevel}`;
 
 /** What an operator, or the start, wants of a node without cluster. */
 export interface JoinWish {
@@ -144,7 +146,9 @@ export class Joiner {
       this.#options.redirected?.(leader);
       return this.#ask(leader);
     }
-    this.#note(address, text);
+    const isTooOld =
+      text.startsWith("ERR RAFT.NODE supports") && this.#options.request[1]?.endsWith("-NONVOTING") === true;
+    this.#note(address, isTooOld ? nonVotingUnknown : text);
     this.#refusals.push(text);
     if (isPassing(text)) this.#promising = true;
     this.#askNext();

@@ -10,7 +10,6 @@ import {
   skippedCommandsLevel,
 } from "../../base/version.ts";
 import { defaultUserName } from "../../commands/acl/user.ts";
-import type { DataCommand } from "../../commands/command.ts";
 import { refusalOfCalls } from "../../commands/call-refusal.ts";
 import { needsMemory } from "../../commands/memory-guard.ts";
 import type { CommandTable } from "../../commands/table.ts";
@@ -43,7 +42,7 @@ export function refusalOfWrite(
   { commands, level, isMemoryFull, keyspace }: Admission,
 ): string | null {
   const { command, args } = request;
-  const refusal = levelRefusal(command, level) ?? laterCallRefusal(request, commands, level);
+  const refusal = levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
   const { user } = request.requester;
   // For an operator who has to find out who sent it. A command without a name is the default user's.
   if (level >= skippedCommandsLevel && user !== defaultUserName && user !== "" && command.runsOthers !== true)
@@ -63,8 +62,12 @@ export function refusalOfWrite(
 }
 
 /** The error reply to the write `command` while the cluster runs at a level that does not have it; null when it does. */
-function levelRefusal({ name, level = 1 }: DataCommand, clusterLevel: number): string | null {
-  return level > clusterLevel ? errorFor.levelTooLow(name, level, clusterLevel) : null;
+function levelRefusal({ args, command }: Request, clusterLevel: number): string | null {
+  const { name, level = 1 } = command;
+  if (level <= clusterLevel) return null;
+  const first = args[0]?.toLowerCase();
+  const isSubcommand = first !== name && args[1]?.toLowerCase() === name;
+  return errorFor.levelTooLow(isSubcommand ? `${first}|${name}` : name, level, clusterLevel);
 }
 
 /** A transaction with a command that the cluster's level does not have is discarded as a whole. */

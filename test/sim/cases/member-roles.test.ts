@@ -24,7 +24,8 @@ test("a non-voting replica serves reads, stays one, and counts for no majority",
   world.run(3000);
   world.expectCall("n4", ["INFO", "raft"], /raft_is_voting:no\r\nraft_is_promotable:no/);
   world.expectCall("n4", ["GET", "k"], /^1$/);
-  world.expectCall("n1", ["RAFT.TRANSFER_LEADER", idOf(world, "n4")], /^-ERR/);
+  world.expectCall("n1", ["RAFT.TRANSFER_LEADER", idOf(world, "n4")], /is a non-voting replica/);
+  world.expectCall("n4", ["CLUSTER", "FAILOVER"], /is a non-voting replica/);
   for (const name of ["n3", "n4", "n5"]) world.machine(name).kill();
   world.expectCall("n1", ["SET", "k", "2"], /^OK$/);
   for (const name of ["n4", "n5"]) world.machine(name).start();
@@ -75,7 +76,12 @@ test("the role survives a snapshot, and passes to a node that rejoins with an em
 
 test("below its feature level, no member becomes non-voting", () => {
   const world = worldWith(2, { n1: { "max-feature-level": String(memberRolesLevel - 1) } });
-  world.expectCall("n1", ["RAFT.NODE", "DEMOTE", idOf(world, "n2")], /needs feature level/);
+  world.expectCall(
+    "n1",
+    ["RAFT.NODE", "DEMOTE", idOf(world, "n2")],
+    /'raft.node\|demote' needs feature level/,
+  );
+  world.expectCall("n1", ["CHANGEFEED", "CREATE", "f"], /'changefeed\|create' needs feature level/);
   world.expectCall("n1", ["RAFT.NODE", "ADD-NONVOTING", "5", "n9:6379"], /needs feature level/);
 });
 
@@ -117,4 +123,31 @@ test("leadership returns to the preferred nodes, and stays among them", () => {
   awaitLeader(world, "n5");
   world.expectCall("n2", ["CONFIG", "SET", "leader-priority", "11"], /^OK$/);
   awaitLeader(world, "n2");
+});
+
+test("below its feature level, leader-priority has no effect", () => {
+  const world = worldWith(3, { n1: { "max-feature-level": String(memberRolesLevel - 1) } });
+  world.expectCall("n2", ["CONFIG", "SET", "leader-priority", "10"], /^OK$/);
+  world.run(12_000);
+  expect(world.leader.name).toBe("n1");
+});
+
+test("the preferred node of an idle cluster takes over after two election timeouts", () => {
+  const world = new VirtualWorld({ seed: 7, machines: 3, settings: { "election-timeout": "2000" } });
+  world.formCluster();
+  world.run(5000);
+  world.expectCall("n2", ["CONFIG", "SET", "leader-priority", "10"], /^OK$/);
+  world.run(4500);
+  expect(world.leader.name).toBe("n2");
+});
+
+test("the preferred node takes over although its last sync took 20 ms", () => {
+  const world = worldWith(3, {});
+  const machine = world.machine("n2");
+  machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 20, backgroundMsMax: 21, loopMsMax: 21 };
+  world.expectCall("n1", ["SET", "k", "1"], /^OK$/);
+  world.run(100);
+  world.expectCall("n2", ["CONFIG", "SET", "leader-priority", "10"], /^OK$/);
+  world.run(12_000);
+  expect(world.leader.name).toBe("n2");
 });

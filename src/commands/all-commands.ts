@@ -23,6 +23,11 @@ import { fieldAccessCommands } from "./hashes/field-access.ts";
 import { fieldExpiryCommands } from "./hashes/field-expiry.ts";
 import { hashFieldCommands } from "./hashes/fields.ts";
 import { hashListingCommands } from "./hashes/listing.ts";
+import { jsonArrayCommands } from "./json/arrays.ts";
+import { jsonGettingCommands } from "./json/getting.ts";
+import { jsonInspectionCommands } from "./json/inspection.ts";
+import { jsonScalarCommands } from "./json/scalars.ts";
+import { jsonSettingCommands } from "./json/setting.ts";
 import { listElementCommands } from "./lists/elements.ts";
 import { listMoveCommands } from "./lists/move.ts";
 import { listPopCommands } from "./lists/pop.ts";
@@ -131,6 +136,11 @@ export const allCommands: readonly Command[] = [
   ...bitFieldCommands,
   ...hyperLogLogCommands,
   ...hyperLogLogDebugCommands,
+  ...jsonSettingCommands,
+  ...jsonGettingCommands,
+  ...jsonScalarCommands,
+  ...jsonArrayCommands,
+  ...jsonInspectionCommands,
   ...hashFieldCommands,
   ...hashCounterCommands,
   ...hashListingCommands,

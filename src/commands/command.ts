@@ -39,6 +39,7 @@ export type CommandGroup =
   | "geo"
   | "hash"
   | "hyperloglog"
+  | "json"
   | "list"
   | "pubsub"
   | "raft"

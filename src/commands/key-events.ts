@@ -27,7 +27,7 @@ export function eventsOf(
       ownEvent(name, command, sink);
       return sink("g", "del");
     case "removed":
-      if (name !== "") sink("g", name ?? "del");
+      if (name !== "") sink(classOf[name ?? ""] ?? "g", name ?? "del");
       return;
     case "expired":
       return sink("x", "expired");
@@ -52,6 +52,7 @@ const classOf: Readonly<Record<string, string>> = {
   sortstore: "l",
   hexpired: "h",
   new: "n",
+  "json.del": "d",
 };
 
 const classOfGroup: Readonly<Record<string, string>> = {

@@ -2,6 +2,7 @@
 
 import { type Value, type ValueType, valueType } from "../keyspace/value.ts";
 import { hashType } from "./hash/record.ts";
+import { jsonType } from "./json/record.ts";
 import { listType } from "./list/record.ts";
 import { setType } from "./set/record.ts";
 import { sortedSetType } from "./sorted-set/record.ts";
@@ -17,6 +18,7 @@ export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = {
   hash: hashType,
   zset: sortedSetType,
   stream: streamType,
+  "rejson-rl": jsonType,
 };
 
 export const valueTypeNames = Object.keys(valueTypes) as readonly ValueType[];

@@ -11,6 +11,8 @@ import type { RedisDigest } from "./redis-digest.ts";
 export interface TypeRecord<Typed extends Value = Value> {
   /** The first feature level at which a key may hold this type. */
   readonly level: number;
+  /** As TYPE spells it, if that is not in lower case. */
+  readonly shownName?: string;
   /** The `group` of its commands. */
   readonly commandGroup: string;
   /** The ACL category of those commands, without `@`. */

@@ -64,7 +64,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   values: {
     rooms: ["base", "keyspace", "rdb"],
     except: ["keyspace/keyspace.ts", "keyspace/database.ts", "keyspace/snapshot.ts", "rdb/dump.ts"],
-    modules: [],
+    modules: ["re2js"],
   },
   rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
   script: {

@@ -83,17 +83,25 @@ function keySteps(call: FoundCall, layout: Layout): Step[] {
 
 const counting: Splitter = (call, layout) => ({ steps: keySteps(call, layout), merge: sum });
 
-const listing: Splitter = (call, layout) => ({
-  steps: keySteps(call, layout),
-  merge(replies) {
-    const elements: string[] = [];
-    for (const [step, positions] of [...keysByShard(call, layout).values()].entries()) {
-      const found = elementsIn(replies[step]!);
-      for (const [at, position] of positions.entries()) elements[position - 1] = found[at] ?? "";
-    }
-    return replies.find(isErrorReply) ?? arrayReply(elements);
-  },
-});
+/** For a command that answers with one element for each key; `trailing` arguments follow the keys. */
+function listing(call: FoundCall, layout: Layout, trailing: readonly string[] = []): Split {
+  const { args } = call;
+  return {
+    steps: stepsByShard(call, layout, (positions) => [
+      args[0]!,
+      ...positions.map((at) => args[at]!),
+      ...trailing,
+    ]),
+    merge(replies) {
+      const elements: string[] = [];
+      for (const [step, positions] of [...keysByShard(call, layout).values()].entries()) {
+        const found = elementsIn(replies[step]!);
+        for (const [at, position] of positions.entries()) elements[position - 1] = found[at] ?? "";
+      }
+      return replies.find(isErrorReply) ?? arrayReply(elements);
+    },
+  };
+}
 
 /** MSET, with the pairs of the call. */
 export function settingPairs(call: FoundCall, layout: Layout): Split {
@@ -143,6 +151,7 @@ export const splitters: ReadonlyMap<string, Splitter> = new Map([
   ["touch", counting],
   ["unlink", counting],
   ["mget", listing],
+  ["json.mget", (call, layout) => listing(call, layout, call.args.slice(-1))],
   ["raft.versions", listing],
   ["mset", settingPairs],
   ["xread", readingStreams],

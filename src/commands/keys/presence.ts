@@ -4,6 +4,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
+import { valueTypes } from "../../values/table.ts";
 import { plain } from "../costs/work.ts";
 
 const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
@@ -99,7 +100,7 @@ const type = {
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   run(context, args) {
     const entry = context.db.inspect(args[1] ?? "");
-    context.reply.simple(entry === undefined ? "none" : entry.type);
+    context.reply.simple(entry === undefined ? "none" : (valueTypes[entry.type].shownName ?? entry.type));
   },
 } as const satisfies DataCommand;
 

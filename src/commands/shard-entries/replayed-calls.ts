@@ -5,7 +5,7 @@ import type { Value } from "../../keyspace/value.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 
-const groups: ReadonlySet<string> = new Set(["hash", "set", "sorted-set", "geo", "list", "stream"]);
+const groups: ReadonlySet<string> = new Set(["hash", "set", "sorted-set", "geo", "list", "stream", "json"]);
 
 /** Whether the command's effect follows from its keys, its arguments, the time and the random numbers. */
 export function isReplayable({ group, flags }: DataCommand): boolean {

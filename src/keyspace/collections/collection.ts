@@ -2,15 +2,15 @@
 
 import type { TextOutput } from "./listpack-entry.ts";
 
-export type CollectionType = "list" | "set" | "hash" | "zset" | "stream";
+export type CollectionType = "list" | "set" | "hash" | "zset" | "stream" | "rejson-rl";
 
 /** Names as OBJECT ENCODING spells them; each stands for the form that Redis would have chosen. */
 export type CollectionEncoding =
-  "listpack" | "listpackex" | "quicklist" | "intset" | "hashtable" | "skiplist" | "stream";
+  "listpack" | "listpackex" | "quicklist" | "intset" | "hashtable" | "skiplist" | "stream" | "raw";
 
 /** A value with elements. It knows no key: whoever changes one tells the database (`Database.changed`). */
 export interface Collection {
-  /** As TYPE names it. */
+  /** As TYPE names it, in lower case. */
   readonly type: CollectionType;
   readonly encoding: CollectionEncoding;
   /** Count of elements. */

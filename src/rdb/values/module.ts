@@ -17,7 +17,7 @@ const versionBits = 10n;
 
 /** Passes over an id and all parts; gives the name that the id stands for. */
 export function* skipModuleData(input: RdbInput): Steps<string> {
-  const name = yield* readModuleName(input);
+  const { name } = yield* readModuleId(input);
   yield* skipParts(input);
   return name;
 }
@@ -37,7 +37,7 @@ export function* skipKeyMetadata(input: RdbInput): Steps<string[]> {
 }
 
 /** Passes over all parts up to the one of kind 0. */
-function* skipParts(input: RdbInput): Steps<void> {
+export function* skipParts(input: RdbInput): Steps<void> {
   for (;;) {
     const kind = yield* readLength(input);
     switch (kind) {
@@ -63,9 +63,19 @@ function* skipParts(input: RdbInput): Steps<void> {
 }
 
 /** An id has 6 bits for each of the name's nine chars, and 10 for the version of the module's format. */
-function* readModuleName(input: RdbInput): Steps<string> {
+export function* readModuleId(input: RdbInput): Steps<{ readonly name: string; readonly version: number }> {
   if ((yield* input.byte()) !== length64) throw input.damage("a module's id", input.offset - 1);
-  return nameOf((yield* input.bytes(8)).readBigUInt64BE() >> versionBits, nameLength);
+  const id = (yield* input.bytes(8)).readBigUInt64BE();
+  return {
+    name: nameOf(id >> versionBits, nameLength),
+    version: Number(BigInt.asUintN(Number(versionBits), id)),
+  };
+}
+
+/** The id that `readModuleId` reads. */
+export function moduleIdOf(name: string, version: number): bigint {
+  const bits = [...name].reduce((sum, char) => (sum << 6n) | BigInt(nameChars.indexOf(char)), 0n);
+  return (bits << versionBits) | BigInt(version);
 }
 
 function nameOf(bits: bigint, length: number): string {

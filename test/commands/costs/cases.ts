@@ -145,12 +145,23 @@ const keys = `
   FLUSHDB | SET new value; FLUSHDB | FLUSHALL | [keys] SWAPDB 0 1 | PUBLISH channel message | SPUBLISH channel <bytes>
 `;
 
+const documents = `
+  JSON.SET json $.n 2 | JSON.SET json:small $.n 2 | JSON.SET new $ <document> | JSON.SET json $..id 1 | JSON.MSET json $.n 1 json $.s 2
+  JSON.MERGE json $ {"n":2} | JSON.MERGE json $ <document> | JSON.GET json $.n | JSON.GET json | JSON.GET json $..id | JSON.GET json:small
+  JSON.GET json $.list[?(@.id>5&&@.name=~"9$")].id | JSON.MGET json json:small $.list[5] | JSON.RESP json | JSON.DEL json $.none
+  COPY json new REPLACE; JSON.DEL new $.list | COPY json new REPLACE; JSON.FORGET new $.list[0] | COPY json new REPLACE; JSON.CLEAR new $.list
+  JSON.NUMINCRBY json $.n 1 | JSON.NUMMULTBY json $..id 1 | JSON.TOGGLE json $.t | JSON.STRAPPEND json $.s "x" | JSON.STRLEN json $.s
+  JSON.ARRAPPEND json $.list 1 | JSON.ARRINSERT json $.list 0 1; JSON.ARRPOP json $.list 0 | JSON.ARRINSERT json $.list 0 1 | JSON.ARRTRIM json $.list 0 -1
+  JSON.ARRINDEX json $.list 5 | JSON.ARRLEN json $..v | JSON.OBJLEN json | JSON.OBJKEYS json $.list[*] | JSON.TYPE json $..* | JSON.DEBUG MEMORY json
+  COPY json new REPLACE | DUMP json | RESTORE new 0 <dump:json> REPLACE
+`;
+
 const others = `
   ! LPUSH short value | ! SET new value <bytes> | ! <bytes> | ! GET | PING | ECHO <bytes> | TIME
   [one pattern] GET short | [many patterns] GET short | [many patterns] ! GET none | [many patterns] ACL_CHECK_CMD GET short | ACL_CHECK_CMD GET <bytes>
 `;
 
-export const cases = [strings, hashes, sets, sortedSets, lists, streams, keys, others]
+export const cases = [strings, hashes, sets, sortedSets, lists, streams, documents, keys, others]
   .flatMap((text) => text.split(/[|\n]/))
   .map((line) => line.trim())
   .filter((line) => line !== "");

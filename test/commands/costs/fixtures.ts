@@ -21,6 +21,14 @@ const readByGroup = (key) => [
 const positions = (length) =>
   range(length, (at) => [`${10 + ((at * 0.6180339) % 1)}`, `${50 + at / length}`, `member:${at}`]);
 
+const jsonText = (length) =>
+  JSON.stringify({
+    n: 1,
+    t: true,
+    s: "text",
+    list: range(length, (at) => ({ id: at, name: `member:${at}`, v: [at / 7] })),
+  });
+
 /** By key: the commands that make it. */
 export const fixtures = {
   short: () => [["SET", "short", "value"]],
@@ -48,6 +56,8 @@ export const fixtures = {
   "zset:packed": () => [["ZADD", "zset:packed", ...range(120, (at) => [`${at / 3}`, `member:${at}`])]],
   "zset:ranks": () => [["ZADD", "zset:ranks", ...range(120, (at) => [`${at}`, `member:${at}`])]],
   "zset:long": () => [["ZADD", "zset:long", ...range(count / 10, (at) => ["0", padded(at, 1000)])]],
+  json: () => [["JSON.SET", "json", "$", jsonText(count)]],
+  "json:small": () => [["JSON.SET", "json:small", "$", jsonText(20)]],
   list: () => [["RPUSH", "list", ...range(count, (at) => `${(at * 7919) % count}`)]],
   "list:long": () => [["RPUSH", "list:long", ...members(10 * count)]],
   "list:equal": () => [["RPUSH", "list:equal", ...range(count, () => "same")]],
@@ -89,6 +99,7 @@ export const settings = {
 /** By name: the arguments that `<name>` stands for. `dump` gives the payload of a fixture. */
 export const generated = {
   bytes: () => ["x".repeat(bytes)],
+  document: () => [jsonText(count)],
   digits: () => [`0.${"1".repeat(bytes / 10)}`],
   members: () => members(200),
   pairs: () => range(200, (at) => [`member:${at}`, `${at}`]),

@@ -14,6 +14,9 @@ const ofValkey: ReadonlySet<string> = new Set([
   "zscan",
 ]);
 
+/** Redis has these commands in modules, which none of the servers here is built with. */
+export const moduleGroups: ReadonlySet<string> = new Set(["json", "search"]);
+
 /** Whether a version of Redis or Valkey is later than Redis 7.2. */
 export function isAfter72(since: string | undefined): boolean {
   return since !== undefined && Bun.semver.order(since, "7.3.0") >= 0;
@@ -22,6 +25,7 @@ export function isAfter72(since: string | undefined): boolean {
 /** The commands of Redis 7.2 with the options that they have there; not SENTINEL, which only a Sentinel has (../sentinel.test.ts). */
 export const comparableCommands: readonly Command[] = allCommands
   .filter(({ name, since, group }) => !isAfter72(since) && group !== "sentinel" && name !== "changefeed")
+  .filter(({ group }) => !moduleGroups.has(group))
   .map(commandIn72);
 
 /** The data commands that came after Redis 7.2, or have an option that did, and are compared with `release`. */
@@ -29,7 +33,11 @@ export function laterCommandsOf(release: Exclude<Release, "redis-7.2">): Command
   const isValkey = release === "valkey-9.1";
   return allCommands
     .filter(
-      (command) => command.scope === "data" && isLater(command) && ofValkey.has(command.name) === isValkey,
+      (command) =>
+        command.scope === "data" &&
+        !moduleGroups.has(command.group) &&
+        isLater(command) &&
+        ofValkey.has(command.name) === isValkey,
     )
     .map((command) => (isValkey ? command : withoutValkeyOptions(command)));
 }

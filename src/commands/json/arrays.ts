@@ -1,0 +1,122 @@
+// Commands that change arrays inside documents.
+
+import { errorFor } from "../../resp/errors.ts";
+import { jsonErrors } from "../../resp/json-errors.ts";
+import { formatJson } from "../../values/json/format.ts";
+import { depthOf, type Json, JsonError, sizeOf } from "../../values/json/json.ts";
+import { parseJson } from "../../values/json/parse.ts";
+import type { ArgumentSpec, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { jsonCommand, key, legacyRoot, path, value } from "./definition.ts";
+import { answerEach, changeValues, indexArgument } from "./selected-values.ts";
+
+const ofArrays = {
+  accepts: (json: Json): json is Json[] => Array.isArray(json),
+  problem: "not an array",
+} as const;
+const index: ArgumentSpec = { name: "index", type: "integer" };
+
+const append = jsonCommand({
+  name: "json.arrappend",
+  summary: "Appends values to the arrays at a path of a JSON document.",
+  since: "1.0.0",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  arguments: [key, path, { ...value, multiple: true }],
+  run: (context, args) => insertValues(context, args, null),
+});
+
+const insert = jsonCommand({
+  name: "json.arrinsert",
+  summary: "Inserts values before an index of the arrays at a path of a JSON document.",
+  since: "1.0.0",
+  arity: -5,
+  flags: ["write", "denyoom"],
+  walksDocument: true,
+  arguments: [key, path, index, { ...value, multiple: true }],
+  run: (context, args) => insertValues(context, args, indexArgument(args[3]!)),
+});
+
+/** At the end if `at` is null. */
+function insertValues(context: DataContext, args: readonly string[], at: number | null): void {
+  const values = args.slice(at === null ? 3 : 4).map((text) => parseJson(text));
+  const placeIn = ({ length }: readonly Json[]): number => (at === null ? length : at < 0 ? length + at : at);
+  const outcome = changeValues(context, args[1]!, args[2]!, {
+    ...ofArrays,
+    check(edit, matches) {
+      if (matches.some((match) => placeIn(match.value) < 0 || placeIn(match.value) > match.value.length))
+        throw new JsonError(jsonErrors.indexOutOfBounds);
+      edit.admit(matches.length * sizeOf(values), depthOf(values), matches);
+    },
+    apply(edit, match) {
+      edit.splice(match.value, placeIn(match.value), 0, values);
+      return match.value.length;
+    },
+  });
+  answerEach(context.reply, outcome);
+}
+
+const pop = jsonCommand({
+  name: "json.arrpop",
+  summary: "Removes and returns one element of each array at a path of a JSON document, by default the last.",
+  since: "1.0.0",
+  arity: -2,
+  flags: ["write"],
+  walksDocument: true,
+  arguments: [
+    key,
+    { name: "path", type: "block", optional: true, arguments: [path, { ...index, optional: true }] },
+  ],
+  run(context, args) {
+    if (args.length > 3 && args[2]!.toLowerCase() === "format")
+      throw new JsonError(jsonErrors.optionNotSupported("FORMAT"));
+    if (args.length > 4) throw new JsonError(errorFor.wrongArity("json.arrpop"));
+    const wanted = indexArgument(args[3] ?? "-1");
+    const outcome = changeValues(context, args[1]!, args[2] ?? legacyRoot, {
+      ...ofArrays,
+      // The reply must not turn out to be too long after the first change.
+      check: (_, matches) =>
+        matches.forEach(
+          (match) => match.value.length > 0 && formatJson(match.value[nearestIn(match.value, wanted)]!),
+        ),
+      apply(edit, { value: array }) {
+        if (array.length === 0) return null;
+        const at = nearestIn(array, wanted);
+        const text = formatJson(array[at]!);
+        edit.splice(array, at, 1);
+        return text;
+      },
+    });
+    answerEach(context.reply, outcome);
+  },
+});
+
+const trim = jsonCommand({
+  name: "json.arrtrim",
+  summary: "Keeps only a range of each array at a path of a JSON document.",
+  since: "1.0.0",
+  arity: 5,
+  flags: ["write"],
+  walksDocument: true,
+  arguments: [key, path, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
+  run(context, args) {
+    const [start, stop] = [indexArgument(args[3]!), indexArgument(args[4]!)];
+    const outcome = changeValues(context, args[1]!, args[2]!, {
+      ...ofArrays,
+      apply(edit, { value: array }) {
+        const first = start >= array.length ? array.length : nearestIn(array, start);
+        edit.splice(array, nearestIn(array, stop) + 1, array.length);
+        edit.splice(array, 0, first);
+        return array.length;
+      },
+    });
+    answerEach(context.reply, outcome);
+  },
+});
+
+/** The index of the element that is nearest to `at`, which counts from the end if it is negative; 0 without elements. */
+export function nearestIn({ length }: readonly Json[], at: number): number {
+  return Math.max(0, at < 0 ? length + at : Math.min(at, length - 1));
+}
+
+export const jsonArrayCommands: readonly DataCommand[] = [append, insert, pop, trim];

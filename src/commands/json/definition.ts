@@ -1,0 +1,113 @@
+// What all JSON commands have in common: their facts, their charge in scripts, the way to a document, and errors.
+
+import { documentsLevel } from "../../base/version.ts";
+import type { KeyEntry } from "../../keyspace/key-entry.ts";
+import { errors } from "../../resp/errors.ts";
+import { jsonErrors } from "../../resp/json-errors.ts";
+import type { Edit } from "../../values/json/editing.ts";
+import { JsonValue, packedBytesMax } from "../../values/json/json-value.ts";
+import { JsonError } from "../../values/json/json.ts";
+import { selectionSteps } from "../../values/json/path-selection.ts";
+import type { ArgumentSpec, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import type { WorkMeter } from "../costs/meter.ts";
+import { copiedByte, plainWith, scannedByte, type Work } from "../costs/work.ts";
+import { oneKey } from "../key-specs.ts";
+import { holds, type TypedEntry } from "../typed-entry.ts";
+
+export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
+export const path: ArgumentSpec = { name: "path", type: "string" };
+export const optionalPath: ArgumentSpec = { ...path, optional: true };
+export const value: ArgumentSpec = { name: "value", type: "string" };
+
+/** The path of a command that is given none. */
+export const legacyRoot = ".";
+
+const stepsPerSelectionStep = 8;
+/** For parsing or formatting, by the length of the text. */
+const stepsPerTextByte = 2;
+
+/** What is not the same for all JSON commands. */
+export type JsonCommand = Pick<
+  DataCommand,
+  "arguments" | "arity" | "flags" | "name" | "run" | "since" | "summary"
+> &
+  Partial<Pick<DataCommand, "complexity" | "event" | "keySpecs" | "work">> & {
+    /** It may visit all of a large document even when its path is simple and its reply short. */
+    readonly walksDocument?: true;
+  };
+
+/** The whole definition. `run` may throw JsonError until it has changed something or begun its reply. */
+export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): DataCommand {
+  const isWrite = facts.flags.includes("write");
+  return {
+    scope: "data",
+    group: "json",
+    level: documentsLevel,
+    complexity:
+      "O(M) where M is the size of the selected values; O(N) where N is the size of the document for a path that searches it.",
+    keySpecs: [isWrite ? oneKey(1, "RW", "access", "update") : oneKey(1, "RO", "access")],
+    work: workOf(walksDocument === true),
+    ...(isWrite && { effects: "as-called" }),
+    ...facts,
+    run(context, args) {
+      try {
+        run(context, args);
+      } catch (error) {
+        if (!(error instanceof JsonError)) throw error;
+        context.reply.error(error.message);
+      }
+    },
+  };
+}
+
+/** A small document is charged as if it had to be unpacked. Values that come or go are charged by how much the data's size changes. */
+export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work {
+  let dataBytesBefore = 0;
+  return plainWith({
+    perCall: 150,
+    perArgumentByte: stepsPerTextByte,
+    perReplyValue: 10,
+    perReplyByte: stepsPerTextByte,
+    before(call: WorkMeter): number {
+      call.noted = selectionSteps.count;
+      dataBytesBefore = call.db.dataBytes;
+      let steps = 0;
+      for (let at = 1; at < call.args.length; at += keyStep) {
+        const bytes = call.collectionAt(at)?.dataBytes ?? 0;
+        steps += Math.min(bytes, packedBytesMax) * scannedByte + (walksDocument ? bytes * copiedByte : 0);
+      }
+      return steps;
+    },
+    after: (call) =>
+      (selectionSteps.count - call.noted) * stepsPerSelectionStep +
+      Math.abs(call.db.dataBytes - dataBytesBefore) * scannedByte,
+  });
+}
+
+/** For a command that changes the key; undefined without it. Throws JsonError for another type. */
+export function findDocument({ db }: DataContext, name: string): TypedEntry<JsonValue> | undefined {
+  return typed(db.find(name));
+}
+
+/** The same for a command that only reads. */
+export function readDocument({ db }: DataContext, name: string): JsonValue | undefined {
+  return typed(db.read(name))?.value;
+}
+
+/** Throws JsonError for a key that does not exist. */
+export function existing<Found>(found: Found | undefined): Found {
+  if (found === undefined) throw new JsonError(jsonErrors.noKey);
+  return found;
+}
+
+/** To be called after the document of `entry` was changed. */
+export function keepEdit({ db }: DataContext, entry: KeyEntry, edit: Edit): void {
+  edit.end();
+  db.changed(entry);
+}
+
+function typed(entry: KeyEntry | undefined): TypedEntry<JsonValue> | undefined {
+  if (entry === undefined || holds(entry, JsonValue)) return entry;
+  throw new JsonError(errors.wrongType);
+}

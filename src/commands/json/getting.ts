@@ -1,0 +1,167 @@
+// Commands that return values of documents: JSON.GET, MGET and RESP.
+
+import { errorFor, errors } from "../../resp/errors.ts";
+import { jsonErrors } from "../../resp/json-errors.ts";
+import type { Reply } from "../../resp/reply.ts";
+import {
+  compact,
+  formatJson,
+  type Layout,
+  outputBytesMax,
+  outputTooLarge,
+} from "../../values/json/format.ts";
+import { JsonValue } from "../../values/json/json-value.ts";
+import {
+  isNumber,
+  type Json,
+  JsonError,
+  type JsonNumber,
+  numericOf,
+  sizeOf,
+} from "../../values/json/json.ts";
+import { selectMatches, selectValues } from "../../values/json/path-selection.ts";
+import { type JsonPath, parsePath } from "../../values/json/path-syntax.ts";
+import type { ArgumentSpec, DataCommand } from "../command.ts";
+import { keyRange } from "../key-specs.ts";
+import { jsonCommand, key, legacyRoot, optionalPath, path, readDocument, workOf } from "./definition.ts";
+
+/** Each has its own limit of steps. */
+const pathsMax = 1024;
+const layoutOptions = ["indent", "newline", "space"] as const;
+
+const get = jsonCommand({
+  name: "json.get",
+  summary: "Returns the values at one or more paths of a JSON document, as JSON.",
+  since: "1.0.0",
+  arity: -2,
+  flags: ["readonly"],
+  arguments: [
+    key,
+    ...layoutOptions.map((name): ArgumentSpec => ({
+      name,
+      type: "string",
+      token: name.toUpperCase(),
+      optional: true,
+    })),
+    { ...optionalPath, multiple: true },
+  ],
+  run(context, args) {
+    const isPlain = args.length === 3 && args[2]!.startsWith("$");
+    const { layout, texts } = isPlain ? { layout: compact, texts: [args[2]!] } : optionsIn(args);
+    const paths = texts.map(parsePath);
+    const document = readDocument(context, args[1]!);
+    if (document === undefined) return context.reply.nil();
+    if (paths.length === 1) return context.reply.bulk(textAt(document, paths[0]!, layout));
+    const isLegacy = paths.every((each) => each.isLegacy);
+    const byPath = new Map(paths.map((each, at) => [texts[at]!, selected(document, each, isLegacy)]));
+    context.reply.bulk(formatJson(byPath, layout));
+  },
+});
+
+function optionsIn(args: readonly string[]): { readonly layout: Layout; readonly texts: readonly string[] } {
+  const layout = { ...compact };
+  const texts: string[] = [];
+  for (let at = 2; at < args.length; at++) {
+    const word = args[at]!.length > "noescape".length ? "" : args[at]!.toLowerCase();
+    const option = layoutOptions.find((name) => name === word);
+    if ((option !== undefined || word === "format") && ++at === args.length)
+      throw new JsonError(errorFor.wrongArity("json.get"));
+    if (option !== undefined) layout[option] = args[at]!;
+    else if (word === "format" && args[at] !== "STRING")
+      throw new JsonError(jsonErrors.optionNotSupported("FORMAT"));
+    else if (word !== "format" && word !== "noescape") texts.push(args[at]!);
+  }
+  if (texts.length > pathsMax) throw new JsonError(`ERR JSON.GET takes at most ${pathsMax} paths`);
+  const isCompact = layoutOptions.every((name) => layout[name] === "");
+  return { layout: isCompact ? compact : layout, texts: texts.length === 0 ? [legacyRoot] : texts };
+}
+
+function textAt(document: JsonValue, wanted: JsonPath, layout: Layout): string {
+  if (layout === compact && wanted.segments.length === 0)
+    return wanted.isLegacy ? document.text : `[${document.text}]`;
+  if (layout !== compact || wanted.steps === null || wanted.isLegacy)
+    return formatJson(selected(document, wanted, wanted.isLegacy), layout);
+  const [match] = selectMatches(wanted, document.root);
+  return match === undefined ? "[]" : `[${formatJson(match.value)}]`;
+}
+
+/** The first value for a legacy path, and else an array of all. */
+function selected(document: JsonValue, wanted: JsonPath, isLegacy: boolean): Json {
+  const values = selectValues(wanted, document.root);
+  if (isLegacy && values.length === 0) throw new JsonError(jsonErrors.noPath);
+  return isLegacy ? values[0]! : values;
+}
+
+const getMany = jsonCommand({
+  name: "json.mget",
+  summary: "Returns the values at a path of several JSON documents.",
+  since: "1.0.0",
+  arity: -3,
+  flags: ["readonly"],
+  keySpecs: [keyRange(1, -2, "RO", "access")],
+  work: workOf(false, 1),
+  arguments: [{ ...key, multiple: true }, path],
+  run({ db, reply }, args) {
+    const wanted = parsePath(args.at(-1)!);
+    let bytes = 0;
+    const texts = args.slice(1, -1).map((name) => {
+      const document = db.read(name)?.object;
+      if (!(document instanceof JsonValue)) return null;
+      if (wanted.isLegacy && wanted.segments.length > 0 && selectMatches(wanted, document.root).length === 0)
+        return null;
+      const text = textAt(document, wanted, compact);
+      bytes += text.length;
+      if (bytes > outputBytesMax) throw new JsonError(outputTooLarge);
+      return text;
+    });
+    reply.array(texts.length);
+    for (const text of texts) {
+      if (text === null) reply.nil();
+      else reply.bulk(text);
+    }
+  },
+});
+
+const resp = jsonCommand({
+  name: "json.resp",
+  summary: "Returns the values at a path of a JSON document, as nested replies.",
+  since: "1.0.0",
+  arity: -2,
+  flags: ["readonly"],
+  arguments: [key, optionalPath],
+  run(context, args) {
+    const { reply } = context;
+    if (args.length > 3) throw new JsonError(errors.syntax);
+    const wanted = parsePath(args[2] ?? legacyRoot);
+    const document = readDocument(context, args[1]!);
+    if (document === undefined) return reply.nil();
+    const values = wanted.isLegacy ? [selected(document, wanted, true)] : selectValues(wanted, document.root);
+    let bytes = 0;
+    for (const each of values)
+      if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+    if (!wanted.isLegacy) reply.array(values.length);
+    for (const each of values) answerNested(reply, each);
+  },
+});
+
+function answerNested(reply: Reply, json: Json): void {
+  if (json === null) return reply.nil();
+  if (typeof json === "string") return reply.bulk(json);
+  if (typeof json === "boolean") return reply.simple(String(json));
+  if (isNumber(json)) return answerNumber(reply, json);
+  reply.array(1 + (Array.isArray(json) ? json.length : 2 * json.size));
+  reply.simple(Array.isArray(json) ? "[" : "{");
+  for (const [name, child] of json.entries()) {
+    if (typeof name === "string") reply.bulk(name);
+    answerNested(reply, child);
+  }
+}
+
+/** As an integer if it is one that a reply can hold, and else as a float. */
+export function answerNumber(reply: Reply, number: JsonNumber): void {
+  if (typeof number === "bigint" ? number < 2n ** 63n : Number.isSafeInteger(number))
+    reply.integer(numericOf(number));
+  else reply.double(Number(numericOf(number)));
+}
+
+export const jsonGettingCommands: readonly DataCommand[] = [get, getMany, resp];

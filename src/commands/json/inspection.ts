@@ -1,0 +1,209 @@
+// Commands that tell facts about values inside documents: types, lengths, member names, positions and sizes.
+
+import { documentsLevel } from "../../base/version.ts";
+import { errorFor } from "../../resp/errors.ts";
+import { jsonErrors } from "../../resp/json-errors.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { outputBytesMax, outputTooLarge } from "../../values/json/format.ts";
+import { areEqual, type Json, JsonError, sizeOf, typeNameOf } from "../../values/json/json.ts";
+import { parseJson } from "../../values/json/parse.ts";
+import { selectValues } from "../../values/json/path-selection.ts";
+import { parsePath } from "../../values/json/path-syntax.ts";
+import type { Command, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { helpSubcommand } from "../help.ts";
+import { oneKey } from "../key-specs.ts";
+import { nearestIn } from "./arrays.ts";
+import {
+  existing,
+  jsonCommand,
+  key,
+  legacyRoot,
+  optionalPath,
+  path,
+  readDocument,
+  value,
+} from "./definition.ts";
+import { answerEach, indexArgument } from "./selected-values.ts";
+
+interface Selected {
+  readonly isLegacy: boolean;
+  /** At most the first for a legacy path; undefined without the key. */
+  readonly values: readonly Json[] | undefined;
+}
+
+const ofPath = { since: "1.0.0", arity: -2, flags: ["readonly"], arguments: [key, optionalPath] } as const;
+
+/** The key is `args[at]`, and the path follows it. */
+function selectedBy(context: DataContext, args: readonly string[], at = 1): Selected {
+  if (args.length > at + 2) throw new JsonError(errorFor.wrongArity(args[0]!.toLowerCase()));
+  const wanted = parsePath(args[at + 1] ?? legacyRoot);
+  const document = readDocument(context, args[at]!);
+  const values = document === undefined ? undefined : selectValues(wanted, document.root);
+  return { isLegacy: wanted.isLegacy, values: wanted.isLegacy ? values?.slice(0, 1) : values };
+}
+
+/** Throws JsonError if the values are larger than any reply may be; a path can select a large value many times. */
+function limited(values: readonly Json[]): readonly Json[] {
+  let bytes = 0;
+  if (values.length > 1)
+    for (const each of values)
+      if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+  return values;
+}
+
+const type = jsonCommand({
+  ...ofPath,
+  name: "json.type",
+  summary: "Returns the types of the values at a path of a JSON document.",
+  run(context, args) {
+    const { isLegacy, values } = selectedBy(context, args);
+    if (context.reply.protocol === 3) context.reply.array(1);
+    if (values === undefined || (isLegacy && values.length === 0)) context.reply.nil();
+    else answerEach(context.reply, { isLegacy, results: values.map(typeNameOf) });
+  },
+});
+
+interface Length {
+  /** Null for a value of another type. */
+  readonly of: (json: Json) => number | null;
+  /** The error for a legacy path that selects such a value. */
+  readonly wrongType: string;
+  /** A legacy path that selects nothing gets nil, and no error. */
+  readonly mayBeMissing?: true;
+}
+
+function lengthCommand(name: string, what: string, length: Length): DataCommand {
+  return jsonCommand({
+    ...ofPath,
+    name,
+    summary: `Returns the lengths of the ${what} at a path of a JSON document.`,
+    run(context, args) {
+      const { isLegacy, values } = selectedBy(context, args);
+      if (isLegacy && (values === undefined || (values.length === 0 && length.mayBeMissing === true)))
+        return context.reply.nil();
+      const results = existing(values).map(length.of);
+      if (isLegacy && results.length === 0) throw new JsonError(jsonErrors.noPath);
+      if (isLegacy && results[0] === null) throw new JsonError(length.wrongType);
+      answerEach(context.reply, { isLegacy, results });
+    },
+  });
+}
+
+const memberNames = jsonCommand({
+  ...ofPath,
+  name: "json.objkeys",
+  summary: "Returns the member names of the objects at a path of a JSON document.",
+  run(context, args) {
+    const { reply } = context;
+    const { isLegacy, values } = selectedBy(context, args);
+    if (isLegacy && (values === undefined || values.length === 0)) return reply.nil();
+    const objects = limited(existing(values));
+    if (isLegacy && !(objects[0] instanceof Map)) throw new JsonError(jsonErrors.noPathOr("not an object"));
+    if (!isLegacy) reply.array(objects.length);
+    for (const object of objects) answerNames(reply, object);
+  },
+});
+
+function answerNames(reply: Reply, object: Json): void {
+  if (!(object instanceof Map)) return reply.nil();
+  reply.array(object.size);
+  for (const name of object.keys()) reply.bulk(name);
+}
+
+const position = jsonCommand({
+  name: "json.arrindex",
+  summary: "Returns the first position of a value in each array at a path of a JSON document, or -1.",
+  since: "1.0.0",
+  arity: -4,
+  flags: ["readonly"],
+  walksDocument: true,
+  arguments: [
+    key,
+    path,
+    value,
+    {
+      name: "range",
+      type: "block",
+      optional: true,
+      arguments: [
+        { name: "start", type: "integer" },
+        { name: "stop", type: "integer", optional: true },
+      ],
+    },
+  ],
+  run(context, args) {
+    if (args.length > 6) throw new JsonError(errorFor.wrongArity("json.arrindex"));
+    const [start, stop] = [indexArgument(args[4] ?? "0"), indexArgument(args[5] ?? "0")];
+    const wanted = parseJson(args[3]!);
+    const { isLegacy, values } = selectedBy(context, args.slice(0, 3));
+    if (values === undefined || (isLegacy && values.length === 0)) throw new JsonError(jsonErrors.noPath);
+    if (isLegacy && !Array.isArray(values[0])) throw new JsonError(jsonErrors.wrongValue("array"));
+    const results = limited(values).map((array) => {
+      if (!Array.isArray(array)) return null;
+      const end = stop > 0 ? Math.min(stop, array.length) : array.length + stop;
+      for (let at = nearestIn(array, start); at < end; at++) if (areEqual(array[at]!, wanted)) return at;
+      return -1;
+    });
+    answerEach(context.reply, { isLegacy, results });
+  },
+});
+
+const memory = jsonCommand({
+  name: "memory",
+  summary: "Returns the sizes of the values at a path of a JSON document, in bytes.",
+  since: "1.0.0",
+  arity: -3,
+  flags: ["readonly"],
+  keySpecs: [oneKey(2, "RO")],
+  walksDocument: true,
+  arguments: [key, optionalPath],
+  run(context, args) {
+    const { isLegacy, values = isLegacy ? undefined : [] } = selectedBy(context, args, 2);
+    if (values === undefined) return context.reply.integer(0);
+    if (isLegacy && values.length === 0) throw new JsonError(jsonErrors.noPath);
+    answerEach(context.reply, { isLegacy, results: limited(values).map(sizeOf) });
+  },
+});
+
+const debug: Command = {
+  name: "json.debug",
+  scope: "container",
+  summary: "A container for commands that inspect JSON documents.",
+  since: "1.0.0",
+  group: "json",
+  level: documentsLevel,
+  complexity: "Depends on the subcommand.",
+  arity: -2,
+  flags: [],
+  keySpecs: [],
+  arguments: [],
+  subcommands: [
+    memory,
+    helpSubcommand({
+      container: "json.debug",
+      group: "json",
+      lines: ["MEMORY <key> [<path>]", "    Return the sizes of the values at <path>, in bytes."],
+    }),
+  ],
+};
+
+export const jsonInspectionCommands: readonly Command[] = [
+  type,
+  lengthCommand("json.strlen", "strings", {
+    of: (json) => (typeof json === "string" ? json.length : null),
+    wrongType: jsonErrors.wrongValue("string"),
+  }),
+  lengthCommand("json.arrlen", "arrays", {
+    of: (json) => (Array.isArray(json) ? json.length : null),
+    wrongType: jsonErrors.noPathOr("not an array"),
+  }),
+  lengthCommand("json.objlen", "objects", {
+    of: (json) => (json instanceof Map ? json.size : null),
+    wrongType: jsonErrors.wrongValue("object"),
+    mayBeMissing: true,
+  }),
+  memberNames,
+  position,
+  debug,
+];

@@ -1,0 +1,273 @@
+// Commands that put values into documents and take them out: JSON.SET, MSET, MERGE, DEL and CLEAR.
+
+import { errorFor, errors } from "../../resp/errors.ts";
+import { jsonErrors } from "../../resp/json-errors.ts";
+import { Edit, innermostFirst, outermost } from "../../values/json/editing.ts";
+import { JsonValue } from "../../values/json/json-value.ts";
+import {
+  copyOf,
+  depthOf,
+  documentBytesMax,
+  isNumber,
+  type Json,
+  JsonError,
+  nameSizeOf,
+  numericOf,
+  sizeOf,
+  tooLarge,
+} from "../../values/json/json.ts";
+import { parseJson } from "../../values/json/parse.ts";
+import { type Match, selectMatches } from "../../values/json/path-selection.ts";
+import { type JsonPath, parsePath } from "../../values/json/path-syntax.ts";
+import type { DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { keyRangeWithStep } from "../key-specs.ts";
+import {
+  existing,
+  findDocument,
+  jsonCommand,
+  keepEdit,
+  key,
+  legacyRoot,
+  optionalPath,
+  path,
+  value,
+  workOf,
+} from "./definition.ts";
+
+type Condition = "nx" | "xx" | null;
+
+/** One value for one path of one key. */
+interface Assignment {
+  readonly name: string;
+  readonly path: JsonPath;
+  readonly value: Json;
+  readonly condition: Condition;
+  readonly isMerge: boolean;
+}
+
+/** Where a value goes: in the place of `matches`, or as a new member of them. */
+interface Target {
+  readonly matches: readonly Match[];
+  readonly newMember: string | null;
+}
+
+const set = jsonCommand({
+  name: "json.set",
+  summary: "Sets the values at a path of a JSON document, or creates the document.",
+  since: "1.0.0",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  arguments: [
+    key,
+    path,
+    value,
+    {
+      name: "condition",
+      type: "oneof",
+      optional: true,
+      arguments: [
+        { name: "nx", type: "pure-token", token: "NX" },
+        { name: "xx", type: "pure-token", token: "XX" },
+      ],
+    },
+  ],
+  run: (context, args) =>
+    answerDone(context, assign(context, assignmentAt(args, 1, conditionIn(args), false))),
+});
+
+const merge = jsonCommand({
+  name: "json.merge",
+  summary: "Applies a merge patch (RFC 7396) to the values at a path of a JSON document.",
+  since: "2.6.0",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  arguments: [key, path, value],
+  run(context, args) {
+    if (conditionIn(args) !== null) throw new JsonError(errors.syntax);
+    answerDone(context, assign(context, assignmentAt(args, 1, null, true)));
+  },
+});
+
+const setMany = jsonCommand({
+  name: "json.mset",
+  summary: "Sets values in several JSON documents at once.",
+  since: "2.6.0",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 3 }, "RW", "access", "update")],
+  work: workOf(true, 3),
+  arguments: [{ name: "triplet", type: "block", multiple: true, arguments: [key, path, value] }],
+  run(context, args) {
+    if (args.length % 3 !== 1) throw new JsonError(errorFor.wrongArity("json.mset"));
+    const all = Array.from({ length: (args.length - 1) / 3 }, (_, at) =>
+      assignmentAt(args, 1 + 3 * at, null, false),
+    );
+    // Nothing may fail after the first change.
+    for (const [name, own] of Map.groupBy(all, (assignment) => assignment.name))
+      rehearse(findDocument(context, name)?.value, own);
+    answerDone(context, !all.map((assignment) => assign(context, assignment)).includes(false));
+  },
+});
+
+function assignmentAt(
+  args: readonly string[],
+  at: number,
+  condition: Condition,
+  isMerge: boolean,
+): Assignment {
+  return {
+    name: args[at]!,
+    path: parsePath(args[at + 1]!),
+    value: parseJson(args[at + 2]!),
+    condition,
+    isMerge,
+  };
+}
+
+function conditionIn(args: readonly string[]): Condition {
+  let condition: Condition = null;
+  for (let at = 4; at < args.length; at++) {
+    const word = args[at]!.toLowerCase();
+    if ((word === "nx" || word === "xx") && condition === null) condition = word;
+    else if (word === "format" && args[at + 1] === "JSON") at++;
+    else if (word === "format" || word === "fpha")
+      throw new JsonError(jsonErrors.optionNotSupported(word.toUpperCase()));
+    else throw new JsonError(errors.syntax);
+  }
+  return condition;
+}
+
+function answerDone({ reply }: DataContext, isDone: boolean): void {
+  if (isDone) reply.ok();
+  else reply.nil();
+}
+
+/** False if the condition or the path left nothing to do. */
+function assign(context: DataContext, assignment: Assignment): boolean {
+  const entry = findDocument(context, assignment.name);
+  if (entry === undefined) {
+    if (assignment.condition === "xx") return false;
+    context.db.set(assignment.name, newDocument(assignment));
+    return true;
+  }
+  const edit = new Edit(entry.value);
+  const isChanged = apply(edit, targetIn(edit, assignment), assignment);
+  if (isChanged) keepEdit(context, entry, edit);
+  return isChanged;
+}
+
+/** Throws what the assignments to one key would throw. Only several of them need a copy of the document. */
+function rehearse(document: JsonValue | undefined, assignments: readonly Assignment[]): void {
+  if (document !== undefined && assignments.length === 1)
+    return void targetIn(new Edit(document), assignments[0]!);
+  const copies = assignments.map((assignment) => ({ ...assignment, value: copyOf(assignment.value) }));
+  const edit = new Edit(document?.copy() ?? newDocument(copies.shift()!));
+  for (const assignment of copies) apply(edit, targetIn(edit, assignment), assignment);
+}
+
+function newDocument(assignment: Assignment): JsonValue {
+  if (assignment.path.segments.length > 0) throw new JsonError(jsonErrors.notAtRoot);
+  const bytes = sizeOf(assignment.value);
+  if (bytes > documentBytesMax) throw new JsonError(tooLarge);
+  return JsonValue.of(assignment.value, bytes);
+}
+
+/** Throws JsonError when the value cannot go there. */
+function targetIn(edit: Edit, assignment: Assignment): Target {
+  const { condition, isMerge } = assignment;
+  const found = selectMatches(assignment.path, edit.root);
+  const bytes = sizeOf(assignment.value);
+  const depth = depthOf(assignment.value);
+  if (found.length > 0 ? condition === "nx" : condition === "xx") return { matches: [], newMember: null };
+  if (found.length > 0) {
+    const matches = isMerge ? innermostFirst(found) : outermost(found);
+    edit.admit(matches.length * bytes, depth, matches, isMerge ? [] : matches);
+    return { matches, newMember: null };
+  }
+  const { segments, steps } = assignment.path;
+  const newMember = steps?.at(-1);
+  if (steps === null) throw new JsonError(jsonErrors.notStatic);
+  if (typeof newMember !== "string") throw new JsonError(jsonErrors.indexOutOfRange);
+  const parentPath = { isLegacy: false, segments: segments.slice(0, -1), steps: steps.slice(0, -1) };
+  const matches = selectMatches(parentPath, edit.root).filter((match) => match.value instanceof Map);
+  edit.admit(matches.length * (bytes + nameSizeOf(newMember)), depth + 1, matches);
+  return { matches, newMember };
+}
+
+function apply(edit: Edit, { matches, newMember }: Target, assignment: Assignment): boolean {
+  for (let at = 0; at < matches.length; at++) {
+    const match = matches[at]!;
+    if (newMember !== null && match.value instanceof Map)
+      edit.setMember(match.value, newMember, assignment.value);
+    else if (assignment.isMerge) edit.merge(match, assignment.value);
+    else edit.replace(match, at === 0 ? assignment.value : copyOf(assignment.value));
+  }
+  return matches.length > 0;
+}
+
+const remove = {
+  name: "json.del",
+  summary:
+    "Deletes the values at a path of a JSON document, and the key with the last member or element of its root.",
+  since: "1.0.0",
+  arity: -2,
+  flags: ["write"],
+  event: "json.del",
+  walksDocument: true,
+  arguments: [key, optionalPath],
+  run(context: DataContext, args: readonly string[]): void {
+    const { db, reply } = context;
+    if (args.length > 3) throw new JsonError(errorFor.wrongArity(args[0]!.toLowerCase()));
+    const wanted = parsePath(args[2] ?? legacyRoot);
+    const entry = findDocument(context, args[1]!);
+    if (entry === undefined) return reply.integer(0);
+    if (wanted.segments.length === 0) return reply.integer(Number(db.remove(entry.key, "json.del")));
+    const edit = new Edit(entry.value);
+    const matches = outermost(selectMatches(wanted, edit.root));
+    if (matches.length > 0) {
+      edit.remove(matches);
+      if (countOf(edit.root) > 0) keepEdit(context, entry, edit);
+      else {
+        edit.end();
+        db.remove(entry.key, "json.del");
+      }
+    }
+    reply.integer(matches.length);
+  },
+} as const;
+
+const clear = jsonCommand({
+  name: "json.clear",
+  summary: "Empties the arrays and objects at a path of a JSON document, and sets the numbers there to 0.",
+  since: "2.0.0",
+  arity: -2,
+  flags: ["write"],
+  arguments: [key, optionalPath],
+  run(context, args) {
+    if (args.length > 3) throw new JsonError(errorFor.wrongArity("json.clear"));
+    const entry = existing(findDocument(context, args[1]!));
+    const edit = new Edit(entry.value);
+    const found = selectMatches(parsePath(args[2] ?? legacyRoot), edit.root);
+    const matches = outermost(found.filter((match) => countOf(match.value) !== 0));
+    for (const match of matches)
+      edit.replace(match, isNumber(match.value) ? 0 : Array.isArray(match.value) ? [] : new Map());
+    if (matches.length > 0) keepEdit(context, entry, edit);
+    context.reply.integer(matches.length);
+  },
+});
+
+/** The length of a container, the value of a number, and else 0. */
+function countOf(json: Json): number {
+  if (isNumber(json)) return Number(numericOf(json));
+  return Array.isArray(json) ? json.length : json instanceof Map ? json.size : 0;
+}
+
+export const jsonSettingCommands: readonly DataCommand[] = [
+  set,
+  merge,
+  setMany,
+  jsonCommand(remove),
+  jsonCommand({ ...remove, name: "json.forget" }),
+  clear,
+];

@@ -5,7 +5,7 @@
 // are keys of the map and a command costs one map access; only other spellings are lower-cased first.
 
 import { assert } from "../base/assert.ts";
-import { effectsLevel, redis8Level } from "../base/version.ts";
+import { effectsLevel, featureLevel, redis8Level } from "../base/version.ts";
 import { errorFor } from "../resp/errors.ts";
 import {
   type Command,
@@ -83,9 +83,9 @@ export class CommandTable {
     return checkedArity(subcommand, args);
   }
 
-  /** As {@link lookup} for a call within a logged command: below feature levels 10 and 13, the commands that they brought are unknown. */
+  /** As {@link lookup} for a call within a logged command: the commands of feature level 10, and of 13 and later, are unknown below their level. */
   lookupAt(level: number, args: readonly string[]): FoundCommand | LookupError {
-    if (level >= effectsLevel) return this.lookup(args);
+    if (level >= featureLevel) return this.lookup(args);
     const [name = "", subName = ""] = args;
     if (level >= redis8Level && !this.isLaterThan(effectsLevel - 1, name)) return this.lookup(args);
     if (this.isLaterThan(level, name))

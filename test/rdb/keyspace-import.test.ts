@@ -63,10 +63,10 @@ describe("KeyspaceImport", () => {
       writtenBy: "Redis 7.2.4",
       stored: stored.length,
       expired: 0,
-      leftOut: new Map([["ReJSON-RL", 1]]),
+      leftOut: new Map([["TSDB-TYPE", 1]]),
       otherDatabases: new Map(),
       libraries: ["code"],
-      modules: new Set(["ReJSON-RL"]),
+      modules: new Set(["TSDB-TYPE"]),
       isAppendOnlyBase: true,
     });
     const keys = [...keyspace.db(0).entries()].map(({ key, value }) => [key, valueType(value)]);

@@ -102,7 +102,7 @@ describe("RdbReader reads", () => {
     expect(recordsOf(rdbFile(records))).toEqual([
       { kind: "aux", name: "a", text: "7" },
       { kind: "functions", source: "code" },
-      { kind: "moduleData", module: "ReJSON-RL" },
+      { kind: "moduleData", module: "TSDB-TYPE" },
       lastRecord,
     ]);
   });

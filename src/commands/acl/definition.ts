@@ -5,7 +5,7 @@
 // ones would refuse what it has taken.
 
 import type { CommandTable } from "../table.ts";
-import { redis8Level, sessionsLevel } from "../../base/version.ts";
+import { documentsLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
@@ -50,12 +50,14 @@ const setUser: DataCommand = {
   },
 };
 
-/** Replicas with an older build refuse a rule about a command that they do not have. */
+/** Replicas with an older build refuse a rule about a command or a category that they do not have. */
 function laterCommandProblem(rules: readonly string[], commands: CommandTable, level: number): string | null {
   const words = rules.flatMap((rule) =>
     rule.startsWith("(") ? rule.replace(/^\(|\)$/g, "").split(" ") : [rule],
   );
   for (const word of words) {
+    if (level < documentsLevel && /^[+-]@(json|search)\)?$/i.test(word))
+      return errorFor.levelTooLow(word.slice(1), documentsLevel, level);
     const name = /^[+-]([^)]+)/.exec(word)?.[1]?.toLowerCase() ?? "";
     if (commands.isLaterThan(level, name) || commands.isLaterThan(level, name.split("|", 1)[0] ?? ""))
       return errorFor.levelTooLow(name, redis8Level, level);

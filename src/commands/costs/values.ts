@@ -2,6 +2,7 @@
 
 import type { Collection } from "../../keyspace/collections/collection.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
+import { JsonValue } from "../../values/json/json-value.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { databaseCount } from "../../keyspace/keyspace.ts";
 import { orderSteps, packedSearchSteps } from "./elements.ts";
@@ -12,6 +13,7 @@ import { copiedByte, plainWith, scannedByte } from "./work.ts";
 const stepsPerEmptyDatabase = 1500;
 /** For an object that stands for a field's expiry time, a consumer or a pending entry. */
 const stepsPerObject = 50;
+const stepsPerDocumentByte = 1 / 2;
 const stepsPerStreamNode = 500;
 const stepsPerDumpedElement = 70;
 const stepsPerRestoredElement = 100;
@@ -57,6 +59,7 @@ export const dumpsValue = plainWith({
   before(call) {
     const value = call.collectionAt(1);
     if (value === undefined) return 0;
+    if (value instanceof JsonValue) return 2 * objectSteps(value);
     return (value.type === "stream" ? 0 : value.size * stepsPerDumpedElement) + objectSteps(value);
   },
 });
@@ -81,6 +84,7 @@ function restoredSteps(call: WorkMeter): number {
   }
   const value = call.collectionAt(1);
   if (value === undefined) return call.lengthAt(1) * scannedByte;
+  if (value instanceof JsonValue) return 3 * objectSteps(value);
   // Each element is added as by a command, and first looked for.
   const search = value.type === "list" ? 0 : packedSearchSteps(value, 0) + orderSteps(value) / 4;
   const perElement = value.type === "stream" ? stepsPerRestoredEntry : stepsPerRestoredElement + search;
@@ -90,6 +94,7 @@ function restoredSteps(call: WorkMeter): number {
 /** For the parts of a value that are objects of their own. O(groups) for a stream. */
 function objectSteps(value: Collection): number {
   if (value instanceof HashValue) return (value.deadlines?.size ?? 0) * stepsPerObject;
+  if (value instanceof JsonValue) return value.bytes * stepsPerDocumentByte;
   if (!(value instanceof StreamValue)) return 0;
   let objects = 2 * (value.idempotency?.recordCount ?? 0);
   for (const { consumers, pending } of value.groups.from()) objects += 1 + consumers.size + pending.size;

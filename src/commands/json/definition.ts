@@ -23,7 +23,7 @@ export const value: ArgumentSpec = { name: "value", type: "string" };
 /** The path of a command that is given none. */
 export const legacyRoot = ".";
 
-const stepsPerSelectionStep = 8;
+const stepsPerSelectionStep = 12;
 /** For parsing or formatting, by the length of the text. */
 const stepsPerTextByte = 2;
 

@@ -7,7 +7,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { outputBytesMax, outputTooLarge } from "../../values/json/format.ts";
 import { areEqual, type Json, JsonError, sizeOf, typeNameOf } from "../../values/json/json.ts";
 import { parseJson } from "../../values/json/parse.ts";
-import { selectValues } from "../../values/json/path-selection.ts";
+import { selectionSteps, selectValues } from "../../values/json/path-selection.ts";
 import { parsePath } from "../../values/json/path-syntax.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -23,6 +23,7 @@ import {
   path,
   readDocument,
   value,
+  workOf,
 } from "./definition.ts";
 import { answerEach, indexArgument } from "./selected-values.ts";
 
@@ -31,6 +32,9 @@ interface Selected {
   /** At most the first for a legacy path; undefined without the key. */
   readonly values: readonly Json[] | undefined;
 }
+
+/** Of the values that are walked here, for each step that a script is charged. */
+const bytesPerStep = 64;
 
 const ofPath = { since: "1.0.0", arity: -2, flags: ["readonly"], arguments: [key, optionalPath] } as const;
 
@@ -49,6 +53,7 @@ function limited(values: readonly Json[]): readonly Json[] {
   if (values.length > 1)
     for (const each of values)
       if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+  selectionSteps.count += Math.floor(bytes / bytesPerStep);
   return values;
 }
 
@@ -156,7 +161,7 @@ const memory = jsonCommand({
   arity: -3,
   flags: ["readonly"],
   keySpecs: [oneKey(2, "RO")],
-  walksDocument: true,
+  work: workOf(true, 1),
   arguments: [key, optionalPath],
   run(context, args) {
     const { isLegacy, values = isLegacy ? undefined : [] } = selectedBy(context, args, 2);

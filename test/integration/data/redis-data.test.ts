@@ -60,7 +60,7 @@ else {
     writeFileSync(join(place.folder, "module.rdb"), Buffer.concat([dump.subarray(0, -9), end]));
     const stopped = await runVlot(place, ["import", "module.rdb", "--dir", "i5", "--port", "1"]);
     expect(stopped.status).toBe(1);
-    expect(stopped.errors).toContain("data of the modules ReJSON-RL");
+    expect(stopped.errors).toContain("data of the modules TSDB-TYPE");
     expect((await runVlot(place, ["check", "i5"])).output).toContain("no node");
     const rest = await foundedNode(place, "i5", ["import", "module.rdb", "--skip-unsupported"]);
     expect(await contentsOf(rest.port)).toEqual(contents);

@@ -73,6 +73,8 @@ import { giveBackCommands } from "./waiting/give-back.ts";
 import { unblockCommands } from "./waiting/unblock.ts";
 import { waitCommands } from "./waiting/wait.ts";
 import { moveEntryCommands } from "./shard-entries/move-entries.ts";
+import { searchDefinitionCommands } from "./search/definition.ts";
+import { ftSearchCommand } from "./search/search.ts";
 import { feedCommands } from "./feeds/container.ts";
 import { spreadingCommands } from "./shard-entries/spreading.ts";
 import { introductionCommands } from "./shard-entries/introduction.ts";
@@ -141,6 +143,8 @@ export const allCommands: readonly Command[] = [
   ...jsonScalarCommands,
   ...jsonArrayCommands,
   ...jsonInspectionCommands,
+  ...searchDefinitionCommands,
+  ftSearchCommand,
   ...hashFieldCommands,
   ...hashCounterCommands,
   ...hashListingCommands,

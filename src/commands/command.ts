@@ -44,6 +44,7 @@ export type CommandGroup =
   | "pubsub"
   | "raft"
   | "scripting"
+  | "search"
   | "sentinel"
   | "server"
   | "set"
@@ -180,6 +181,8 @@ export interface DataCommand extends CommandFacts {
   routedBy?(args: readonly string[]): string | undefined;
   /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
   readonly usesAllKeys?: true;
+  /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
+  queriedIndex?(args: readonly string[]): string;
   /** For an internal command whose keys no key specification describes. */
   usedKeys?(args: readonly string[]): UsedKeys;
   /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */

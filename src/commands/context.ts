@@ -43,6 +43,10 @@ export interface DataContext {
   readonly random: Random;
   /** The same on every replica for a write. */
   readonly caller: Caller;
+  /** Who has sent the command, also if it is a read; "" for the default user. */
+  readonly user: string;
+  /** This node's monotonic clock, by which a read limits its time. A logged command must not use it. */
+  monotonicMs(): number;
   readonly commands: CommandTable;
   /** For a command whose `effects` are a function or "from-handler". */
   readonly effects: EffectRecorder;

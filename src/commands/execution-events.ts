@@ -37,6 +37,8 @@ export interface ExecutionEvents {
   logged(level: LogLevel, text: string): void;
   /** A command that runs others gets on with it, which may take long. Called for each of them. */
   progressed(): void;
+  /** Without it, reads have no time limit. */
+  monotonicMs?(): number;
   /** Who hears of the commands that run within one whose answer is heard here. */
   innerCalls(): InnerCalls;
   readonly stoppedScripts: ScriptStops;

@@ -243,6 +243,14 @@ export class Execution implements DataContext {
     return !this.#isRead;
   }
 
+  get user(): string {
+    return this.caller.user || (this.#isRead ? this.#reader : "");
+  }
+
+  monotonicMs(): number {
+    return this.#events.monotonicMs?.() ?? 0;
+  }
+
   get stoppedScripts(): ScriptStops {
     return this.#events.stoppedScripts;
   }

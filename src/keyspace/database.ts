@@ -316,16 +316,16 @@ export class Database {
    * One step of a walk over all keys, from the newest to the oldest: visits up to `count` stored keys from `cursor` on (0 =
    * from the start) and returns the live ones. A key that is there for the whole walk is returned once; keys created
    * meanwhile are not and cannot prolong it. The cursor is the sequence of the key to visit next, the same on every
-   * replica, and good for ever. `count` is at least 1.
+   * replica, and good for ever. `count` is at least 1. With `showsAll`, expired and staged keys are returned too.
    */
-  scan(cursor: number, count: number): ScanStep {
+  scan(cursor: number, count: number, showsAll: boolean = false): ScanStep {
     const entries: KeyEntry[] = [];
     let visited = 0;
     const { order, rows } = this.#keys;
     for (const row of order.descendingFrom(cursor === 0 ? this.#lastSequence : cursor)) {
       if (visited === count) return { cursor: rows.sequenceOf(row), entries };
       visited += 1;
-      if (this.#isListed(row)) entries.push(this.#entryOf(row));
+      if (showsAll || this.#isListed(row)) entries.push(this.#entryOf(row));
     }
     return { cursor: 0, entries };
   }

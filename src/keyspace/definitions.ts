@@ -5,11 +5,16 @@
 import { definitionBytes } from "./collections/data-size.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
-export type DefinitionKind = "script" | "library" | "user" | "feed";
+export type DefinitionKind = "script" | "library" | "user" | "feed" | SearchKind;
+/** `index`: by name, see search/schema.ts; `alias`: by name, the name of an index. */
+export type SearchKind = (typeof searchKinds)[number];
+
+/** The kinds in the part `indexes` of a snapshot, in its order. */
+export const searchKinds = ["index", "alias"] as const;
 
 /** The kinds in the part `definitions` of a snapshot, in its order. Change feeds have a part of their own. */
 export const basicDefinitionKinds: readonly DefinitionKind[] = ["script", "library", "user"];
-export const definitionKinds: readonly DefinitionKind[] = [...basicDefinitionKinds, "feed"];
+export const definitionKinds: readonly DefinitionKind[] = [...basicDefinitionKinds, "feed", ...searchKinds];
 
 /** All operations are O(1) but `clear` and `entries`. */
 export class Definitions {
@@ -18,8 +23,17 @@ export class Definitions {
     library: new Map(),
     user: new Map(),
     feed: new Map(),
+    index: new Map(),
+    alias: new Map(),
   };
-  readonly #revisions: Record<DefinitionKind, number> = { script: 0, library: 0, user: 0, feed: 0 };
+  readonly #revisions: Record<DefinitionKind, number> = {
+    script: 0,
+    library: 0,
+    user: 0,
+    feed: 0,
+    index: 0,
+    alias: 0,
+  };
   #dataBytes = 0;
   /** How often `clear` was called; of this node alone. */
   clearCount = 0;

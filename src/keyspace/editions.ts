@@ -8,7 +8,13 @@
 import type { DefinitionKind } from "./definitions.ts";
 
 /** Those that all shards have in common: scripts are told to each by its clients. */
-export const sharedKinds = ["library", "user", "feed"] as const satisfies readonly DefinitionKind[];
+export const sharedKinds = [
+  "library",
+  "user",
+  "feed",
+  "index",
+  "alias",
+] as const satisfies readonly DefinitionKind[];
 /** One of them. */
 export type SharedKind = (typeof sharedKinds)[number];
 

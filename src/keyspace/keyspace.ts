@@ -32,7 +32,7 @@ import type { ChangeWatcher } from "./change-watcher.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
-import { revisionMax, Timeline } from "./timeline.ts";
+import { type IndexListener, revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
 import { isEarliestLocked, isExpiryPaused } from "./expiry-pause.ts";
 
@@ -184,6 +184,11 @@ export class Keyspace {
   /** Null, which costs nothing, while nobody needs effects. */
   set recorder(recorder: ChangeRecorder | null) {
     this.#timeline.recorder = recorder;
+  }
+
+  /** Null while this node has no search index. */
+  set indexListener(listener: IndexListener | null) {
+    this.#timeline.indexListener = listener;
   }
 
   /** Judges on this node how often keys are used; null while only the time of the last access is noted. */

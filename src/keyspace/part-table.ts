@@ -3,6 +3,7 @@
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/stream-settings.ts";
+import { searchKinds } from "./definitions.ts";
 import { readFeeds, writeFeeds } from "./feeds/feeds-part.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
@@ -58,6 +59,12 @@ export const stateParts: readonly StatePart[] = [
   },
   // Before `editions`, which would take the loading of a definition for a change.
   { kind: "feeds", isPresent: ({ feeds }) => feeds.all.length > 0, write: writeFeeds, read: readFeeds },
+  {
+    kind: "indexes",
+    isPresent: ({ definitions }) => searchKinds.some((kind) => definitions.count(kind) > 0),
+    write: (keyspace, writer) => writeDefinitions(keyspace, writer, searchKinds),
+    read: (reader, keyspace) => readDefinitions(reader, keyspace, searchKinds),
+  },
   {
     kind: "settings",
     isPresent: ({ settings }) => settings.size > 0,

@@ -3,7 +3,7 @@
 
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
 import { anyInteger, more } from "./collections/collection.ts";
-import { basicDefinitionKinds } from "./definitions.ts";
+import { basicDefinitionKinds, type DefinitionKind } from "./definitions.ts";
 import { Editions, sharedKinds } from "./editions.ts";
 import { databaseCount, type Keyspace } from "./keyspace.ts";
 import { evictionScopes } from "./limits.ts";
@@ -16,8 +16,9 @@ const { MAX_SAFE_INTEGER } = Number;
 export function* writeDefinitions(
   { definitions }: Keyspace,
   writer: PartWriter,
+  kinds: readonly DefinitionKind[] = basicDefinitionKinds,
 ): Generator<void, void, void> {
-  for (const kind of basicDefinitionKinds) {
+  for (const kind of kinds) {
     writer.number(definitions.count(kind));
     for (const [name, text] of definitions.entries(kind)) {
       writer.text(name);
@@ -28,9 +29,13 @@ export function* writeDefinitions(
 }
 
 /** Reads what `writeDefinitions` wrote into a keyspace without any. */
-export function* readDefinitions(first: PartReader, { definitions }: Keyspace): PartSteps<void> {
+export function* readDefinitions(
+  first: PartReader,
+  { definitions }: Keyspace,
+  kinds: readonly DefinitionKind[] = basicDefinitionKinds,
+): PartSteps<void> {
   let reader = first;
-  for (const kind of basicDefinitionKinds) {
+  for (const kind of kinds) {
     reader = yield* more(reader);
     for (let count = reader.integer("count of definitions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
       reader = yield* more(reader);

@@ -20,6 +20,12 @@ import { Waiters } from "./waiters.ts";
  */
 export const revisionMax = 2 ** 53 - 2 ** 48;
 
+/** Hears of the changes in database 0, for this node's search indexes. */
+export interface IndexListener {
+  keyChanged(key: string): void;
+  allChanged(): void;
+}
+
 /** Every change of a key is reported through it. */
 export class Timeline {
   /** The keyspace's clock: the stamp of the newest applied entry, milliseconds since 1970. */
@@ -50,6 +56,8 @@ export class Timeline {
   recorder: ChangeRecorder | null = null;
   /** Null while there is no change feed. */
   feeds: Feeds | null = null;
+  /** Null while this node has no search index. */
+  indexListener: IndexListener | null = null;
   /** Judges how often keys are used; null while no policy goes by it, and only the time of the last access is noted. */
   frequency: AccessFrequency | null = null;
   /** Of the incoming stepwise slot migrations, by their ids. */
@@ -82,8 +90,9 @@ export class Timeline {
     this.dueMs = this.following === null ? clockMs : 0;
   }
 
-  /** Tells whom it concerns what has happened to a key. Costs five checks while nobody waits or listens. */
+  /** Tells whom it concerns what has happened to a key. Costs six checks while nobody waits or listens. */
   note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
+    if (this.indexListener !== null && dbIndex === 0) this.indexListener.keyChanged(key);
     if (this.feeds !== null) this.feeds.keyChanged(change, dbIndex, key, event);
     if (this.shard !== null) {
       const departure = this.shard.keyChanged(dbIndex, key, this.revision, this.pins);
@@ -115,6 +124,7 @@ export class Timeline {
 
   /** As {@link note} for all keys of a database. */
   noteAll(dbIndex: number): void {
+    if (dbIndex === 0) this.indexListener?.allChanged();
     if (this.shard !== null) this.shard.databaseEmptied(dbIndex, this.revision);
     for (const watcher of this.watchers.values()) watcher.databaseEmptied();
     restartStagings(this, dbIndex);

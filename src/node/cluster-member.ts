@@ -25,10 +25,12 @@ import { LeaderLimits } from "./leader-limits.ts";
 import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
+import type { Indexing } from "./indexing.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
 import {
   newArchiver,
+  newIndexing,
   newProxyOrigin,
   newProxyTarget,
   newTransport,
@@ -75,6 +77,7 @@ export class ClusterMember {
   readonly lending: SnapshotLending;
   readonly staleReads: StaleReads;
   readonly sharding: Sharding;
+  readonly indexing: Indexing;
   readonly trace: WriteTrace;
   readonly readIndexService: ReadIndexService;
   readonly ticks: Ticks;
@@ -127,12 +130,9 @@ export class ClusterMember {
     stateMachine.kept.restored(stateMachine.appliedIndex);
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
-    this.staleReads = new StaleReads({
-      ...options,
-      raft: this.raft,
-      stateMachine: this.replica.stateMachine,
-      ageMsMax: config.watch("follower-read-max-age"),
-    });
+    this.indexing = newIndexing(this, options);
+    const ageMsMax = config.watch("follower-read-max-age");
+    this.staleReads = new StaleReads({ ...options, raft: this.raft, stateMachine, ageMsMax });
     this.#limits = new LeaderLimits({ ...options, member: this });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
@@ -187,6 +187,7 @@ export class ClusterMember {
       },
       logged: (level, text) => logger[level](text),
       progressed: () => heartbeats?.progressed(),
+      monotonicMs: () => this.#options.clock.monotonicMs(),
       stoppedScripts: this.stoppedScripts,
     };
     const stateMachine = new StateMachine(commands, execution);
@@ -231,6 +232,7 @@ export class ClusterMember {
     this.lending.stop();
     this.archiver?.stop();
     this.sharding.stop();
+    this.indexing.stop();
     this.compactor.stop();
     this.#relocation.stop();
     this.replica.stop();

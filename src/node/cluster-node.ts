@@ -145,7 +145,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   /** Answers a read from the data here, though this node does not lead; false when the leader has to be asked. */
   answerStale(request: Request): boolean {
-    return this.#member?.staleReads.answer(request) === true;
+    return this.#member?.indexing.isBehindFor(request) === false && this.#member.staleReads.answer(request);
   }
 
   /** Entries and proxied requests of this node whose answers are open. */

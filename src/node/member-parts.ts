@@ -7,6 +7,7 @@ import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
 import { noNode } from "../raft/types.ts";
 import { Archiver } from "./archiving/archiver.ts";
+import { Indexing } from "./indexing.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
 import { ProxyOrigin } from "./followers/proxy-origin.ts";
@@ -121,4 +122,16 @@ export function newTransport(
 function proxyStandingOf(member: ClusterMember): "serve" | "wait" | "refuse" {
   if (member.disposition === "serve") return "serve";
   return member.raft.role === "leader" ? "wait" : "refuse";
+}
+
+/** The upkeep of the member's search indexes. */
+export function newIndexing(member: ClusterMember, options: ClusterMemberOptions): Indexing {
+  return new Indexing({
+    ...options,
+    keyspace: () => member.replica.stateMachine.keyspace,
+    offerHeld: () => {
+      member.proxyTarget.standingChanged();
+      options.events.changed();
+    },
+  });
 }

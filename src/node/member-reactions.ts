@@ -73,6 +73,7 @@ export class MemberReactions {
     if (member.disposition === "wait") changed();
     limits.look();
     member.sharding.look();
+    member.indexing.look();
     member.archiver?.look();
   }
 
@@ -98,6 +99,7 @@ export class MemberReactions {
     member.copyWaits.check();
     limits.look();
     member.sharding.look();
+    member.indexing.look();
     this.#slowDiskHandover.tick();
     this.#lostSubscribers.look();
     raiseLevel(member, this.#options);

@@ -29,6 +29,7 @@ const all = [
   "values",
   "rdb",
   "script",
+  "search",
   "commands",
   "node",
   "server",
@@ -67,6 +68,8 @@ export const rooms: Readonly<Record<string, Room>> = {
     modules: ["re2js"],
   },
   rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
+  // Indexes and queries. It has no clock and writes no replies.
+  search: { rooms: ["base", "shard-state", "keyspace", "values"], modules: ["porter2"] },
   script: {
     rooms: ["base", platform],
     // The engine's binary, and the Lua that runs in it first.
@@ -79,7 +82,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // DUMP and RESTORE speak Redis' format; of passwords only hashes are kept.
   commands: {
-    rooms: ["base", "config", "resp", "shard-state", "keyspace", "values", "rdb", "script"],
+    rooms: ["base", "config", "resp", "shard-state", "keyspace", "values", "rdb", "script", "search"],
     modules: [],
   },
   node: {
@@ -96,6 +99,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "values",
       "rdb",
       "script",
+      "search",
       "commands",
       "resp",
       "archive",

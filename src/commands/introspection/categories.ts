@@ -30,7 +30,7 @@ const redisCategories: readonly string[] = [
 
 /** All categories; the last one is vlot's own. */
 export const categoryNames: readonly string[] = [
-  ...new Set([...redisCategories, ...typeRecords.map(({ aclCategory }) => aclCategory), "raft"]),
+  ...new Set([...redisCategories, ...typeRecords.map(({ aclCategory }) => aclCategory), "search", "raft"]),
 ];
 
 const byGroup: Readonly<Partial<Record<CommandGroup, string>>> = {
@@ -42,6 +42,7 @@ const byGroup: Readonly<Partial<Record<CommandGroup, string>>> = {
   hyperloglog: "hyperloglog",
   raft: "raft",
   scripting: "scripting",
+  search: "search",
   transactions: "transaction",
 };
 

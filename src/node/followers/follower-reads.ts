@@ -34,6 +34,7 @@ export interface FollowingMember {
   readonly replica: Replica;
   readonly transport: Transport;
   readonly proxyOrigin: ProxyOrigin;
+  readonly indexing: { isBehindFor(read: Request): boolean };
   readonly sharding: {
     /** The keys of a call are another shard's. */
     isElsewhere(call: Pick<Request, "command" | "args">): boolean;
@@ -154,6 +155,7 @@ export class FollowerReads {
     if (stateMachine.keyspace.shard !== null)
       for (const read of this.#asked)
         if (this.#member.sharding.isElsewhere(read) || stateMachine.isLocked(read)) due.add(read.requester);
+    for (const read of this.#asked) if (this.#member.indexing.isBehindFor(read)) due.add(read.requester);
     if (due.size > 0) this.#takeBack(due);
     const requests = this.#asked;
     this.#asked = [];

@@ -62,14 +62,14 @@ export class StaleReads {
     // The entry that frees a key may be long in coming; by its deadline the key is gone all the same.
     return keyspace.readAhead(nowMs, () => {
       if (keyspace.nextDeadlineMs <= nowMs && showsExpiredFields()) return false;
-      const { reply, noTouch } = requester;
-      stateMachine.read(request, reply, { nowMs, noTouch });
+      const { reply, noTouch, user } = requester;
+      stateMachine.read(request, reply, { nowMs, noTouch, user });
       return true;
     });
 
     /** Single fields of a hash are there until they are freed. */
     function showsExpiredFields(): boolean {
-      if (hasHiddenKeys(command)) return true;
+      if (hasHiddenKeys(command) || command.queriedIndex !== undefined) return true;
       return keysOf(command, args).some((at) => keyspace.isExpiredAt(dbIndex, args[at] ?? "", nowMs));
     }
   }

@@ -169,6 +169,7 @@ export class Sharding {
   /** Whether a command has to wait: until another shard has decided whose its slot is, or for the locks of a cross-shard transaction. */
   holds(request: Request): boolean {
     const { commands } = this.#options;
+    if (this.#options.member.indexing.holds(request)) return true;
     const isPrepare = request.command === prepareCommand;
     if (request.command === quiesceCommand)
       this.#quietUntilMs = this.#options.clock.monotonicMs() + pauseMsOf(request.args);
@@ -181,6 +182,8 @@ export class Sharding {
 
   /** The error reply to a command that `holds` has held for too long. */
   get holdRefusal(): string {
+    const { refusal } = this.#options.member.indexing;
+    if (refusal !== null) return refusal;
     const { shard } = this.#options.member.replica.stateMachine.keyspace;
     return (shard?.transactions.prepared.size ?? 0) > 0 ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }

@@ -66,6 +66,9 @@ export class InProcessTarget implements Target {
     if (found.command.scope !== "data") throw new Error(`no data command: ${found.fullName}`);
     const { command } = found;
     const call = { command, args, dbIndex: this.#dbIndex, caller };
+    // No logged command may read an index.
+    if (command.group === "search" && !found.isWrite)
+      return void this.#execution.read(call, this.#reply, { nowMs: Date.now() });
     const waiterId = this.#execution.run(call, this.#reply);
     // Its time has passed, as nobody else is here.
     if (waiterId !== 0) this.#execution.end(waiterId, () => this.#reply.nilArray());

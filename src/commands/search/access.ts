@@ -1,0 +1,88 @@
+// What all search commands have in common: their facts, their errors, permissions, and the way to an index.
+
+import { documentsLevel } from "../../base/version.ts";
+import { errors } from "../../resp/errors.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { hasFencedSlots, IndexView } from "../../search/index-view.ts";
+import { indexesOf } from "../../search/indexes.ts";
+import { Budget, SearchError } from "../../search/limits.ts";
+import type { Schema } from "../../search/schema.ts";
+import type { SearchIndex } from "../../search/search-index.ts";
+import { JsonError } from "../../values/json/json.ts";
+import { defaultUserName } from "../acl/user.ts";
+import { restrictedUser, usersOf } from "../acl/users.ts";
+import type { ArgumentSpec, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+
+export const indexArgument: ArgumentSpec = { name: "index", type: "string" };
+
+/** What is not the same for all search commands. */
+export type SearchCommand = Pick<
+  DataCommand,
+  "arguments" | "arity" | "flags" | "name" | "run" | "since" | "summary"
+> &
+  Partial<DataCommand>;
+
+/** A query indexes what is left for at least so long before its own time starts. */
+const catchUpMsMin = 1000;
+
+/** The whole definition. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */
+export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
+  return {
+    scope: "data",
+    group: "search",
+    level: documentsLevel,
+    complexity: "O(1)",
+    keySpecs: [],
+    ...(facts.flags.includes("write") && { effects: "none" }),
+    ...facts,
+    run(context, args) {
+      try {
+        run(context, args);
+      } catch (error) {
+        if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
+        context.reply.error(error.message);
+      }
+    },
+  };
+}
+
+/** This node's index of that name or alias, which may be incomplete. Throws SearchError, with the text `unknown` if there is none. */
+export function findIndex(context: DataContext, name: string, unknown: string): SearchIndex {
+  if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
+  const index = indexesOf(context.keyspace).find(name);
+  if (index === undefined) throw new SearchError(unknown);
+  checkPermission(context, index.schema, false);
+  return index;
+}
+
+/**
+ * The index with all changes up to now, for a query that may take `timeoutMs`. The command must declare `queriedIndex`, so that the node
+ * holds it back while much is left to index. Throws SearchError.
+ */
+export function openIndex(context: DataContext, name: string, timeoutMs: number): IndexView {
+  const { keyspace } = context;
+  const index = findIndex(context, name, searchErrors.noSuchIndex(name));
+  if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
+  const monotonicMs = (): number => context.monotonicMs();
+  const catchUp = new Budget(monotonicMs, Math.max(timeoutMs, catchUpMsMin));
+  while (!index.isCurrent) {
+    if (catchUp.isUsedUp) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
+    index.indexNext();
+  }
+  index.useCount++;
+  return new IndexView(keyspace, index, new Budget(monotonicMs, timeoutMs));
+}
+
+/** Throws SearchError unless the caller may read all keys with the index's prefixes, and with `writes` change them. */
+export function checkPermission(context: DataContext, { prefixes }: Schema, writes: boolean): void {
+  const { commands, keyspace } = context;
+  const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
+  if (user === null) return;
+  for (const prefix of prefixes) {
+    const pattern = `${prefix.replace(/[*?[\\]/g, "\\$&")}*`;
+    if (user.selectors.some((selector) => selector.allowsPattern(pattern, { reads: true, writes }))) continue;
+    throw new SearchError(writes ? errors.noPermissionForKey : searchErrors.noPermission);
+  }
+}

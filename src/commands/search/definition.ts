@@ -1,0 +1,213 @@
+// The commands that define indexes and aliases. They go through the log, and use replicated state only: never the contents of an index.
+
+import type { Definitions } from "../../keyspace/definitions.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
+import { Arguments } from "../../search/arguments.ts";
+import { hasType } from "../../search/document.ts";
+import { resolveName } from "../../search/indexes.ts";
+import {
+  aliasCountMax,
+  dropDeletedKeysMax,
+  dropVisitedKeysMax,
+  indexCountMax,
+  nameBytesMax,
+  notSupported,
+  SearchError,
+} from "../../search/limits.ts";
+import {
+  argumentsOfDefinition,
+  coversKey,
+  definitionOf,
+  type Schema,
+  schemaOf,
+} from "../../search/schema.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import type { ArgumentSpec, DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { checkPermission, indexArgument, searchCommand } from "./access.ts";
+
+const alias: ArgumentSpec = { name: "alias", type: "string" };
+const fields: ArgumentSpec = { name: "field", type: "string", multiple: true };
+
+const create = searchCommand({
+  name: "ft.create",
+  summary: "Creates an index on hashes or JSON documents.",
+  since: "1.0.0",
+  complexity:
+    "O(K) where K is the number of fields. Each node then indexes the existing keys in the background.",
+  arity: -5,
+  flags: ["write", "denyoom", "noscript"],
+  arguments: [
+    indexArgument,
+    { name: "option", type: "string", optional: true, multiple: true },
+    { ...fields, token: "SCHEMA" },
+  ],
+  run(context, [, name = "", ...args]) {
+    const { definitions } = context.keyspace;
+    if (context.dbIndex !== 0) throw new SearchError(searchErrors.otherDatabase);
+    if (resolveName(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
+    checkName(name);
+    const definition = definitionOf(args);
+    checkPermission(context, schemaOf(definition)!, false);
+    if (definitions.count("index") >= indexCountMax)
+      throw new SearchError(searchErrors.tooMany("indexes", indexCountMax));
+    definitions.set("index", name, definition);
+    context.reply.ok();
+  },
+});
+
+const alter = searchCommand({
+  name: "ft.alter",
+  summary: "Adds fields to an index.",
+  since: "1.0.0",
+  complexity:
+    "O(K) where K is the number of fields. Each node then builds the index again in the background.",
+  arity: -6,
+  flags: ["write", "denyoom", "noscript"],
+  arguments: [
+    indexArgument,
+    { name: "schema", type: "pure-token", token: "SCHEMA" },
+    { ...fields, token: "ADD" },
+  ],
+  run(context, args) {
+    const { definitions } = context.keyspace;
+    const { name, schema } = definedIndex(context, args[1]!);
+    const words = new Arguments(args, 2);
+    if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
+    if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
+    // Alone first: appended, a word such as SORTABLE would change the last field.
+    definitionOf(["ON", schema.keyType, "SCHEMA", ...args.slice(4)]);
+    const known = argumentsOfDefinition(definitions.get("index", name)!);
+    definitions.set("index", name, definitionOf([...known, ...args.slice(4)]));
+    context.reply.ok();
+  },
+});
+
+const dropIndex = searchCommand({
+  name: "ft.dropindex",
+  summary: "Deletes an index and its aliases, and with DD its documents.",
+  since: "2.0.0",
+  complexity: "O(1), or with DD O(N) where N is the number of keys in database 0.",
+  arity: -2,
+  flags: ["write", "noscript"],
+  categories: ["dangerous"],
+  effects: "result",
+  event: "del",
+  usesAllKeys: true,
+  arguments: [indexArgument, { name: "delete-documents", type: "pure-token", token: "DD", optional: true }],
+  run(context, args) {
+    const { definitions } = context.keyspace;
+    const { name, schema } = definedIndex(context, args[1]!);
+    const words = new Arguments(args, 2);
+    const deletesDocuments = words.take("DD");
+    if (!words.isAtEnd) throw words.unknown();
+    if (deletesDocuments)
+      for (const key of documentsToDelete(context, schema)) context.keyspace.db(0).remove(key);
+    for (const [each, target] of [...definitions.entries("alias")])
+      if (target === name) definitions.delete("alias", each);
+    definitions.delete("index", name);
+    context.reply.ok();
+  },
+});
+
+const aliasAdd = searchCommand({
+  name: "ft.aliasadd",
+  summary: "Gives an index another name.",
+  since: "1.0.0",
+  arity: 3,
+  flags: ["write", "denyoom", "noscript"],
+  arguments: [alias, indexArgument],
+  run: (context, args) => setAlias(context, args, false),
+});
+
+const aliasUpdate = searchCommand({
+  name: "ft.aliasupdate",
+  summary: "Gives an index another name, which another index may have had.",
+  since: "1.0.0",
+  arity: 3,
+  flags: ["write", "denyoom", "noscript"],
+  arguments: [alias, indexArgument],
+  run: (context, args) => setAlias(context, args, true),
+});
+
+const aliasDelete = searchCommand({
+  name: "ft.aliasdel",
+  summary: "Deletes an alias.",
+  since: "1.0.0",
+  arity: 2,
+  flags: ["write", "noscript"],
+  arguments: [alias],
+  run(context, [, name = ""]) {
+    const { definitions } = context.keyspace;
+    if (definitions.get("alias", name) === undefined) throw new SearchError(searchErrors.unknownAlias);
+    if (isAlias(definitions, name)) definedIndex(context, name);
+    definitions.delete("alias", name);
+    context.reply.ok();
+  },
+});
+
+export const searchDefinitionCommands: readonly DataCommand[] = [
+  create,
+  alter,
+  dropIndex,
+  aliasAdd,
+  aliasUpdate,
+  aliasDelete,
+];
+
+/** By its name or an alias. Throws SearchError unless it exists and the caller may use it. */
+function definedIndex(
+  context: DataContext,
+  given: string,
+): { readonly name: string; readonly schema: Schema } {
+  const { definitions } = context.keyspace;
+  const name = resolveName(definitions, given);
+  const schema = name === undefined ? null : schemaOf(definitions.get("index", name)!);
+  if (name === undefined || schema === null) throw new SearchError(searchErrors.unknownIndex);
+  checkPermission(context, schema, false);
+  return { name, schema };
+}
+
+/** This shard's keys with the index's type and one of its prefixes. Throws SearchError. */
+function documentsToDelete(context: DataContext, schema: Schema): string[] {
+  const { pins, shard } = context.keyspace;
+  const database = context.keyspace.db(0);
+  const tooLarge = searchErrors.dropTooLarge(dropVisitedKeysMax, dropDeletedKeysMax);
+  checkPermission(context, schema, true);
+  if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
+  const keys: string[] = [];
+  for (const entry of database.entries()) {
+    if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key)) continue;
+    if (shard !== null && shard.standingOf(slotOfKey(pins, 0, entry.key)) !== "served") continue;
+    if (keys.push(entry.key) > dropDeletedKeysMax) throw new SearchError(tooLarge);
+  }
+  return keys;
+}
+
+function setAlias(
+  context: DataContext,
+  [, name = "", target = ""]: readonly string[],
+  mayReplace: boolean,
+): void {
+  const { definitions } = context.keyspace;
+  if (definitions.get("index", target) === undefined) throw new SearchError(searchErrors.aliasTarget);
+  definedIndex(context, target);
+  checkName(name);
+  if (definitions.get("index", name) !== undefined) throw new SearchError(searchErrors.aliasIsIndex);
+  if (isAlias(definitions, name)) {
+    if (!mayReplace) throw new SearchError(searchErrors.aliasExists);
+    definedIndex(context, name);
+  } else if (definitions.count("alias") >= aliasCountMax)
+    throw new SearchError(searchErrors.tooMany("aliases", aliasCountMax));
+  definitions.set("alias", name, target);
+  context.reply.ok();
+}
+
+/** False too for an alias whose index another shard has dropped. */
+function isAlias(definitions: Definitions, name: string): boolean {
+  return (resolveName(definitions, name) ?? name) !== name;
+}
+
+function checkName(name: string): void {
+  if (name.length > nameBytesMax) throw new SearchError(searchErrors.nameTooLong(nameBytesMax));
+}

@@ -1,0 +1,150 @@
+// The rows that FT.SEARCH finds on this shard. Their order is the same on every node: by sort key or score, then by the bytes of the key.
+
+import { searchErrors } from "../../resp/search-errors.ts";
+import type { IndexView, SortKey } from "../../search/index-view.ts";
+import { resultBytesMax, SearchError } from "../../search/limits.ts";
+import { findMatches, type Matches } from "../../search/query/executor.ts";
+import type { DataContext } from "../context.ts";
+import { openIndex } from "./access.ts";
+import type { SearchRequest } from "./search-request.ts";
+
+/** What orders rows before their keys do. */
+export interface Rank {
+  readonly score: number;
+  /** Null without SORTBY, too. */
+  readonly sortKey: SortKey;
+}
+
+export interface SearchRow extends Rank {
+  readonly key: string;
+  /** Names and values in turn; empty for NOCONTENT. */
+  readonly fields: readonly string[];
+}
+
+export interface SearchResult {
+  /** Of all documents that match. */
+  readonly total: number;
+  readonly rows: readonly SearchRow[];
+}
+
+interface Candidate extends Rank {
+  readonly document: number;
+}
+
+/** What a row or a field takes in a reply beside its texts. */
+const overheadBytes = 16;
+
+/** The rows that the request's offset and count select. Throws SearchError or JsonError. */
+export function findRows(context: DataContext, request: SearchRequest): SearchResult {
+  const view = openIndex(context, request.indexName, request.timeoutMs);
+  const matches = findMatches(view, request.query, request);
+  const { total, best } = bestMatches(view, matches, request);
+  let bytes = 0;
+  const rows = best.slice(request.offset).map(({ document, score, sortKey }): SearchRow => {
+    const key = view.keyOf(document);
+    const fields = request.hasContent ? fieldsOf(view, matches, request, document) : [];
+    const rowBytes = fields.reduce(
+      (sum, text) => sum + text.length + overheadBytes,
+      key.length + overheadBytes,
+    );
+    view.budget.spend(rowBytes >>> 2);
+    bytes += rowBytes + (request.hasSortKeys ? String(sortKey).length : 0);
+    if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
+    return { key, score, sortKey, fields };
+  });
+  return { total, rows };
+}
+
+/** Negative if `one` comes first; 0 if their keys decide. Rows without a sort key come last in both directions. */
+export function compareRanks({ sortBy }: SearchRequest, one: Rank, other: Rank): number {
+  if (sortBy === null) return one.score === other.score ? 0 : other.score - one.score;
+  if (one.sortKey === other.sortKey) return 0;
+  if (one.sortKey === null || other.sortKey === null) return one.sortKey === null ? 1 : -1;
+  return one.sortKey < other.sortKey === sortBy.isDescending ? 1 : -1;
+}
+
+/** Keeps at most twice as many candidates as are wanted, and drops at once what is worse than the last of those. */
+function bestMatches(
+  view: IndexView,
+  matches: Matches,
+  request: SearchRequest,
+): { readonly total: number; readonly best: readonly Candidate[] } {
+  const { budget } = view;
+  const { texts } = view.contents.keys;
+  const wanted = request.count === 0 ? 0 : request.offset + request.count;
+  const sortKeyOf = sortKeysOf(view, matches, request);
+  const needsScores = request.hasScores || request.sortBy === null;
+  const compare = (one: Candidate, other: Candidate): number => {
+    budget.spend(3);
+    return compareRanks(request, one, other) || texts.compare(one.document, other.document);
+  };
+  const best: Candidate[] = [];
+  let last: Candidate | undefined;
+  let total = 0;
+  const cut = (): void => {
+    best.sort(compare).splice(wanted);
+    last = best[wanted - 1];
+  };
+  matches.forEach((document) => {
+    total++;
+    if (wanted === 0) return;
+    const candidate = {
+      document,
+      score: needsScores ? matches.scoreOf(document) : 0,
+      sortKey: sortKeyOf(document),
+    };
+    if (last !== undefined && compare(candidate, last) > 0) return;
+    if (best.push(candidate) >= 2 * wanted) cut();
+  });
+  cut();
+  return { total, best };
+}
+
+function sortKeysOf(
+  view: IndexView,
+  matches: Matches,
+  { sortBy }: SearchRequest,
+): (document: number) => SortKey {
+  if (sortBy === null) return () => null;
+  const distances = matches.distances.get(sortBy.name);
+  return distances === undefined
+    ? view.sortKeysOf(sortBy.name)
+    : (document) => distances.get(document) ?? null;
+}
+
+function fieldsOf(
+  view: IndexView,
+  { distances }: Matches,
+  request: SearchRequest,
+  document: number,
+): string[] {
+  const { dialect, returned, sortBy } = request;
+  const fields: string[] = [];
+  const isLoaded = returned === null || returned.some(({ source }) => !distances.has(source));
+  const loaded = isLoaded ? view.load(document) : null;
+  let bytes = 0;
+  const add = (source: string, name: string): void => {
+    const computed = distances.get(source);
+    const value =
+      computed === undefined ? loaded!.text(view.identifierOf(source), dialect) : computed.get(document);
+    if (value == null) return;
+    const text = typeof value === "number" ? formatDistance(value) : value;
+    bytes += text.length;
+    if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
+    view.budget.spend(20 + (text.length >>> 2));
+    fields.push(name, text);
+  };
+  if (returned !== null) {
+    for (const { source, name } of returned) add(source, name);
+    return fields;
+  }
+  for (const name of distances.keys()) add(name, name);
+  // As in Redis, the field that is sorted by comes first, unless the document itself has it under that name.
+  if (sortBy !== null && view.identifierOf(sortBy.name) !== sortBy.name) add(sortBy.name, sortBy.name);
+  return fields.concat(loaded!.content(dialect));
+}
+
+/** With Redis' 12 significant digits. */
+export function formatDistance(distance: number): string {
+  return String(Number(distance.toPrecision(12)));
+}

@@ -1,0 +1,79 @@
+// FT.SEARCH, and its reply.
+
+import { formatDouble } from "../../base/numbers/format-double.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { SortKey } from "../../search/index-view.ts";
+import type { DataCommand } from "../command.ts";
+import { indexArgument, searchCommand } from "./access.ts";
+import { parseSearch, type SearchRequest } from "./search-request.ts";
+import { findRows, type SearchResult, type SearchRow } from "./search-rows.ts";
+
+export const ftSearchCommand: DataCommand = searchCommand({
+  name: "ft.search",
+  summary: "Returns the documents of an index that match a query.",
+  since: "1.0.0",
+  complexity: "O(N) where N is the number of documents that match the most selective part of the query.",
+  arity: -3,
+  flags: ["readonly", "noscript"],
+  usesAllKeys: true,
+  queriedIndex: (args) => args[1]!,
+  arguments: [
+    indexArgument,
+    { name: "query", type: "string" },
+    { name: "option", type: "string", optional: true, multiple: true },
+  ],
+  run(context, args) {
+    const request = parseSearch(args);
+    writeSearchReply(context.reply, request, findRows(context, request));
+  },
+});
+
+/** Writes all rows of `result`. */
+export function writeSearchReply(reply: Reply, request: SearchRequest, { total, rows }: SearchResult): void {
+  const extraCount = Number(request.hasScores) + Number(request.hasSortKeys) + Number(request.hasContent);
+  if (reply.protocol === 2) {
+    reply.array(1 + rows.length * (1 + extraCount));
+    reply.integer(total);
+    for (const row of rows) writeRow(reply, request, row, () => undefined);
+    return;
+  }
+  reply.map(5);
+  reply.simple("attributes");
+  reply.array(0);
+  reply.simple("format");
+  reply.simple("STRING");
+  reply.simple("results");
+  reply.array(rows.length);
+  for (const row of rows) {
+    reply.map(2 + extraCount);
+    writeRow(reply, request, row, (name) => reply.simple(name));
+    reply.simple("values");
+    reply.array(0);
+  }
+  reply.simple("total_results");
+  reply.integer(total);
+  reply.simple("warning");
+  reply.array(0);
+}
+
+function writeRow(reply: Reply, request: SearchRequest, row: SearchRow, label: (name: string) => void): void {
+  label("id");
+  reply.bulk(row.key);
+  if (request.hasScores) {
+    label("score");
+    reply.double(row.score);
+  }
+  if (request.hasSortKeys) {
+    label("sortkey");
+    writeSortKey(reply, row.sortKey);
+  }
+  if (!request.hasContent) return;
+  label("extra_attributes");
+  reply.map(row.fields.length / 2);
+  for (const text of row.fields) reply.bulk(text);
+}
+
+function writeSortKey(reply: Reply, sortKey: SortKey): void {
+  if (sortKey === null) reply.nil();
+  else reply.bulk(typeof sortKey === "number" ? `#${formatDouble(sortKey)}` : `$${sortKey}`);
+}

@@ -1,0 +1,26 @@
+// Error replies of the search commands. Libraries match the texts about indexes that exist or do not, so those are Redis'.
+
+import { shortened } from "../base/byte-strings.ts";
+
+export const searchErrors = {
+  exists: "Index already exists",
+  unknownIndex: "Unknown index name",
+  noSuchIndex: (name: string): string => `${shortened(name, 128)}: no such index`,
+  aliasExists: "Alias already exists",
+  unknownAlias: "Alias does not exist",
+  aliasTarget: "Unknown index name (or name is an alias itself)",
+  aliasIsIndex: "Alias conflicts with an existing index name",
+  otherDatabase: "Cannot create index on db != 0",
+  noPermission: "NOPERM User does not have the required permissions to query the index",
+  amongWrites: "ERR an index cannot be read in a transaction that writes: send the command by itself",
+  notCurrent: (name: string, progress: number): string =>
+    `TRYAGAIN the index ${shortened(name, 128)} is still being built or updated (${Math.floor(100 * progress)}% of the keys scanned): see FT.INFO`,
+  writesWait: "TRYAGAIN writes are waiting for the indexes to catch up",
+  tooMany: (what: string, countMax: number): string => `ERR a cluster is limited to ${countMax} ${what}`,
+  nameTooLong: (bytesMax: number): string =>
+    `ERR the name of an index or alias is limited to ${bytesMax} bytes`,
+  dropTooLarge: (keysMax: number, documentsMax: number): string =>
+    `ERR DD is limited to ${documentsMax} documents among ${keysMax} keys: drop the index without DD, and delete its keys with SCAN and UNLINK`,
+  resultTooLarge: (bytesMax: number): string =>
+    `ERR the result would exceed ${bytesMax / 1024 / 1024} MB: use LIMIT or RETURN`,
+} as const;

@@ -1,0 +1,88 @@
+// GEO fields: positions in the order of their latitudes. A query measures the distance to each position in the circle's band of latitudes.
+
+import { assert } from "../../base/assert.ts";
+import { arcsine, cosine, sine } from "../../base/numbers/trigonometry.ts";
+import type { Json } from "../../values/json/json.ts";
+import { numberOf } from "../arguments.ts";
+import type { MatchContext, Matcher } from "../query/matcher.ts";
+import type { Circle, FieldNode, TextNode } from "../query/syntax.ts";
+import type { Field } from "../schema.ts";
+import { FloatColumn } from "../storage/columns.ts";
+import { OrderedNumbers } from "../storage/ordered-numbers.ts";
+import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
+import { rangeMatcher } from "./numeric-index.ts";
+
+/** Redis' values. */
+const earthRadiusMetres = 6372797.560856;
+const latitudeMax = 85.05112878;
+const positionBytesMax = 128;
+const radiansPerDegree = Math.PI / 180;
+
+/** A position is the text `longitude,latitude`. */
+export class GeoIndex implements FieldIndex {
+  readonly #latitudes = new OrderedNumbers();
+  /** By the entries of the latitudes. */
+  readonly #longitudes = new FloatColumn();
+  readonly #field: Field;
+
+  constructor(field: Field) {
+    this.#field = field;
+  }
+
+  get bytes(): number {
+    return this.#latitudes.bytes + this.#longitudes.bytes;
+  }
+
+  get recordCount(): number {
+    return this.#latitudes.count;
+  }
+
+  set(document: number, values: readonly Json[]): void {
+    const longitudes: number[] = [];
+    const latitudes: number[] = [];
+    for (const value of elementsOf(values)) {
+      const parts =
+        typeof value === "string" && value.length <= positionBytesMax ? value.trim().split(/ *[, ] */) : [];
+      const [longitude = null, latitude = null] = parts.length === 2 ? parts.map(numberOf) : [];
+      if (
+        longitude === null ||
+        latitude === null ||
+        Math.abs(longitude) > 180 ||
+        Math.abs(latitude) > latitudeMax
+      )
+        throw invalidValue(this.#field);
+      longitudes.push(longitude);
+      latitudes.push(latitude);
+    }
+    const start = this.#latitudes.set(document, latitudes);
+    for (let at = 0; at < longitudes.length; at++) this.#longitudes.set(start + at, longitudes[at]!);
+  }
+
+  remove(document: number): void {
+    this.#latitudes.set(document, []);
+  }
+
+  match(node: FieldNode | TextNode, context: MatchContext): Matcher {
+    assert(node.kind === "circle", "a circle for a GEO field");
+    // A little more, so that rounding leaves the decision to the distance.
+    const degrees = node.radiusMetres / earthRadiusMetres / radiansPerDegree + 1e-9;
+    const band = {
+      min: node.latitude - degrees,
+      max: node.latitude + degrees,
+      excludesMin: false,
+      excludesMax: false,
+    };
+    const isInside = (entry: number): boolean =>
+      metresBetween(node, this.#longitudes.get(entry), this.#latitudes.values.get(entry)) <=
+      node.radiusMetres;
+    return rangeMatcher(this.#latitudes, band, isInside, context);
+  }
+}
+
+/** By the haversine formula. */
+function metresBetween(centre: Circle, longitude: number, latitude: number): number {
+  const east = sine(((longitude - centre.longitude) * radiansPerDegree) / 2);
+  const north = sine(((latitude - centre.latitude) * radiansPerDegree) / 2);
+  const cosines = cosine(latitude * radiansPerDegree) * cosine(centre.latitude * radiansPerDegree);
+  return 2 * earthRadiusMetres * arcsine(Math.min(1, Math.sqrt(north * north + cosines * east * east)));
+}

@@ -1,0 +1,138 @@
+// The documents of one index and the indexes of their fields, as of the keys that were last given to `update`.
+
+import { keySlot } from "../base/key-slot.ts";
+import type { KeyEntry } from "../keyspace/key-entry.ts";
+import { type Json, JsonError, sizeOf } from "../values/json/json.ts";
+import { Document } from "./document.ts";
+import { elementsOf, type FieldIndex } from "./fields/field-index.ts";
+import { newFieldIndex } from "./fields/field-types.ts";
+import { numberIn } from "./fields/numeric-index.ts";
+import { TextIndex } from "./fields/text-index.ts";
+import { indexedBytesMax, SearchError } from "./limits.ts";
+import type { Field, Schema } from "./schema.ts";
+import { FloatColumn, IntColumn } from "./storage/columns.ts";
+import { Dictionary } from "./storage/dictionary.ts";
+import { TextColumn } from "./storage/text-column.ts";
+import { lowerCase } from "./words.ts";
+
+export interface IndexedField {
+  readonly field: Field;
+  readonly index: FieldIndex | null;
+  /** For a SORTABLE field that is not NUMERIC: `sortTextOf` each document. */
+  readonly sortTexts: TextColumn | null;
+  /** For INDEXMISSING: 1 for each document without the field. */
+  readonly missing: IntColumn | null;
+}
+
+/** Documents are dense ids, which are used again when their keys go. */
+export class IndexContents {
+  readonly schema: Schema;
+  readonly fields: ReadonlyMap<string, IndexedField>;
+  /** The id of a key is its document. */
+  readonly keys = new Dictionary();
+  /** By document; 0 for a key without a TTL. */
+  readonly expiryTimesMs = new FloatColumn();
+  readonly slots = new IntColumn();
+  /** By document: the words in its TEXT fields. */
+  readonly lengths = new IntColumn();
+  totalLength = 0;
+  /** How often a document could not be indexed on this node, and the last such case. */
+  failureCount = 0;
+  lastFailure: { readonly key: string; readonly message: string } | null = null;
+  readonly #scores = new FloatColumn();
+
+  constructor(schema: Schema) {
+    this.schema = schema;
+    const indexed = (field: Field): IndexedField => ({
+      field,
+      index: newFieldIndex(field, schema),
+      sortTexts: field.flags.has("SORTABLE") && field.type !== "NUMERIC" ? new TextColumn() : null,
+      missing: field.flags.has("INDEXMISSING") ? new IntColumn() : null,
+    });
+    this.fields = new Map([...schema.fields].map(([name, field]) => [name, indexed(field)]));
+  }
+
+  /** The memory of what is kept for each document beside its key and its fields. */
+  get tableBytes(): number {
+    return this.expiryTimesMs.bytes + this.slots.bytes + this.lengths.bytes + this.#scores.bytes;
+  }
+
+  get bytes(): number {
+    let bytes = this.keys.bytes + this.tableBytes;
+    for (const { index, sortTexts, missing } of this.fields.values())
+      bytes += (index?.bytes ?? 0) + (sortTexts?.bytes ?? 0) + (missing?.bytes ?? 0);
+    return bytes;
+  }
+
+  /** What the document's text score is multiplied by. */
+  scoreOf(document: number): number {
+    return this.schema.scoreField === null ? this.schema.defaultScore : this.#scores.get(document);
+  }
+
+  /** `key` has one of the prefixes; `entry` is undefined if it does not exist. As in Redis, a document with an invalid value is left out. */
+  update(key: string, entry: KeyEntry | undefined): void {
+    const source = entry === undefined ? null : Document.of(entry, this.schema.keyType);
+    let document = this.keys.idOf(key);
+    if (entry === undefined || source === null) return document === 0 ? undefined : this.#remove(document);
+    if (document === 0) {
+      document = this.keys.add(key);
+      this.slots.set(document, keySlot(key));
+    }
+    this.expiryTimesMs.set(document, entry.expireAtMs);
+    try {
+      this.#setFields(document, source);
+    } catch (error) {
+      if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
+      this.failureCount++;
+      this.lastFailure = { key, message: error.message };
+      this.#remove(document);
+    }
+  }
+
+  #setFields(document: number, source: Document): void {
+    const { defaultScore, keyType, scoreField } = this.schema;
+    let bytes = 0;
+    let length = 0;
+    for (const { field, index, sortTexts, missing } of this.fields.values()) {
+      const selected = source.select(field.identifier);
+      const values = selected.includes(null) ? selected.filter((value) => value !== null) : selected;
+      for (let at = 0; at < values.length && bytes <= indexedBytesMax; at++) bytes += sizeOf(values[at]!);
+      if (bytes > indexedBytesMax)
+        throw new SearchError(`The indexed values of a document are limited to ${indexedBytesMax} bytes`);
+      if (values.length === 0) index?.remove(document);
+      else index?.set(document, values);
+      if (index instanceof TextIndex) length += index.postings.runs.lengthOf(document);
+      missing?.set(document, selected.length === 0 ? 1 : 0);
+      if (sortTexts === null) continue;
+      const text = sortTextOf(field, values);
+      if (text === null) sortTexts.remove(document);
+      else sortTexts.set(document, text);
+    }
+    this.#setLength(document, length);
+    if (scoreField === null) return;
+    const score = numberIn(source.select(scoreField)[0] ?? null, keyType);
+    this.#scores.set(document, score !== null && Number.isFinite(score) ? score : defaultScore);
+  }
+
+  #remove(document: number): void {
+    for (const { index, sortTexts } of this.fields.values()) {
+      index?.remove(document);
+      sortTexts?.remove(document);
+    }
+    this.#setLength(document, 0);
+    this.keys.remove(document);
+  }
+
+  #setLength(document: number, length: number): void {
+    this.totalLength += length - this.lengths.get(document);
+    this.lengths.set(document, length);
+  }
+}
+
+/** What a field that is not NUMERIC is sorted by: its first value, which SORTABLE without UNF puts in lower case. */
+export function sortTextOf({ flags }: Field, values: readonly Json[]): string | null {
+  const [first] = elementsOf(values);
+  if (typeof first !== "string" && typeof first !== "boolean") return null;
+  const keepsCase = !flags.has("SORTABLE") || flags.has("UNF") || flags.has("CASESENSITIVE");
+  return keepsCase ? String(first) : lowerCase(String(first));
+}

@@ -1,0 +1,68 @@
+// The limits of indexes and queries, and the error by which anything about them is refused. docs/search.md has the table.
+
+/** A definition, a query or a document that is invalid or beyond a limit. The message is the error reply. */
+export class SearchError extends Error {}
+
+// These decide the results of log entries: changing one needs a new feature level.
+export const indexCountMax = 256;
+export const aliasCountMax = 1024;
+export const fieldCountMax = 1024;
+export const prefixCountMax = 256;
+export const nameBytesMax = 1024;
+export const definitionBytesMax = 256 * 1024;
+export const vectorDimensionsMax = 32_768;
+/** FT.DROPINDEX DD visits every key of database 0 in one log entry. */
+export const dropVisitedKeysMax = 1_000_000;
+export const dropDeletedKeysMax = 250_000;
+
+/** Of the values that one index takes from one document. A larger document is an indexing failure. */
+export const indexedBytesMax = 16 * 1024 * 1024;
+export const queryBytesMax = 1024 * 1024;
+export const queryDepthMax = 128;
+/** Terms, phrases, tag lists and ranges. */
+export const queryClausesMax = 10_000;
+/** Words or tags of one field that one prefix, wildcard or fuzzy term stands for. */
+export const expansionsMax = 100_000;
+/** Offset plus count of LIMIT. */
+export const resultCountMax = 1_000_000;
+export const resultBytesMax = 256 * 1024 * 1024;
+export const defaultTimeoutMs = 1000;
+/** Far below the time for which the heartbeat thread speaks for a busy leader. */
+export const timeoutMsMax = 10_000;
+
+/** A step is about 10 ns, and reading the clock 25 ns. */
+const stepsBetweenChecks = 10_000;
+
+/** The time that a query may take. Every loop whose length depends on the data reports its steps. */
+export class Budget {
+  readonly #monotonicMs: () => number;
+  readonly #timeoutMs: number;
+  readonly #untilMs: number;
+  #stepsLeft = stepsBetweenChecks;
+
+  constructor(monotonicMs: () => number, timeoutMs: number) {
+    this.#monotonicMs = monotonicMs;
+    this.#timeoutMs = timeoutMs;
+    this.#untilMs = monotonicMs() + timeoutMs;
+  }
+
+  get isUsedUp(): boolean {
+    return this.#monotonicMs() >= this.#untilMs;
+  }
+
+  /** Throws SearchError when the time is up. */
+  spend(steps: number): void {
+    this.#stepsLeft -= steps;
+    if (this.#stepsLeft > 0) return;
+    this.#stepsLeft = stepsBetweenChecks;
+    if (this.isUsedUp)
+      throw new SearchError(
+        `Timeout limit was reached: the query took more than ${this.#timeoutMs} ms. Narrow it, or raise TIMEOUT up to ${timeoutMsMax}`,
+      );
+  }
+}
+
+/** The refusal of something that Redis has and vlot does not. */
+export function notSupported(what: string): SearchError {
+  return new SearchError(`ERR ${what} is not supported`);
+}

@@ -1,0 +1,136 @@
+// Parses what follows a field name in braces or brackets: tag lists, ranges, circles and the vector clauses.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { shown } from "../arguments.ts";
+import { notSupported, SearchError } from "../limits.ts";
+import type { Scanner } from "./scanner.ts";
+import type { Circle, FieldName, FieldNode, Knn, Pattern, QueryNode } from "./syntax.ts";
+
+const metresPerUnit: ReadonlyMap<string, number> = new Map([
+  ["m", 1],
+  ["km", 1000],
+  ["mi", 1609.34],
+  ["ft", 0.3048],
+]);
+
+/** `@name` */
+export function parseFieldName(scanner: Scanner): FieldName {
+  scanner.peek();
+  const { offset } = scanner;
+  return { field: scanner.name("@"), offset };
+}
+
+/** After `{`. Words in a row are one tag, with a space between them. */
+export function parseTags(scanner: Scanner, name: FieldName): FieldNode {
+  const patterns: Pattern[] = [];
+  do {
+    const first = scanner.pattern(true);
+    if (first === null) throw scanner.syntaxError();
+    const words = [first.text];
+    if (first.kind === "exact")
+      for (let word = scanner.value(); word !== null; word = scanner.value()) words.push(word);
+    patterns.push({ ...first, text: words.join(" ") });
+  } while (scanner.peek() === "|" && scanner.take("|"));
+  scanner.expect("}");
+  return { ...name, kind: "tags", patterns };
+}
+
+/** After `[`. */
+export function parseBrackets(scanner: Scanner, name: FieldName): FieldNode {
+  if (scanner.dialect > 1 && scanner.takeKeyword("VECTOR_RANGE")) {
+    const radius = scanner.number();
+    const vector = scanner.parameter();
+    scanner.expect("]");
+    const { distanceName, attributes } = withAttributes(null, new Map(), takeAttributes(scanner));
+    return { ...name, kind: "vector-range", radius, vector, distanceName, attributes };
+  }
+  for (const relation of ["WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"])
+    if (scanner.takeKeyword(relation)) throw notSupported(`the GEOSHAPE query ${relation}`);
+  const excludesMin = scanner.take("(");
+  const min = scanner.number();
+  if (scanner.dialect > 1 && !excludesMin && scanner.take("]"))
+    return { ...name, kind: "range", min, max: min, excludesMin, excludesMax: false };
+  const excludesMax = scanner.peek() === "(" && scanner.take("(");
+  const max = scanner.number();
+  if (scanner.take("]")) return { ...name, kind: "range", min, max, excludesMin, excludesMax };
+  if (excludesMin || excludesMax) throw scanner.syntaxError();
+  const circle = circleOf(min, max, scanner.number(), scanner.value() ?? "");
+  scanner.expect("]");
+  return { ...name, ...circle, kind: "circle" };
+}
+
+/** `@name >= 5` and the like, after the name; null if no operator follows. */
+export function parseComparison(scanner: Scanner, name: FieldName): QueryNode | null {
+  const operator = ["==", "!=", ">=", "<=", ">", "<"].find((each) => scanner.take(each));
+  if (operator === undefined) return null;
+  const value = scanner.number();
+  const range: FieldNode = {
+    ...name,
+    kind: "range",
+    min: operator.startsWith("<") ? -Infinity : value,
+    max: operator.startsWith(">") ? Infinity : value,
+    excludesMin: operator === ">",
+    excludesMax: operator === "<",
+  };
+  return operator === "!=" ? { kind: "not", child: range } : range;
+}
+
+/** Throws SearchError for what is not on the earth. */
+export function circleOf(longitude: number, latitude: number, radius: number, unit: string): Circle {
+  const metres = metresPerUnit.get(unit.toLowerCase());
+  if (metres === undefined) throw new SearchError(`Invalid GeoFilter unit \`${shown(unit)}\``);
+  if (Math.abs(longitude) > 180 || Math.abs(latitude) > 90)
+    throw new SearchError("Invalid GeoFilter lat/lon");
+  if (radius <= 0) throw new SearchError("Invalid GeoFilter radius");
+  return { longitude, latitude, radiusMetres: radius * metres };
+}
+
+/** After `=>[`. */
+export function parseKnn(scanner: Scanner): Knn {
+  if (!scanner.takeKeyword("KNN")) throw scanner.syntaxError();
+  const countText = scanner.value() ?? "";
+  const count = parseSafeInteger(countText);
+  if (count === null || count < 0) throw new SearchError(`Invalid K value \`${shown(countText)}\` for KNN`);
+  const name = parseFieldName(scanner);
+  const vector = scanner.parameter();
+  const inline = new Map<string, string>();
+  let alias: string | null = null;
+  while (!scanner.take("]")) {
+    const attribute = scanner.word()?.toUpperCase();
+    const value = scanner.value();
+    if (attribute === undefined || value === null) throw scanner.syntaxError();
+    if (attribute === "AS") alias = value;
+    else inline.set(attribute, value);
+  }
+  const { distanceName, attributes } = withAttributes(alias, inline, takeAttributes(scanner));
+  return { ...name, count, vector, attributes, distanceName: distanceName ?? `__${name.field}_score` };
+}
+
+/** `=>{$name: value; …}` by names in upper case; empty if that does not follow. */
+export function takeAttributes(scanner: Scanner): Map<string, string> {
+  const attributes = new Map<string, string>();
+  const { offset } = scanner;
+  if (!scanner.take("=>") || !scanner.take("{")) {
+    scanner.offset = offset;
+    return attributes;
+  }
+  while (!scanner.take("}")) {
+    const name = scanner.name("$").toUpperCase();
+    scanner.expect(":");
+    const value = scanner.value();
+    if (value === null || (!scanner.take(";") && scanner.peek() !== "}")) throw scanner.syntaxError();
+    attributes.set(name, value);
+  }
+  return attributes;
+}
+
+function withAttributes(
+  alias: string | null,
+  inline: ReadonlyMap<string, string>,
+  trailing: ReadonlyMap<string, string>,
+): Pick<Knn, "attributes" | "distanceName"> {
+  const attributes = new Map([...inline, ...trailing]);
+  const distanceName = attributes.get("YIELD_DISTANCE_AS") ?? alias;
+  attributes.delete("YIELD_DISTANCE_AS");
+  return { attributes, distanceName };
+}

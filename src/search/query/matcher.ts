@@ -1,0 +1,129 @@
+// A set of documents that a part of a query describes. An intersection lists its smallest part and tests the others, so its time follows
+// that part's size and not the size of the index.
+
+import type { Budget } from "../limits.ts";
+
+export type Visit = (document: number) => void;
+
+export interface Matcher {
+  /** At least the number of its documents. */
+  readonly estimate: number;
+  /** Visits each of its documents once, in any order. */
+  forEach(visit: Visit): void;
+  /** `document` is one of the index. */
+  has(document: number): boolean;
+  /** The score of one of its documents; null if all have 0. */
+  readonly score: ((document: number) => number) | null;
+}
+
+/** What matchers need of the query that runs. */
+export interface MatchContext {
+  readonly budget: Budget;
+  /** All document ids are below it. */
+  readonly idLimit: number;
+  /** Words match only as they are written, without stemming. */
+  readonly isVerbatim: boolean;
+  /** Where a vector clause puts the distance of each document that it matches: by the clause's `distanceName`, then by document. */
+  readonly distances: Map<string, ReadonlyMap<number, number>>;
+}
+
+export const nothing: Matcher = { estimate: 0, forEach: () => undefined, has: () => false, score: null };
+
+/** Below this many documents a Set is cheaper than a bit for each id. */
+const bitsEstimateMin = 256;
+
+/** Passes each document on to `visit` the first time only. */
+export function distinct({ budget, idLimit }: MatchContext, estimate: number, visit: Visit): Visit {
+  if (estimate < bitsEstimateMin) {
+    const seen = new Set<number>();
+    return (document) => {
+      if (seen.size < seen.add(document).size) visit(document);
+    };
+  }
+  budget.spend(idLimit >>> 9);
+  const bits = new Uint8Array((idLimit >>> 3) + 1);
+  return (document) => {
+    const bit = 1 << (document & 7);
+    if ((bits[document >>> 3]! & bit) !== 0) return;
+    bits[document >>> 3]! |= bit;
+    visit(document);
+  };
+}
+
+/** The documents that all parts have, with the sum of their scores. There is at least one part. */
+export function intersection(parts: readonly Matcher[], { budget }: MatchContext): Matcher {
+  if (parts.length === 1) return parts[0]!;
+  const sorted = parts.toSorted((one, other) => one.estimate - other.estimate);
+  const scores = parts.flatMap(({ score }) => score ?? []);
+  const hasFrom = (first: number, document: number): boolean => {
+    budget.spend(sorted.length);
+    for (let at = first; at < sorted.length; at++) if (!sorted[at]!.has(document)) return false;
+    return true;
+  };
+  const sum = (document: number): number => {
+    let score = 0;
+    for (let at = 0; at < scores.length; at++) score += scores[at]!(document);
+    return score;
+  };
+  return {
+    estimate: sorted[0]!.estimate,
+    forEach: (visit) =>
+      sorted[0]!.forEach((document) => {
+        if (hasFrom(1, document)) visit(document);
+      }),
+    has: (document) => hasFrom(0, document),
+    score: scores.length === 0 ? null : sum,
+  };
+}
+
+/** The documents that any part has, with the sum of those parts' scores. */
+export function union(all: readonly Matcher[], context: MatchContext): Matcher {
+  const parts = all.filter(({ estimate }) => estimate > 0);
+  if (parts.length <= 1) return parts[0] ?? nothing;
+  const estimate = parts.reduce((sum, part) => sum + part.estimate, 0);
+  const scored = parts.filter(({ score }) => score !== null);
+  const sum = (document: number): number => {
+    let score = 0;
+    for (let at = 0; at < scored.length; at++)
+      if (scored[at]!.has(document)) score += scored[at]!.score!(document);
+    return score;
+  };
+  return {
+    estimate,
+    forEach(visit) {
+      const visitOnce = distinct(context, estimate, visit);
+      for (const part of parts) part.forEach(visitOnce);
+    },
+    has(document) {
+      context.budget.spend(parts.length);
+      for (let at = 0; at < parts.length; at++) if (parts[at]!.has(document)) return true;
+      return false;
+    },
+    score: scored.length === 0 ? null : sum,
+  };
+}
+
+/** The documents of `whole` that pass `test`, with their scores. */
+export function filtered(whole: Matcher, test: (document: number) => boolean): Matcher {
+  return {
+    estimate: whole.estimate,
+    forEach: (visit) =>
+      whole.forEach((document) => {
+        if (test(document)) visit(document);
+      }),
+    has: (document) => whole.has(document) && test(document),
+    score: whole.score,
+  };
+}
+
+/** The documents in a set, or the keys of a map. */
+export function listed(documents: ReadonlySet<number> | ReadonlyMap<number, number>): Matcher {
+  return {
+    estimate: documents.size,
+    forEach(visit) {
+      for (const document of documents.keys()) visit(document);
+    },
+    has: (document) => documents.has(document),
+    score: null,
+  };
+}

@@ -1,0 +1,161 @@
+// Parses a query. The dialects differ in precedence:
+//
+//                     dialect 1               dialects 2 and 3
+//   a b | "c" d       ((a b) | "c") d         (a b) | ("c" d)
+//   -a b              -(a b)                  (-a) b
+//   @f:a b            @f:(a b)                (@f:a) b
+//
+// In dialect 1 plain words in a row bind most tightly, then `|`, then a field name, then the intersection.
+
+import { numberOf, shown } from "../arguments.ts";
+import { notSupported, queryBytesMax, queryClausesMax, queryDepthMax, SearchError } from "../limits.ts";
+import {
+  parseBrackets,
+  parseComparison,
+  parseFieldName,
+  parseKnn,
+  parseTags,
+  takeAttributes,
+} from "./field-clauses.ts";
+import { Scanner } from "./scanner.ts";
+import type { Query, QueryNode } from "./syntax.ts";
+
+/** Throws SearchError. */
+export function parseQuery(text: string, dialect: number, parameters: ReadonlyMap<string, string>): Query {
+  if (text.length > queryBytesMax) throw new SearchError(`ERR a query is limited to ${queryBytesMax} bytes`);
+  const scanner = new Scanner(text, dialect, parameters);
+  if (scanner.peek() === "") return { filter: { kind: "or", children: [] }, knn: null };
+  const filter = new Parser(scanner).expression();
+  const knn = dialect > 1 && scanner.take("=>") && scanner.take("[") ? parseKnn(scanner) : null;
+  if (scanner.peek() !== "") throw scanner.syntaxError();
+  return { filter, knn };
+}
+
+class Parser {
+  readonly #scanner: Scanner;
+  readonly #isFirstDialect: boolean;
+  #depth = 0;
+  #clauseCount = 0;
+
+  constructor(scanner: Scanner) {
+    this.#scanner = scanner;
+    this.#isFirstDialect = scanner.dialect === 1;
+  }
+
+  expression(): QueryNode {
+    if (this.#isFirstDialect) return this.#intersection("");
+    return this.#union(() => this.#intersection(""));
+  }
+
+  #union(operand: () => QueryNode): QueryNode {
+    const children = [operand()];
+    while (this.#scanner.peek() === "|" && this.#scanner.take("|")) children.push(operand());
+    return children.length === 1 ? children[0]! : { kind: "or", children };
+  }
+
+  /** It also ends before one of the bytes in `stops`. */
+  #intersection(stops: string): QueryNode {
+    const ends = `)|=${stops}`;
+    const children: QueryNode[] = [];
+    // At the end of the query, `peek` gives "", which every string includes.
+    do children.push(this.#isFirstDialect ? this.#union(() => this.#unary()) : this.#unary());
+    while (!ends.includes(this.#scanner.peek()));
+    return children.length === 1 ? children[0]! : { kind: "and", children };
+  }
+
+  #unary(): QueryNode {
+    if (++this.#depth > queryDepthMax)
+      throw new SearchError(`ERR a query is limited to ${queryDepthMax} levels of nesting`);
+    const node = this.#weighted(this.#words() ?? this.#operation());
+    this.#depth--;
+    return node;
+  }
+
+  /** A word or a pattern, and in dialect 1 the plain words after a plain word. */
+  #words(): QueryNode | null {
+    const scanner = this.#scanner;
+    const children: QueryNode[] = [];
+    for (;;) {
+      const { offset } = scanner;
+      const pattern = scanner.pattern();
+      if (pattern === null) break;
+      if (children.length > 0 && pattern.kind !== "exact") {
+        scanner.offset = offset;
+        break;
+      }
+      if (!this.#isFirstDialect && pattern.text.toLowerCase() === "ismissing" && scanner.take("(")) {
+        const name = parseFieldName(scanner);
+        scanner.expect(")");
+        return this.#clause({ ...name, kind: "missing" });
+      }
+      children.push(this.#clause({ kind: "word", pattern }));
+      if (!this.#isFirstDialect || pattern.kind !== "exact") break;
+    }
+    return children.length > 1 ? { kind: "and", children } : (children[0] ?? null);
+  }
+
+  #operation(): QueryNode {
+    const scanner = this.#scanner;
+    if (scanner.peek() === "@") return this.#field();
+    if (scanner.take("-"))
+      return { kind: "not", child: this.#isFirstDialect ? this.#intersection('-~"') : this.#unary() };
+    if (scanner.take("~"))
+      return { kind: "optional", child: this.#isFirstDialect ? this.#intersection("~") : this.#unary() };
+    if (scanner.take("*")) return this.#clause({ kind: "all" });
+    if (scanner.take("(")) {
+      const inner = this.expression();
+      scanner.expect(")");
+      return inner;
+    }
+    if (scanner.peek() === "%") return this.#fuzzy();
+    const text = scanner.quoted();
+    if (text === null) throw scanner.syntaxError();
+    return this.#clause({ kind: "phrase", text });
+  }
+
+  #fuzzy(): QueryNode {
+    const scanner = this.#scanner;
+    let distance = 0;
+    while (distance < 3 && scanner.take("%")) distance++;
+    const text = scanner.value();
+    if (text === null) throw scanner.syntaxError();
+    for (let count = 0; count < distance; count++) scanner.expect("%");
+    return this.#clause({ kind: "word", pattern: { kind: "fuzzy", text, distance } });
+  }
+
+  #field(): QueryNode {
+    const scanner = this.#scanner;
+    const name = parseFieldName(scanner);
+    const comparison = this.#isFirstDialect ? null : parseComparison(scanner, name);
+    if (comparison !== null) return this.#clause(comparison);
+    const fields = [name];
+    while (scanner.take("|")) {
+      const { offset } = scanner;
+      const field = scanner.word();
+      if (field === null) throw scanner.syntaxError();
+      fields.push({ field, offset });
+    }
+    scanner.expect(":");
+    if (fields.length === 1 && scanner.take("{")) return this.#clause(parseTags(scanner, name));
+    if (fields.length === 1 && scanner.take("[")) return this.#clause(parseBrackets(scanner, name));
+    const child = this.#isFirstDialect ? this.#union(() => this.#unary()) : this.#unary();
+    return { kind: "in-fields", fields, child };
+  }
+
+  #weighted(child: QueryNode): QueryNode {
+    let node = child;
+    for (const [name, value] of takeAttributes(this.#scanner)) {
+      if (name !== "WEIGHT") throw notSupported(`the query attribute $${shown(name.toLowerCase())}`);
+      const weight = numberOf(value);
+      if (weight === null || weight < 0 || weight === Infinity)
+        throw new SearchError(`Invalid value (${shown(value)}) for \`weight\``);
+      node = { kind: "weighted", weight, child };
+    }
+    return node;
+  }
+
+  #clause(node: QueryNode): QueryNode {
+    if (++this.#clauseCount <= queryClausesMax) return node;
+    throw new SearchError(`ERR a query is limited to ${queryClausesMax} clauses`);
+  }
+}

@@ -1,0 +1,171 @@
+// The tokens of a query. The parser says which one it expects, since the same bytes mean different things in texts, tag lists and ranges.
+
+import { numberOf, shown } from "../arguments.ts";
+import { SearchError } from "../limits.ts";
+import { isWordByte, unescaped } from "../words.ts";
+import type { Pattern } from "./syntax.ts";
+
+const number = /[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy;
+const infinity = /[+-]?inf(?:inity)?\b/iy;
+
+/** Methods throw SearchError. */
+export class Scanner {
+  readonly dialect: number;
+  readonly #text: string;
+  readonly #parameters: ReadonlyMap<string, string>;
+  /** May be set back to an earlier value. */
+  offset = 0;
+
+  constructor(text: string, dialect: number, parameters: ReadonlyMap<string, string>) {
+    this.#text = text;
+    this.dialect = dialect;
+    this.#parameters = parameters;
+  }
+
+  /** The first byte of the next token; "" at the end. As in Redis, punctuation without a meaning separates tokens as spaces do. */
+  peek(): string {
+    const text = this.#text;
+    const ignored = this.dialect === 1 ? "!#&'+,./<>?^`" : "!#&+,./<>?^`";
+    for (; this.offset < text.length; this.offset++) {
+      const next = text[this.offset]!;
+      const isIgnored = next <= " " || next === "\x7f" || ignored.includes(next);
+      if (!isIgnored || this.#matchEnd(number) > 0) return next;
+    }
+    return "";
+  }
+
+  /** Passes `token` if it follows, after spaces at most. */
+  take(token: string): boolean {
+    let at = this.offset;
+    while (at < this.#text.length && this.#text[at]! <= " ") at++;
+    if (!this.#text.startsWith(token, at)) return false;
+    this.offset = at + token.length;
+    return true;
+  }
+
+  expect(token: string): void {
+    this.peek();
+    if (!this.take(token)) throw this.syntaxError();
+  }
+
+  /** Passes a word that is `keyword` in any case. */
+  takeKeyword(keyword: string): boolean {
+    const { offset } = this;
+    if (this.word()?.toUpperCase() === keyword) return true;
+    this.offset = offset;
+    return false;
+  }
+
+  /** A word or a number; null if none follows. */
+  word(): string | null {
+    this.peek();
+    return this.#wordHere();
+  }
+
+  /** The same, or the value of a parameter. */
+  value(): string | null {
+    this.peek();
+    return this.#valueHere();
+  }
+
+  /** The name after `sign`, which is `@` or `$`. */
+  name(sign: string): string {
+    this.expect(sign);
+    const end = this.#wordEnd();
+    if (end === this.offset) throw this.syntaxError();
+    return this.#passTo(end);
+  }
+
+  parameter(): string {
+    if (this.dialect === 1) throw this.syntaxError();
+    const name = this.name("$");
+    const value = this.#parameters.get(name);
+    if (value === undefined) throw new SearchError(`No such parameter \`${shown(name)}\``);
+    return value;
+  }
+
+  /** A number, an infinity or a parameter, which may have a sign. */
+  number(): number {
+    this.peek();
+    const end = Math.max(this.#matchEnd(number), this.#matchEnd(infinity));
+    if (end > 0) return numberOf(this.#passTo(end))!;
+    const sign = this.take("-") ? -1 : 1;
+    const text = this.parameter();
+    const value = numberOf(text);
+    if (value === null) throw new SearchError(`Invalid numeric value (${shown(text)}) for a parameter`);
+    return sign * value;
+  }
+
+  /** The text between quotes, with its escapes; null if no quote follows. */
+  quoted(): string | null {
+    const quote = this.peek();
+    if (quote !== '"' && quote !== "'") return null;
+    const text = this.#text;
+    let end = this.offset + 1;
+    while (end < text.length && text[end] !== quote) end += text[end] === "\\" ? 2 : 1;
+    if (end >= text.length) throw this.syntaxError();
+    const inner = text.slice(this.offset + 1, end);
+    this.offset = end + 1;
+    return inner;
+  }
+
+  /** `word`, `word*`, `*word`, `*word*` or `w'pattern'`; null if none follows. With `mayBeQuoted` the word can be in quotes. */
+  pattern(mayBeQuoted: boolean = false): Pattern | null {
+    const text = this.#text;
+    const first = this.peek();
+    const start = this.offset;
+    if (this.dialect > 1 && first === "w" && (text[start + 1] === "'" || text[start + 1] === '"')) {
+      this.offset++;
+      return { kind: "wildcard", text: this.quoted()! };
+    }
+    if (first === "*") this.offset++;
+    const isQuoted =
+      mayBeQuoted && (text[this.offset] === '"' || (text[this.offset] === "'" && this.dialect > 1));
+    const word = isQuoted ? unescaped(this.quoted()!) : this.#valueHere();
+    if (word === null) {
+      this.offset = start;
+      return null;
+    }
+    if (text[this.offset] !== "*") return { kind: first === "*" ? "suffix" : "exact", text: word };
+    this.offset++;
+    return { kind: first === "*" ? "infix" : "prefix", text: word };
+  }
+
+  syntaxError(): SearchError {
+    this.peek();
+    const near = this.#text.slice(this.offset, Math.max(this.#wordEnd(), this.offset + 1));
+    return new SearchError(`Syntax error at offset ${this.offset} near ${shown(near)}`);
+  }
+
+  #valueHere(): string | null {
+    return this.#text[this.offset] === "$" ? this.parameter() : this.#wordHere();
+  }
+
+  #wordHere(): string | null {
+    const end = Math.max(this.#wordEnd(), this.#matchEnd(number));
+    return end === this.offset ? null : this.#passTo(end);
+  }
+
+  #wordEnd(): number {
+    const text = this.#text;
+    let end = this.offset;
+    while (end < text.length) {
+      if (text[end] === "\\" && end + 1 < text.length) end += 2;
+      else if (isWordByte(text.charCodeAt(end))) end++;
+      else break;
+    }
+    return end;
+  }
+
+  /** 0 if it does not match here. */
+  #matchEnd(expression: RegExp): number {
+    expression.lastIndex = this.offset;
+    return expression.test(this.#text) ? expression.lastIndex : 0;
+  }
+
+  #passTo(end: number): string {
+    const text = unescaped(this.#text.slice(this.offset, end));
+    this.offset = end;
+    return text;
+  }
+}

@@ -1,0 +1,67 @@
+// The syntax tree of a query. Parameters have been replaced by their values, and escapes are resolved. Case and stop words are as they
+// were written: they depend on the index.
+
+export interface Query {
+  readonly filter: QueryNode;
+  readonly knn: Knn | null;
+}
+
+/** `filter=>[KNN count @field $vector …]` */
+export interface Knn extends VectorClause {
+  readonly count: number;
+}
+
+interface VectorClause extends FieldName {
+  /** The bytes of the parameter. */
+  readonly vector: string;
+  /** The name under which rows have the distance. A KNN always has one. */
+  readonly distanceName: string | null;
+  /** The other attributes, such as EF_RUNTIME and EPSILON, by their names in upper case. The vector index refuses unknown ones. */
+  readonly attributes: ReadonlyMap<string, string>;
+}
+
+export interface FieldName {
+  readonly field: string;
+  /** In the query, for errors. */
+  readonly offset: number;
+}
+
+/** What a word or a tag must be like. A wildcard pattern has `*`, `?` and backslash escapes. */
+export type Pattern =
+  | { readonly kind: "exact" | "prefix" | "suffix" | "infix" | "wildcard"; readonly text: string }
+  | { readonly kind: "fuzzy"; readonly text: string; readonly distance: number };
+
+export interface NumberRange {
+  readonly min: number;
+  readonly max: number;
+  readonly excludesMin: boolean;
+  readonly excludesMax: boolean;
+}
+
+export interface Circle {
+  readonly longitude: number;
+  readonly latitude: number;
+  readonly radiusMetres: number;
+}
+
+/** A condition on the words of TEXT fields. */
+export type TextNode =
+  { readonly kind: "word"; readonly pattern: Pattern } | { readonly kind: "phrase"; readonly text: string };
+
+/** A condition on one field. */
+export type FieldNode =
+  | (FieldName & { readonly kind: "tags"; readonly patterns: readonly Pattern[] })
+  | (FieldName & NumberRange & { readonly kind: "range" })
+  | (FieldName & Circle & { readonly kind: "circle" })
+  | (VectorClause & { readonly kind: "vector-range"; readonly radius: number });
+
+export type QueryNode =
+  | TextNode
+  | FieldNode
+  | { readonly kind: "all" }
+  | (FieldName & { readonly kind: "missing" })
+  | { readonly kind: "and" | "or"; readonly children: readonly QueryNode[] }
+  | { readonly kind: "not" | "optional"; readonly child: QueryNode }
+  | { readonly kind: "weighted"; readonly weight: number; readonly child: QueryNode }
+  /** The words in `child` are looked for in these fields only. */
+  | { readonly kind: "in-fields"; readonly fields: readonly FieldName[]; readonly child: QueryNode };

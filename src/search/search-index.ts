@@ -1,0 +1,99 @@
+// One index on one node, and the work that is left until its contents equal database 0: the keys that have changed, and the rest of a scan
+// over the keys that were there before. Applying a command only records names here; `indexNext` does the work later.
+
+import type { Database } from "../keyspace/database.ts";
+import { IndexContents } from "./index-contents.ts";
+import { coversKey, type Schema } from "./schema.ts";
+
+/** With more changed keys, their names are dropped and the index is built again: that bounds the memory of a node that cannot keep up. */
+const changedKeysMax = 1_000_000;
+/** A scan passes so many keys that are not covered in about the time that one document takes. */
+const scannedAtOnce = 16;
+
+/** It lasts as long as its definition stays the same. */
+export class SearchIndex {
+  readonly name: string;
+  readonly definition: string;
+  readonly schema: Schema;
+  /** Complete only while `isCurrent`. */
+  contents: IndexContents;
+  /** Queries on this node. */
+  useCount = 0;
+  /** The time that `indexNext` has taken, and its recent mean for one call, as far as its callers have measured it. */
+  indexingMs = 0;
+  msPerKey = 0;
+  readonly #database: Database;
+  readonly #changed = new Set<string>();
+  /** One iterator for many keys: a new one would pass the places of all deleted entries again. */
+  #oldestChanged: Iterator<string, undefined> | null = null;
+  /** Null when the scan has ended. */
+  #cursor: number | null = 0;
+  #scanned: string[] = [];
+  #scannedCount = 0;
+
+  constructor(name: string, definition: string, schema: Schema, database: Database) {
+    this.name = name;
+    this.definition = definition;
+    this.schema = schema;
+    this.#database = database;
+    this.contents = new IndexContents(schema);
+  }
+
+  get isBuilding(): boolean {
+    return this.#cursor !== null || this.#scanned.length > 0;
+  }
+
+  get isCurrent(): boolean {
+    return this.#changed.size === 0 && !this.isBuilding;
+  }
+
+  /** Of the scan, from 0 to 1. */
+  get progress(): number {
+    return this.isBuilding ? Math.min(0.99, this.#scannedCount / Math.max(1, this.#database.size)) : 1;
+  }
+
+  get changedCount(): number {
+    return this.#changed.size;
+  }
+
+  keyChanged(key: string): void {
+    if (!coversKey(this.schema, key)) return;
+    if (this.#changed.size < changedKeysMax) this.#changed.add(key);
+    else this.rebuild();
+  }
+
+  /** Any key may have changed. */
+  rebuild(): void {
+    if (this.contents.keys.idLimit > 1) this.contents = new IndexContents(this.schema);
+    this.#changed.clear();
+    this.#oldestChanged = null;
+    this.#cursor = 0;
+    this.#scanned = [];
+    this.#scannedCount = 0;
+  }
+
+  /** Indexes one key, or passes a few that are not covered. To be called between commands or by a read, unless `isCurrent`. */
+  indexNext(): void {
+    const key = this.#changed.size > 0 ? this.#takeChanged() : this.#takeScanned();
+    // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
+    if (key !== undefined) this.contents.update(key, this.#database.peekStored(key));
+  }
+
+  #takeChanged(): string {
+    this.#oldestChanged ??= this.#changed.values();
+    const key = this.#oldestChanged.next().value!;
+    this.#changed.delete(key);
+    if (this.#changed.size === 0) this.#oldestChanged = null;
+    return key;
+  }
+
+  #takeScanned(): string | undefined {
+    if (this.#scanned.length === 0 && this.#cursor !== null) {
+      const { cursor, entries } = this.#database.scan(this.#cursor, scannedAtOnce, true);
+      this.#cursor = cursor === 0 ? null : cursor;
+      this.#scannedCount += entries.length;
+      for (const { key } of entries) if (coversKey(this.schema, key)) this.#scanned.push(key);
+    }
+    return this.#scanned.pop();
+  }
+}

@@ -1,0 +1,104 @@
+// Ids in an order that their owner defines: a list of sorted blocks. Adding and removing take a binary search and a move within one block.
+
+const blockLength = 512;
+
+interface Block {
+  ids: Int32Array;
+  count: number;
+}
+
+/** A place in the order, valid until the next change. */
+export interface Place {
+  readonly block: number;
+  readonly offset: number;
+}
+
+/** Up to some tens of millions. */
+export class OrderedIds {
+  /** Only a sole block can be empty. */
+  readonly #blocks: Block[] = [{ ids: new Int32Array(8), count: 0 }];
+  readonly #compare: (id: number, other: number) => number;
+  /** What `add` or `remove` looks for. */
+  #sought = 0;
+  readonly #isBeforeSought = (id: number): boolean => this.#compare(id, this.#sought) < 0;
+
+  /** `compare` is 0 only for the same id, and must not change for ids that are inside. */
+  constructor(compare: (id: number, other: number) => number) {
+    this.#compare = compare;
+  }
+
+  get bytes(): number {
+    return this.#blocks.length * this.#blocks[0]!.ids.byteLength;
+  }
+
+  add(id: number): void {
+    this.#sought = id;
+    const place = this.find(this.#isBeforeSought);
+    const block = this.#blocks[place.block]!;
+    block.ids.copyWithin(place.offset + 1, place.offset, block.count++);
+    block.ids[place.offset] = id;
+    if (block.count < block.ids.length) return;
+    const ids = new Int32Array(Math.min(blockLength, 2 * block.count));
+    if (block.count < blockLength) {
+      ids.set(block.ids);
+      block.ids = ids;
+      return;
+    }
+    block.count = blockLength / 2;
+    ids.set(block.ids.subarray(block.count));
+    this.#blocks.splice(place.block + 1, 0, { ids, count: block.count });
+  }
+
+  /** `id` must be inside. */
+  remove(id: number): void {
+    this.#sought = id;
+    const place = this.find(this.#isBeforeSought);
+    const blocks = this.#blocks;
+    const block = blocks[place.block]!;
+    block.ids.copyWithin(place.offset, place.offset + 1, block.count--);
+    if (blocks.length === 1) return;
+    const at = Math.max(0, place.block - 1);
+    const left = blocks[at]!;
+    const right = blocks[at + 1]!;
+    if (block.count > 0 && left.count + right.count > blockLength / 2) return;
+    left.ids.set(right.ids.subarray(0, right.count), left.count);
+    left.count += right.count;
+    blocks.splice(at + 1, 1);
+  }
+
+  /** The place of the first id for which `isBefore` is false. */
+  find(isBefore: (id: number) => boolean): Place {
+    const blocks = this.#blocks;
+    let block = 0;
+    for (let high = blocks.length - 1; block < high;) {
+      const middle = (block + high) >>> 1;
+      const { ids, count } = blocks[middle]!;
+      if (isBefore(ids[count - 1]!)) block = middle + 1;
+      else high = middle;
+    }
+    const { ids, count } = blocks[block]!;
+    let offset = 0;
+    for (let high = count; offset < high;) {
+      const middle = (offset + high) >>> 1;
+      if (isBefore(ids[middle]!)) offset = middle + 1;
+      else high = middle;
+    }
+    return { block, offset };
+  }
+
+  /** How many ids are in `[from, to)`. O(blocks between them). */
+  count(from: Place, to: Place): number {
+    let count = to.offset - from.offset;
+    for (let at = from.block; at < to.block; at++) count += this.#blocks[at]!.count;
+    return to.block < from.block ? 0 : Math.max(0, count);
+  }
+
+  /** Visits the ids in `[from, to)`. */
+  forEach(from: Place, to: Place, visit: (id: number) => void): void {
+    for (let at = from.block; at <= to.block; at++) {
+      const { ids, count } = this.#blocks[at]!;
+      const end = at === to.block ? to.offset : count;
+      for (let offset = at === from.block ? from.offset : 0; offset < end; offset++) visit(ids[offset]!);
+    }
+  }
+}

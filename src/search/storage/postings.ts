@@ -1,0 +1,127 @@
+// Which documents have which terms, in both directions. A document is a run of postings, one for each of its terms in their order. The
+// first posting of a term in a document is also in that term's doubly linked list. So a document is added or removed in O(its terms), no
+// list is ever compacted, and "does this document have that term" is a walk over one run.
+//
+//   posting:   term | document | previous in the list | next in the list        16 bytes, in four columns
+
+import { IntColumn } from "./columns.ts";
+import { Dictionary } from "./dictionary.ts";
+import { OrderedIds } from "./ordered-ids.ts";
+import { Runs } from "./runs.ts";
+
+/** In `previous`: the posting is in no list. */
+const unlisted = -1;
+
+/** Hears when the first document gets a term, and when the last one loses it. */
+export interface TermListener {
+  added(term: number, text: string): void;
+  removed(term: number): void;
+}
+
+/** Of one field. */
+export class Postings {
+  readonly dictionary = new Dictionary();
+  /** The terms in the order of their bytes. */
+  readonly ordered = new OrderedIds((term, other) => this.dictionary.texts.compare(term, other));
+  /** By posting; 0 is a gap, which no phrase spans. */
+  readonly terms = new IntColumn();
+  /** By document. */
+  readonly runs = new Runs(this.terms);
+  /** Of pairs of term and document. */
+  recordCount = 0;
+  readonly #documents = new IntColumn();
+  readonly #previous = new IntColumn();
+  readonly #next = new IntColumn();
+  /** By term. */
+  readonly #heads = new IntColumn();
+  readonly #counts = new IntColumn();
+  readonly #listener: TermListener | null;
+
+  constructor(listener: TermListener | null = null) {
+    this.#listener = listener;
+  }
+
+  get bytes(): number {
+    const lists = [this.#documents, this.#previous, this.#next, this.#heads, this.#counts];
+    const parts = [this.dictionary, this.ordered, this.terms, this.runs, ...lists];
+    return parts.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** How many documents have the term. */
+  countOf(term: number): number {
+    return this.#counts.get(term);
+  }
+
+  /** Visits each document that has the term once. */
+  forEachDocument(term: number, visit: (document: number) => void): void {
+    for (let posting = this.#heads.get(term); posting !== 0; posting = this.#next.get(posting))
+      visit(this.#documents.get(posting));
+  }
+
+  /** Replaces the terms of a document; null is a gap. */
+  set(document: number, texts: readonly (string | null)[]): void {
+    const terms: number[] = [];
+    for (let at = 0; at < texts.length; at++) terms.push(this.#termOf(texts[at]!));
+    if (this.#hasExactly(document, terms)) return;
+    const unused = this.#unlink(document);
+    const start = this.runs.resize(document, terms.length);
+    for (let at = 0; at < terms.length; at++) this.#link(start + at, terms[at]!, document);
+    for (const term of unused) {
+      if (this.#counts.get(term) > 0) continue;
+      this.#listener?.removed(term);
+      this.ordered.remove(term);
+      this.dictionary.remove(term);
+    }
+  }
+
+  #termOf(text: string | null): number {
+    if (text === null) return 0;
+    const known = this.dictionary.idOf(text);
+    if (known !== 0) return known;
+    const term = this.dictionary.add(text);
+    this.ordered.add(term);
+    this.#listener?.added(term, text);
+    return term;
+  }
+
+  #hasExactly(document: number, terms: readonly number[]): boolean {
+    if (this.runs.lengthOf(document) !== terms.length) return false;
+    const start = this.runs.startOf(document);
+    for (let at = 0; at < terms.length; at++) if (this.terms.get(start + at) !== terms[at]) return false;
+    return true;
+  }
+
+  /** Returns the terms that no document has afterwards. */
+  #unlink(document: number): number[] {
+    const unused: number[] = [];
+    const start = this.runs.startOf(document);
+    const end = start + this.runs.lengthOf(document);
+    for (let posting = start; posting < end; posting++) {
+      const previous = this.#previous.get(posting);
+      if (previous === unlisted) continue;
+      const term = this.terms.get(posting);
+      const next = this.#next.get(posting);
+      if (previous === 0) this.#heads.set(term, next);
+      else this.#next.set(previous, next);
+      if (next !== 0) this.#previous.set(next, previous);
+      this.#counts.set(term, this.#counts.get(term) - 1);
+      this.recordCount--;
+      if (previous === 0 && next === 0) unused.push(term);
+    }
+    return unused;
+  }
+
+  #link(posting: number, term: number, document: number): void {
+    const head = this.#heads.get(term);
+    this.terms.set(posting, term);
+    if (term === 0 || (head !== 0 && this.#documents.get(head) === document))
+      return this.#previous.set(posting, unlisted);
+    this.#documents.set(posting, document);
+    this.#previous.set(posting, 0);
+    this.#next.set(posting, head);
+    if (head !== 0) this.#previous.set(head, posting);
+    this.#heads.set(term, posting);
+    this.#counts.set(term, this.#counts.get(term) + 1);
+    this.recordCount++;
+  }
+}

@@ -74,6 +74,8 @@ import { unblockCommands } from "./waiting/unblock.ts";
 import { waitCommands } from "./waiting/wait.ts";
 import { moveEntryCommands } from "./shard-entries/move-entries.ts";
 import { searchDefinitionCommands } from "./search/definition.ts";
+import { ftConfigCommand } from "./search/configuration.ts";
+import { searchInspectionCommands } from "./search/inspection.ts";
 import { ftSearchCommand } from "./search/search.ts";
 import { feedCommands } from "./feeds/container.ts";
 import { spreadingCommands } from "./shard-entries/spreading.ts";
@@ -145,6 +147,8 @@ export const allCommands: readonly Command[] = [
   ...jsonInspectionCommands,
   ...searchDefinitionCommands,
   ftSearchCommand,
+  ...searchInspectionCommands,
+  ftConfigCommand,
   ...hashFieldCommands,
   ...hashCounterCommands,
   ...hashListingCommands,

@@ -8,6 +8,7 @@ import { defaultUserName } from "./acl/user.ts";
 import type { Command, LocalCommand } from "./command.ts";
 import type { LocalContext } from "./context.ts";
 import { readDatabaseIndex } from "./database-index.ts";
+import { writeModules } from "./server/built-in-modules.ts";
 
 /** Redis' rule for names of clients and libraries: printable ASCII without the space. */
 export function isPrintableName(name: string): boolean {
@@ -108,7 +109,7 @@ function writeHello(context: LocalContext): void {
   reply.bulk("role");
   reply.bulk(context.cluster.leading || isStandalone ? "master" : "replica");
   reply.bulk("modules");
-  reply.array(0);
+  writeModules(reply);
 }
 
 const auth: LocalCommand = {

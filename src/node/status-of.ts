@@ -2,6 +2,7 @@
 
 import { scriptStatusOf } from "../commands/scripting/status.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { indexesOf } from "../search/indexes.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { priorityOf } from "./membership/leader-priority.ts";
 import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus } from "./status.ts";
@@ -189,5 +190,18 @@ export function keyspaceStatusOf(keyspace: Keyspace | null, nowMs: number): Keys
     hits: keyspace?.counters.hits ?? 0,
     misses: keyspace?.counters.misses ?? 0,
     scripts: scriptStatusOf(keyspace?.definitions ?? null),
+    search: keyspace === null ? null : searchStatusOf(keyspace),
+  };
+}
+
+function searchStatusOf(keyspace: Keyspace): KeyspaceStatus["search"] {
+  if (keyspace.definitions.count("index") === 0) return null;
+  const { all, bytes } = indexesOf(keyspace);
+  return {
+    indexCount: all.length,
+    bytes,
+    buildingCount: all.filter(({ isBuilding }) => isBuilding).length,
+    changedKeyCount: all.reduce((sum, { changedCount }) => sum + changedCount, 0),
+    failureCount: all.reduce((sum, { contents }) => sum + contents.failureCount, 0),
   };
 }

@@ -178,6 +178,18 @@ export interface KeyspaceStatus {
   readonly hits: number;
   readonly misses: number;
   readonly scripts: ScriptStatus;
+  /** Null without an index. */
+  readonly search: SearchStatus | null;
+}
+
+/** The search indexes of this node. */
+export interface SearchStatus {
+  readonly indexCount: number;
+  readonly bytes: number;
+  readonly buildingCount: number;
+  /** Changed keys that are not indexed yet. */
+  readonly changedKeyCount: number;
+  readonly failureCount: number;
 }
 
 /** Where INFO gets the node's numbers. */

@@ -16,6 +16,9 @@ export const searchErrors = {
   notCurrent: (name: string, progress: number): string =>
     `TRYAGAIN the index ${shortened(name, 128)} is still being built or updated (${Math.floor(100 * progress)}% of the keys scanned): see FT.INFO`,
   writesWait: "TRYAGAIN writes are waiting for the indexes to catch up",
+  unknownSetting: (name: string): string => `ERR the setting ${shortened(name, 128)} is not supported`,
+  fixedSetting: (name: string, value: string): string =>
+    `ERR the setting ${name} is fixed at ${value}: a query can choose its own DIALECT and TIMEOUT`,
   tooMany: (what: string, countMax: number): string => `ERR a cluster is limited to ${countMax} ${what}`,
   nameTooLong: (bytesMax: number): string =>
     `ERR the name of an index or alias is limited to ${bytesMax} bytes`,

@@ -21,8 +21,8 @@ export const queryBytesMax = 1024 * 1024;
 export const queryDepthMax = 128;
 /** Terms, phrases, tag lists and ranges. */
 export const queryClausesMax = 10_000;
-/** Words or tags of one field that one prefix, wildcard or fuzzy term stands for. */
-export const expansionsMax = 100_000;
+/** Words and tags that all prefix, wildcard and fuzzy terms of one query stand for. */
+export const expansionsMax = 250_000;
 /** Offset plus count of LIMIT. */
 export const resultCountMax = 1_000_000;
 export const resultBytesMax = 256 * 1024 * 1024;
@@ -33,12 +33,13 @@ export const timeoutMsMax = 10_000;
 /** A step is about 10 ns, and reading the clock 25 ns. */
 const stepsBetweenChecks = 10_000;
 
-/** The time that a query may take. Every loop whose length depends on the data reports its steps. */
+/** The time and the expansions that a query may take. Every loop whose length depends on the data reports its steps. */
 export class Budget {
   readonly #monotonicMs: () => number;
   readonly #timeoutMs: number;
   readonly #untilMs: number;
   #stepsLeft = stepsBetweenChecks;
+  expansionsLeft = expansionsMax;
 
   constructor(monotonicMs: () => number, timeoutMs: number) {
     this.#monotonicMs = monotonicMs;
@@ -46,16 +47,12 @@ export class Budget {
     this.#untilMs = monotonicMs() + timeoutMs;
   }
 
-  get isUsedUp(): boolean {
-    return this.#monotonicMs() >= this.#untilMs;
-  }
-
   /** Throws SearchError when the time is up. */
   spend(steps: number): void {
     this.#stepsLeft -= steps;
     if (this.#stepsLeft > 0) return;
     this.#stepsLeft = stepsBetweenChecks;
-    if (this.isUsedUp)
+    if (this.#monotonicMs() >= this.#untilMs)
       throw new SearchError(
         `Timeout limit was reached: the query took more than ${this.#timeoutMs} ms. Narrow it, or raise TIMEOUT up to ${timeoutMsMax}`,
       );

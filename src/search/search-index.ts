@@ -30,6 +30,7 @@ export class SearchIndex {
   #cursor: number | null = 0;
   #scanned: string[] = [];
   #scannedCount = 0;
+  #isScansTurn = false;
 
   constructor(name: string, definition: string, schema: Schema, database: Database) {
     this.name = name;
@@ -74,7 +75,9 @@ export class SearchIndex {
 
   /** Indexes one key, or passes a few that are not covered. To be called between commands or by a read, unless `isCurrent`. */
   indexNext(): void {
-    const key = this.#changed.size > 0 ? this.#takeChanged() : this.#takeScanned();
+    // In turns, so that steady writes cannot keep the scan from ending.
+    this.#isScansTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isScansTurn);
+    const key = this.#isScansTurn ? this.#takeScanned() : this.#takeChanged();
     // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
     if (key !== undefined) this.contents.update(key, this.#database.peekStored(key));
   }

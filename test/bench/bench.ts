@@ -13,6 +13,7 @@ import { millions } from "./parts/millions.ts";
 import { fourShards } from "./parts/four-shards.ts";
 import { largeMoves } from "./parts/large-moves.ts";
 import { moves } from "./parts/moves.ts";
+import { indexes } from "./parts/indexes.ts";
 import { ownSlot } from "./parts/own-slot.ts";
 import { failover, restart } from "./parts/recovery.ts";
 import { redisReplica } from "./parts/redis-replica.ts";
@@ -34,6 +35,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   shards: fourShards,
   "cross-shard": crossShard,
   "own-slot": ownSlot,
+  indexes,
   "redis-replica": redisReplica,
   "distant-replica": distantReplica,
   nodes,

@@ -74,7 +74,10 @@ test("FAILOVER needs a leader that reaches somebody", async () => {
 });
 
 test("MODULE says what there is instead", async () => {
-  expect(await ask("MODULE", "LIST")).toEqual([]);
+  expect(await ask("MODULE", "LIST")).toEqual([
+    ["name", "search", "ver", 21_000, "path", "", "args", []],
+    ["name", "ReJSON", "ver", 20_800, "path", "", "args", []],
+  ]);
   for (const args of [
     ["LOAD", "/x.so"],
     ["LOADEX", "/x.so"],

@@ -26,7 +26,7 @@ const lines = [
     "LATENCY RESET",
     "LATENCY RESET nope x",
   ],
-  ...["LATENCY HISTOGRAM nope", "MODULE", "MODULE LIST", "MODULE FOO", "MODULE LOAD", "MODULE UNLOAD a b"],
+  ...["LATENCY HISTOGRAM nope", "MODULE", "MODULE FOO", "MODULE LOAD", "MODULE UNLOAD a b"],
   ...[
     "FAILOVER ABORT x",
     "FAILOVER TO a",

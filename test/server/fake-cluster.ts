@@ -244,6 +244,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
       expiredKeys: 4,
       hits: 9,
       misses: 2,
+      search: null,
       scripts: {
         scripts: 2,
         scriptBytes: 100,

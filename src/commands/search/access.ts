@@ -65,24 +65,33 @@ export function openIndex(context: DataContext, name: string, timeoutMs: number)
   const { keyspace } = context;
   const index = findIndex(context, name, searchErrors.noSuchIndex(name));
   if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
-  const monotonicMs = (): number => context.monotonicMs();
-  const catchUp = new Budget(monotonicMs, Math.max(timeoutMs, catchUpMsMin));
-  while (!index.isCurrent) {
-    if (catchUp.isUsedUp) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
-    index.indexNext();
-  }
+  catchUp(context, index, Math.max(timeoutMs, catchUpMsMin));
+  if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
   index.useCount++;
-  return new IndexView(keyspace, index, new Budget(monotonicMs, timeoutMs));
+  return new IndexView(keyspace, index, new Budget(() => context.monotonicMs(), timeoutMs));
 }
 
-/** Throws SearchError unless the caller may read all keys with the index's prefixes, and with `writes` change them. */
-export function checkPermission(context: DataContext, { prefixes }: Schema, writes: boolean): void {
+/** Indexes what is left, for `limitMs` at most. */
+export function catchUp(context: DataContext, index: SearchIndex, limitMs: number): void {
+  if (index.isCurrent) return;
+  const untilMs = context.monotonicMs() + limitMs;
+  do index.indexNext();
+  while (!index.isCurrent && context.monotonicMs() < untilMs);
+}
+
+/** Throws SearchError unless `isPermitted`. */
+export function checkPermission(context: DataContext, schema: Schema, writes: boolean): void {
+  if (!isPermitted(context, schema, writes))
+    throw new SearchError(writes ? errors.noPermissionForKey : searchErrors.noPermission);
+}
+
+/** Whether the caller may read all keys with the index's prefixes, and with `writes` change them. */
+export function isPermitted(context: DataContext, { prefixes }: Schema, writes: boolean): boolean {
   const { commands, keyspace } = context;
   const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
-  if (user === null) return;
-  for (const prefix of prefixes) {
+  if (user === null) return true;
+  return prefixes.every((prefix) => {
     const pattern = `${prefix.replace(/[*?[\\]/g, "\\$&")}*`;
-    if (user.selectors.some((selector) => selector.allowsPattern(pattern, { reads: true, writes }))) continue;
-    throw new SearchError(writes ? errors.noPermissionForKey : searchErrors.noPermission);
-  }
+    return user.selectors.some((selector) => selector.allowsPattern(pattern, { reads: true, writes }));
+  });
 }

@@ -100,7 +100,8 @@ const dropIndex = searchCommand({
     const { name, schema } = definedIndex(context, args[1]!);
     const words = new Arguments(args, 2);
     const deletesDocuments = words.take("DD");
-    if (!words.isAtEnd) throw words.unknown();
+    // redis-py 5 sends an empty argument in the place of DD.
+    if (!words.isAtEnd && (args.length > 3 || args[2] !== "")) throw words.unknown();
     if (deletesDocuments)
       for (const key of documentsToDelete(context, schema)) context.keyspace.db(0).remove(key);
     for (const [each, target] of [...definitions.entries("alias")])

@@ -4,6 +4,7 @@
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
 import { helpSubcommand } from "../help.ts";
+import { writeModules } from "./built-in-modules.ts";
 
 const moduleFacts = {
   group: "server",
@@ -20,13 +21,13 @@ const optionalArguments: ArgumentSpec = { name: "arg", type: "string", optional:
 const list: LocalCommand = {
   ...moduleFacts,
   name: "list",
-  summary: "Returns an empty list: vlot loads no modules.",
+  summary: "Lists the modules of Redis whose commands are built in.",
   arity: 2,
   flags: ["admin", "noscript"],
   arguments: [],
   tips: ["nondeterministic_output_order"],
   run({ reply }) {
-    reply.array(0);
+    writeModules(reply);
   },
 };
 
@@ -60,7 +61,7 @@ export const unavailableCommands: readonly Command[] = [
   {
     name: "module",
     scope: "container",
-    summary: "A container for the commands on modules, of which vlot has none.",
+    summary: "A container for the commands on modules. vlot loads none.",
     since: "4.0.0",
     group: "server",
     complexity: "Depends on subcommand.",

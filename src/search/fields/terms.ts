@@ -14,11 +14,11 @@ const stepsPerTerm = 10;
 export function addTerms(terms: Set<number>, postings: Postings, pattern: Pattern, budget: Budget): void {
   const { dictionary, ordered } = postings;
   const { text } = pattern;
-  let count = 0;
+  budget.spend(text.length);
   const add = (term: number): void => {
-    if (++count > expansionsMax)
+    if (pattern.kind !== "exact" && --budget.expansionsLeft < 0)
       throw new SearchError(
-        `ERR the ${pattern.kind} term \`${shown(text)}\` matches more than ${expansionsMax} different terms: make it longer`,
+        `ERR the query expands to more than ${expansionsMax} terms: make the ${pattern.kind} term \`${shown(text)}\` more specific`,
       );
     budget.spend(stepsPerTerm);
     terms.add(term);

@@ -8,7 +8,7 @@
 // In dialect 1 plain words in a row bind most tightly, then `|`, then a field name, then the intersection.
 
 import { numberOf, shown } from "../arguments.ts";
-import { notSupported, queryBytesMax, queryClausesMax, queryDepthMax, SearchError } from "../limits.ts";
+import { notSupported, queryClausesMax, queryDepthMax, SearchError } from "../limits.ts";
 import {
   parseBrackets,
   parseComparison,
@@ -22,7 +22,6 @@ import type { Query, QueryNode } from "./syntax.ts";
 
 /** Throws SearchError. */
 export function parseQuery(text: string, dialect: number, parameters: ReadonlyMap<string, string>): Query {
-  if (text.length > queryBytesMax) throw new SearchError(`ERR a query is limited to ${queryBytesMax} bytes`);
   const scanner = new Scanner(text, dialect, parameters);
   if (scanner.peek() === "") return { filter: { kind: "or", children: [] }, knn: null };
   const filter = new Parser(scanner).expression();

@@ -1,7 +1,7 @@
 // The tokens of a query. The parser says which one it expects, since the same bytes mean different things in texts, tag lists and ranges.
 
 import { numberOf, shown } from "../arguments.ts";
-import { SearchError } from "../limits.ts";
+import { queryBytesMax, SearchError } from "../limits.ts";
 import { isWordByte, unescaped } from "../words.ts";
 import type { Pattern } from "./syntax.ts";
 
@@ -15,20 +15,24 @@ export class Scanner {
   readonly #parameters: ReadonlyMap<string, string>;
   /** May be set back to an earlier value. */
   offset = 0;
+  /** Of the text, and of a parameter each time that it is used. */
+  #bytes = 0;
 
   constructor(text: string, dialect: number, parameters: ReadonlyMap<string, string>) {
     this.#text = text;
     this.dialect = dialect;
     this.#parameters = parameters;
+    this.#count(text);
   }
 
   /** The first byte of the next token; "" at the end. As in Redis, punctuation without a meaning separates tokens as spaces do. */
   peek(): string {
     const text = this.#text;
-    const ignored = this.dialect === 1 ? "!#&'+,./<>?^`" : "!#&+,./<>?^`";
+    const ignored = this.dialect === 1 ? "!#&'+,./<>?^`\x7f" : "!#&+,./<>?^`\x7f";
     for (; this.offset < text.length; this.offset++) {
       const next = text[this.offset]!;
-      const isIgnored = next <= " " || next === "\x7f" || ignored.includes(next);
+      const isIgnored =
+        next <= " " || ignored.includes(next) || (next === "=" && text[this.offset + 1] !== ">");
       if (!isIgnored || this.#matchEnd(number) > 0) return next;
     }
     return "";
@@ -81,6 +85,7 @@ export class Scanner {
     const name = this.name("$");
     const value = this.#parameters.get(name);
     if (value === undefined) throw new SearchError(`No such parameter \`${shown(name)}\``);
+    this.#count(value);
     return value;
   }
 
@@ -135,6 +140,12 @@ export class Scanner {
     this.peek();
     const near = this.#text.slice(this.offset, Math.max(this.#wordEnd(), this.offset + 1));
     return new SearchError(`Syntax error at offset ${this.offset} near ${shown(near)}`);
+  }
+
+  #count(text: string): void {
+    this.#bytes += text.length;
+    if (this.#bytes > queryBytesMax)
+      throw new SearchError(`ERR a query with its parameters is limited to ${queryBytesMax} bytes`);
   }
 
   #valueHere(): string | null {

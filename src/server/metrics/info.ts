@@ -12,6 +12,7 @@ import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../node/status
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { platform } from "../../platform/platform.ts";
 import { archiveSection } from "./info-archive.ts";
+import { moduleSections } from "./info-modules.ts";
 import { crossShardSection } from "./info-cross-shard.ts";
 import { raftSections } from "./info-raft.ts";
 import { replicationFields, type StreamFigures } from "./info-replication.ts";
@@ -115,7 +116,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
       replicationFields(figures().isStandalone ? asOnlyNode(raft()) : raft(), sources.nodes(), figures()),
     ),
     section("CPU", "default", cpu),
-    section("Modules", "default", () => []),
+    ...moduleSections(() => keys().search),
     section("Commandstats", "all", () => commandStats(statistics)),
     section("Errorstats", "default", () => errorStats(statistics)),
     section("Latencystats", "all", () => latencyStats(statistics, figures().latencyPercentiles)),

@@ -29,6 +29,8 @@ export const sections = {
     "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
   "own-slot":
     "CPU time of commands for a node's own shard, for each --vlot beside the first; status 1 when it is 3 % more",
+  indexes:
+    "a tag query, and the time and memory of an index, with 100,000 and a million documents; status 1 when a limit is missed",
   "redis-replica": "CPU time of a pipelined SET with one Redis replica; status 1 when it is a quarter more",
   "distant-replica":
     "write latency with a non-voting replica 100 ms away; status 1 when it is a quarter more",

@@ -1,0 +1,25 @@
+// Libraries look for Redis' JSON and search modules before they use their commands. vlot has those commands built in, and lists them with
+// the versions that belong to the Redis release that it reports.
+
+import type { Reply } from "../../resp/reply.ts";
+
+export const builtInModules = [
+  { name: "search", version: 21_000 },
+  { name: "ReJSON", version: 20_800 },
+] as const;
+
+/** As MODULE LIST and HELLO have them. */
+export function writeModules(reply: Reply): void {
+  reply.array(builtInModules.length);
+  for (const { name, version } of builtInModules) {
+    reply.map(4);
+    reply.bulk("name");
+    reply.bulk(name);
+    reply.bulk("ver");
+    reply.integer(version);
+    reply.bulk("path");
+    reply.bulk("");
+    reply.bulk("args");
+    reply.array(0);
+  }
+}

@@ -225,9 +225,9 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.crossShard === null ? null : this.#member!.sharding.all;
   }
 
-  /** The error reply to a command that `holds` has held for too long. */
-  holdRefusal(): string {
-    return this.#member?.sharding.holdRefusal ?? this.waitRefusal();
+  /** The error reply to a command that `holds` has held for too long; null if it is to wait on. */
+  holdRefusal(): string | null {
+    return this.#member === null ? this.waitRefusal() : this.#member.sharding.holdRefusal;
   }
 
   /** Only when `disposition` is `serve`. The command has to wait: its slot is on the way to another shard, or its keys are locked. */

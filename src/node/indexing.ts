@@ -9,17 +9,17 @@ import { foundCalls, isTransaction } from "../commands/cross-shard/footprint.ts"
 import { keysTouched } from "../commands/shard-entries/ownership.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { transactionOf } from "../commands/transactions/execute.ts";
+import type { Config } from "../config/config.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { searchErrors } from "../resp/search-errors.ts";
-import { shardErrors } from "../resp/shard-errors.ts";
 import { hasFencedSlots } from "../search/index-view.ts";
 import { indexesOf } from "../search/indexes.ts";
 import { coversKey } from "../search/schema.ts";
 import type { SearchIndex } from "../search/search-index.ts";
-import type { Request } from "./requests/request.ts";
+import type { Request, Requester } from "./requests/request.ts";
 
 export interface IndexingOptions {
   readonly clock: Clock;
+  readonly config: Config;
   readonly commands: CommandTable;
   /** The one that is in use. */
   readonly keyspace: () => Keyspace;
@@ -34,13 +34,16 @@ const backlogMsMax = 50;
 
 /** One for each member. */
 export class Indexing {
-  /** The error reply for the command that `holds` was last asked about, should it wait too long; null if it was not held. */
-  refusal: string | null = null;
+  /** The command that `holds` was last asked about is held here. That wait has its own limit, and ends without an error. */
+  isHolding = false;
   readonly #options: IndexingOptions;
+  readonly #heldSinceMs = new WeakMap<Requester, number>();
   #timer: Timer | null = null;
   /** Some index existed at the last look. */
   #isActive = false;
   #isAwaited = false;
+  /** Writes that were let through since the last look, and may not have been applied. */
+  #admittedCount = 0;
   /** Indexes take turns. */
   #turn = 0;
   #isStopped = false;
@@ -58,6 +61,62 @@ export class Indexing {
   look(): void {
     if (!this.#isActive && !this.#isAwaited && this.#options.keyspace().definitions.count("index") === 0)
       return;
+    this.#admittedCount = 0;
+    this.#continue();
+  }
+
+  /** Whether a leader has to hold the request back. Not for so long that a follower that has passed it on would give up. */
+  holds(request: Request): boolean {
+    this.isHolding = false;
+    if (!this.#isActive && request.command.queriedIndex === undefined) return false;
+    const { requester, isWrite } = request;
+    if (
+      isWrite ? this.#isBehindForWrite(request) : this.#isBehindForRead(request, requester.pendingWrites > 0)
+    ) {
+      const nowMs = this.#options.clock.monotonicMs();
+      const sinceMs = this.#heldSinceMs.get(requester) ?? nowMs;
+      this.#heldSinceMs.set(requester, sinceMs);
+      this.isHolding = nowMs - sinceMs < this.#options.config.get("proxy-response-timeout") / 2;
+    }
+    if (this.isHolding) this.#isAwaited = true;
+    else this.#heldSinceMs.delete(requester);
+    if (isWrite && !this.isHolding) this.#admittedCount++;
+    return this.isHolding;
+  }
+
+  /** Whether a follower has to leave the read to the leader. */
+  isBehindFor(read: Invocation): boolean {
+    return (this.#isActive || read.command.queriedIndex !== undefined) && this.#isBehindForRead(read, false);
+  }
+
+  /** `followsWrites`: open writes of the same requester may create the index, or change many keys. */
+  #isBehindForRead(read: Invocation, followsWrites: boolean): boolean {
+    const { commands, keyspace } = this.#options;
+    if (read.command.queriedIndex === undefined && !isTransaction(read)) return false;
+    const calls = isTransaction(read) ? foundCalls(commands, transactionOf(read.args)?.calls ?? []) : [read];
+    return calls.some(({ command, args }) => {
+      const name = command.queriedIndex?.(args);
+      if (name === undefined) return false;
+      if (followsWrites) return true;
+      const index = indexesOf(keyspace()).find(name);
+      return index !== undefined && (index.isBuilding || isFarBehind(index, 0) || hasFencedSlots(keyspace()));
+    });
+  }
+
+  #isBehindForWrite(write: Request): boolean {
+    const { commands, keyspace } = this.#options;
+    // The steps of migrations and cross-shard transactions hold locks that others wait for.
+    if (write.command.internal === true && !isTransaction(write)) return false;
+    const { all } = indexesOf(keyspace());
+    for (let at = 0; at < all.length; at++) {
+      if (!isFarBehind(all[at]!, this.#admittedCount)) continue;
+      for (const key of keysTouched(commands, write.command, write.args))
+        if (coversKey(all[at]!.schema, key)) return true;
+    }
+    return false;
+  }
+
+  #continue(): void {
     const { all } = indexesOf(this.#options.keyspace());
     this.#isActive = all.length > 0;
     if (this.#timer === null && !this.#isStopped && all.some(({ isCurrent }) => !isCurrent))
@@ -67,73 +126,18 @@ export class Indexing {
     this.#options.offerHeld();
   }
 
-  /** Whether a leader has to hold the request back. */
-  holds(request: Request): boolean {
-    this.refusal = null;
-    if (!this.#isActive && request.command.queriedIndex === undefined) return false;
-    this.refusal = request.isWrite ? this.#obstacleToWrite(request) : this.#obstacleToRead(request);
-    // The requester's open writes may create the index, or change many keys.
-    if (request.command.queriedIndex !== undefined && request.requester.pendingWrites > 0)
-      this.refusal ??= searchErrors.writesWait;
-    if (this.refusal !== null) this.#isAwaited = true;
-    return this.refusal !== null;
-  }
-
-  /** Whether a follower has to leave the read to the leader. */
-  isBehindFor(read: Invocation): boolean {
-    return (this.#isActive || read.command.queriedIndex !== undefined) && this.#obstacleToRead(read) !== null;
-  }
-
-  #obstacleToRead(read: Invocation): string | null {
-    const { commands, keyspace } = this.#options;
-    if (read.command.queriedIndex === undefined && !isTransaction(read)) return null;
-    const calls = isTransaction(read) ? foundCalls(commands, transactionOf(read.args)?.calls ?? []) : [read];
-    for (const { command, args } of calls) {
-      const name = command.queriedIndex?.(args);
-      const index = name === undefined ? undefined : indexesOf(keyspace()).find(name);
-      if (index === undefined) continue;
-      if (hasFencedSlots(keyspace())) return shardErrors.slotWaits;
-      if (index.isBuilding || isFarBehind(index)) return searchErrors.notCurrent(index.name, index.progress);
-    }
-    return null;
-  }
-
-  #obstacleToWrite(write: Request): string | null {
-    const { commands, keyspace } = this.#options;
-    // The steps of migrations and cross-shard transactions hold locks that others wait for.
-    if (write.command.internal === true && !isTransaction(write)) return null;
-    for (const index of indexesOf(keyspace()).all) {
-      if (!isFarBehind(index)) continue;
-      for (const key of keysTouched(commands, write.command, write.args))
-        if (coversKey(index.schema, key)) return searchErrors.writesWait;
-    }
-    return null;
-  }
-
   readonly #step = (): void => {
     const { clock, keyspace } = this.#options;
+    const monotonicMs = (): number => clock.monotonicMs();
     this.#timer = null;
     const waiting = indexesOf(keyspace()).all.filter(({ isCurrent }) => !isCurrent);
-    const untilMs = clock.monotonicMs() + stepMs;
-    for (let count = 0; count < waiting.length && clock.monotonicMs() < untilMs; count++)
-      this.#advance(waiting[this.#turn++ % waiting.length]!, untilMs);
-    this.look();
+    const untilMs = monotonicMs() + stepMs;
+    for (let count = 0; count < waiting.length && monotonicMs() < untilMs; count++)
+      waiting[this.#turn++ % waiting.length]!.advance(monotonicMs, untilMs, keysPerStepMax);
+    this.#continue();
   };
-
-  #advance(index: SearchIndex, untilMs: number): void {
-    const { clock } = this.#options;
-    const startMs = clock.monotonicMs();
-    let nowMs = startMs;
-    let count = 0;
-    do {
-      index.indexNext();
-      nowMs = clock.monotonicMs();
-    } while (++count < keysPerStepMax && nowMs < untilMs && !index.isCurrent);
-    index.indexingMs += nowMs - startMs;
-    index.msPerKey += ((nowMs - startMs) / count - index.msPerKey) / 4;
-  }
 }
 
-function isFarBehind({ changedCount, msPerKey }: SearchIndex): boolean {
-  return changedCount * msPerKey > backlogMsMax;
+function isFarBehind({ changedCount, msPerKey }: SearchIndex, comingCount: number): boolean {
+  return (changedCount + comingCount) * msPerKey > backlogMsMax;
 }

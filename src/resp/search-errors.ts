@@ -12,10 +12,11 @@ export const searchErrors = {
   aliasIsIndex: "Alias conflicts with an existing index name",
   otherDatabase: "Cannot create index on db != 0",
   noPermission: "NOPERM User does not have the required permissions to query the index",
-  amongWrites: "ERR an index cannot be read in a transaction that writes: send the command by itself",
+  amongWrites:
+    "ERR an index cannot be read in a transaction or script that may write: send the command by itself, or use EVAL_RO",
+  scriptOnShards: "ERR a script cannot read an index on several shards: send the command by itself",
   notCurrent: (name: string, progress: number): string =>
     `TRYAGAIN the index ${shortened(name, 128)} is still being built or updated (${Math.floor(100 * progress)}% of the keys scanned): see FT.INFO`,
-  writesWait: "TRYAGAIN writes are waiting for the indexes to catch up",
   unknownSetting: (name: string): string => `ERR the setting ${shortened(name, 128)} is not supported`,
   fixedSetting: (name: string, value: string): string =>
     `ERR the setting ${name} is fixed at ${value}: a query can choose its own DIALECT and TIMEOUT`,

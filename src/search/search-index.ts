@@ -1,5 +1,5 @@
 // One index on one node, and the work that is left until its contents equal database 0: the keys that have changed, and the rest of a scan
-// over the keys that were there before. Applying a command only records names here; `indexNext` does the work later.
+// over the keys that were there before. Applying a command only records names here; `advance` does the work later.
 
 import type { Database } from "../keyspace/database.ts";
 import { IndexContents } from "./index-contents.ts";
@@ -19,9 +19,9 @@ export class SearchIndex {
   contents: IndexContents;
   /** Queries on this node. */
   useCount = 0;
-  /** The time that `indexNext` has taken, and its recent mean for one call, as far as its callers have measured it. */
   indexingMs = 0;
-  msPerKey = 0;
+  /** A recent mean; at first that of an expensive index. */
+  msPerKey = 0.5;
   readonly #database: Database;
   readonly #changed = new Set<string>();
   /** One iterator for many keys: a new one would pass the places of all deleted entries again. */
@@ -73,13 +73,28 @@ export class SearchIndex {
     this.#scannedCount = 0;
   }
 
-  /** Indexes one key, or passes a few that are not covered. To be called between commands or by a read, unless `isCurrent`. */
-  indexNext(): void {
+  /** Works until it is current, the clock shows `untilMs`, or `countMax` keys are done. To be called between commands or by a read. */
+  advance(monotonicMs: () => number, untilMs: number, countMax: number = Infinity): void {
+    if (this.isCurrent) return;
+    const startMs = monotonicMs();
+    let nowMs = startMs;
+    let indexedCount = 0;
+    for (let count = 0; count < countMax && !this.isCurrent && (count === 0 || nowMs < untilMs); count++) {
+      if (this.#indexNext()) indexedCount++;
+      nowMs = monotonicMs();
+    }
+    this.indexingMs += nowMs - startMs;
+    if (indexedCount > 0) this.msPerKey += ((nowMs - startMs) / indexedCount - this.msPerKey) / 4;
+  }
+
+  /** False if it has only passed some keys that are not covered. */
+  #indexNext(): boolean {
     // In turns, so that steady writes cannot keep the scan from ending.
     this.#isScansTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isScansTurn);
     const key = this.#isScansTurn ? this.#takeScanned() : this.#takeChanged();
     // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
     if (key !== undefined) this.contents.update(key, this.#database.peekStored(key));
+    return key !== undefined;
   }
 
   #takeChanged(): string {

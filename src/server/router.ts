@@ -393,7 +393,7 @@ export class Router {
     this.pause.forget(client);
   }
 
-  #hold(client: Client, args: readonly string[], refusal = this.#node.waitRefusal()): boolean {
+  #hold(client: Client, args: readonly string[], refusal: string | null = this.#node.waitRefusal()): boolean {
     const nowMs = this.#clock.monotonicMs();
     const sinceMs = this.#held.get(client);
     if (sinceMs === undefined) {
@@ -401,7 +401,7 @@ export class Router {
       this.#heldTimer ??= this.#clock.after(heldCheckIntervalMs, this.#checkHeld);
     }
     if (nowMs - (sinceMs ?? nowMs) < this.#config.get("leader-wait-timeout")) return false;
-    if (pendingCount(client) > 0) return false;
+    if (pendingCount(client) > 0 || refusal === null) return false;
     // The client's next commands would wait as long again: what it has sent meanwhile fails at once, until it pauses.
     client.refuse(args, refusal);
     return true;

@@ -27,8 +27,7 @@ test.each([
         node.ask(randomWrite(random, keyCount));
         if (random.below(8) === 0) node.pass(random.below(20));
         // As a node does between commands, so that writes meet a scan that is under way.
-        for (const index of indexesOf(node.keyspace).all)
-          if (!index.isCurrent && random.below(3) > 0) index.indexNext();
+        for (const index of indexesOf(node.keyspace).all) index.advance(() => 0, 1, random.below(3));
       }
       for (const index of ["hash", "json"]) {
         const documents = scanDocuments(node.ask, index);

@@ -12,8 +12,11 @@ import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
 import { defaultUserName } from "../acl/user.ts";
 import { restrictedUser, usersOf } from "../acl/users.ts";
+import { isOnlyShard } from "../cluster/pinning.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import type { WorkMeter } from "../costs/meter.ts";
+import { plainWith } from "../costs/work.ts";
 
 export const indexArgument: ArgumentSpec = { name: "index", type: "string" };
 
@@ -24,8 +27,21 @@ export type SearchCommand = Pick<
 > &
   Partial<DataCommand>;
 
-/** A query indexes what is left for at least so long before its own time starts. */
-const catchUpMsMin = 1000;
+/** How long a read works on changed keys, and on an index that is being built, before its own time starts. */
+const catchUpMsMax = 1000;
+const buildingMsMax = 25;
+
+/** The time of all search reads within scripts so far. Only this node runs them, so it may decide where such a script is stopped. */
+let scriptedMs = 0;
+const scriptStepsPerMs = 100_000;
+const timedWork = plainWith({
+  perCall: 300,
+  before(call: WorkMeter): number {
+    call.noted = scriptedMs;
+    return 0;
+  },
+  after: (call) => (scriptedMs - call.noted) * scriptStepsPerMs,
+});
 
 /** The whole definition. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */
 export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
@@ -36,14 +52,17 @@ export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
     complexity: "O(1)",
     keySpecs: [],
     ...(facts.flags.includes("write") && { effects: "none" }),
+    ...(!facts.flags.includes("noscript") && { work: timedWork }),
     ...facts,
     run(context, args) {
+      const startMs = context.isForScript && !context.isLogged ? context.monotonicMs() : null;
       try {
         run(context, args);
       } catch (error) {
         if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
         context.reply.error(error.message);
       }
+      if (startMs !== null) scriptedMs += context.monotonicMs() - startMs;
     },
   };
 }
@@ -51,6 +70,8 @@ export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
 /** This node's index of that name or alias, which may be incomplete. Throws SearchError, with the text `unknown` if there is none. */
 export function findIndex(context: DataContext, name: string, unknown: string): SearchIndex {
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
+  if (context.isForScript && !isOnlyShard(context.keyspace))
+    throw new SearchError(searchErrors.scriptOnShards);
   const index = indexesOf(context.keyspace).find(name);
   if (index === undefined) throw new SearchError(unknown);
   checkPermission(context, index.schema, false);
@@ -65,18 +86,16 @@ export function openIndex(context: DataContext, name: string, timeoutMs: number)
   const { keyspace } = context;
   const index = findIndex(context, name, searchErrors.noSuchIndex(name));
   if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
-  catchUp(context, index, Math.max(timeoutMs, catchUpMsMin));
+  catchUp(context, index);
   if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
   index.useCount++;
   return new IndexView(keyspace, index, new Budget(() => context.monotonicMs(), timeoutMs));
 }
 
-/** Indexes what is left, for `limitMs` at most. */
-export function catchUp(context: DataContext, index: SearchIndex, limitMs: number): void {
-  if (index.isCurrent) return;
-  const untilMs = context.monotonicMs() + limitMs;
-  do index.indexNext();
-  while (!index.isCurrent && context.monotonicMs() < untilMs);
+/** Indexes what is left, unless that takes long. Nothing else runs meanwhile. */
+export function catchUp(context: DataContext, index: SearchIndex): void {
+  const limitMs = index.isBuilding ? buildingMsMax : catchUpMsMax;
+  index.advance(() => context.monotonicMs(), context.monotonicMs() + limitMs);
 }
 
 /** Throws SearchError unless `isPermitted`. */

@@ -38,9 +38,6 @@ export interface IndexFigures {
 /** A bigint is written as an integer, a number as a double, and an object as a map. */
 type InfoValue = string | bigint | number | readonly InfoValue[] | { readonly [name: string]: InfoValue };
 
-/** FT.INFO does not wait for an index that is being built, but finishes a small one, so that its count is exact. */
-const buildingMsMax = 20;
-
 export const ftInfoCommand: DataCommand = searchCommand({
   name: "ft.info",
   summary: "Returns the definition and the size of an index.",
@@ -114,7 +111,7 @@ export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, 
 
 /** First indexes what is left, unless that takes long. */
 export function figuresOf(context: DataContext, index: SearchIndex): IndexFigures {
-  catchUp(context, index, index.isBuilding ? buildingMsMax : defaultTimeoutMs);
+  catchUp(context, index);
   const { contents } = index;
   const { keys } = contents;
   const isVisible = visibilityOf(context.keyspace, contents);

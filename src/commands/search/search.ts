@@ -14,7 +14,7 @@ export const ftSearchCommand: DataCommand = searchCommand({
   since: "1.0.0",
   complexity: "O(N) where N is the number of documents that match the most selective part of the query.",
   arity: -3,
-  flags: ["readonly", "noscript"],
+  flags: ["readonly"],
   usesAllKeys: true,
   queriedIndex: (args) => args[1]!,
   arguments: [

@@ -37,7 +37,7 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** What becomes of commands now: `wait` while this node leads but cannot serve, `refuse` while it does not lead. */
   readonly standing: () => "serve" | "wait" | "refuse";
   /** The error reply to a command that was held too long. */
-  readonly waitRefusal: () => string;
+  readonly waitRefusal: () => string | null;
   /**
    * The error that sends a node of another shard to where the command belongs, which is yet another shard or the leader of this one; null
    * when that is here, or unknown. Also for followers, if they can do something with what is sent back.
@@ -282,7 +282,9 @@ class ProxiedClient implements Requester {
     this.pump();
     const { standing, waitRefusal, monotonicMs } = this.#options;
     if ((standing() !== "wait" && !this.#isHeld) || monotonicMs() - this.#waitingSinceMs < limitMs) return;
-    while (this.#waiting.length > 0 && this.#answerError(this.#waiting[0] as ProxyRequest, waitRefusal()))
+    const refusal = waitRefusal();
+    if (refusal === null) return;
+    while (this.#waiting.length > 0 && this.#answerError(this.#waiting[0] as ProxyRequest, refusal))
       this.#waiting.shift();
   }
 

@@ -180,10 +180,9 @@ export class Sharding {
     return this.locks.holds(request);
   }
 
-  /** The error reply to a command that `holds` has held for too long. */
-  get holdRefusal(): string {
-    const { refusal } = this.#options.member.indexing;
-    if (refusal !== null) return refusal;
+  /** The error reply to a command that `holds` has held for too long; null if it is to wait on. */
+  get holdRefusal(): string | null {
+    if (this.#options.member.indexing.isHolding) return null;
     const { shard } = this.#options.member.replica.stateMachine.keyspace;
     return (shard?.transactions.prepared.size ?? 0) > 0 ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }

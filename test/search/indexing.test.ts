@@ -1,0 +1,69 @@
+// Which commands a node holds back while its indexes are behind, and for how long.
+
+import { expect, test } from "bun:test";
+import { allCommands } from "../../src/commands/all-commands.ts";
+import { CommandTable } from "../../src/commands/table.ts";
+import { Indexing } from "../../src/node/indexing.ts";
+import { NodeState } from "./node-state.ts";
+
+const commands = new CommandTable(allCommands);
+
+/** The clock moves by a millisecond whenever it is read, so each key takes that long to index. */
+function slowNode() {
+  const state = new NodeState();
+  const clock = {
+    nowMs: 0,
+    due: [],
+    monotonicMs: () => clock.nowMs++,
+    after: (_, step) => clock.due.push(step),
+  };
+  const offers = { count: 0 };
+  const config = { get: () => 10_000 };
+  const indexing = new Indexing({
+    clock,
+    commands,
+    config,
+    keyspace: () => state.keyspace,
+    offerHeld: () => offers.count++,
+  });
+  const requester = { pendingWrites: 0 };
+  const holds = (...args) => indexing.holds({ ...commands.lookup(args), args, requester });
+  const write = (count) => {
+    for (let at = 0; at < count; at++) state.ask(["HSET", `doc:${at}`, "n", "1"]);
+    indexing.look();
+  };
+  const finish = () => {
+    while (clock.due.length > 0) clock.due.shift()();
+  };
+  state.ask(["FT.CREATE", "i", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"]);
+  return { clock, offers, holds, write, finish };
+}
+
+test("while an index is built its queries wait, and writes do not", () => {
+  const { offers, holds, write, finish } = slowNode();
+  write(300);
+  expect([
+    holds("FT.SEARCH", "i", "*"),
+    holds("FT.SEARCH", "other", "*"),
+    holds("HSET", "doc:1", "n", "2"),
+  ]).toEqual([true, false, false]);
+  finish();
+  expect([offers.count, holds("FT.SEARCH", "i", "*")]).toEqual([1, false]);
+});
+
+test("an index that is far behind holds the writes of its keys, for five seconds at most", () => {
+  const { clock, holds, write, finish } = slowNode();
+  write(50);
+  finish();
+  write(300);
+  expect([holds("HSET", "other", "n", "2"), holds("HGET", "doc:1", "n"), holds("DEL", "doc:1")]).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  clock.nowMs += 5000;
+  expect([holds("DEL", "doc:1"), holds("DEL", "doc:2")]).toEqual([false, true]);
+  finish();
+  const admitted = Array.from({ length: 1000 }, () => holds("DEL", "doc:2")).indexOf(true);
+  expect(admitted).toBeWithin(40, 60);
+});

@@ -1,5 +1,5 @@
-// What an index covers. The replicated definition is the list of FT.CREATE's arguments after the name, as a JSON array; FT.ALTER appends
-// to it. What this parser accepts decides the results of log entries, so it changes only with a feature level.
+// What an index covers. The replicated definition is a JSON array of lists: FT.CREATE's arguments after the name, then the fields of each
+// FT.ALTER. What this parser accepts decides the results of log entries, so it changes only with a feature level.
 
 import { parsePath } from "../values/json/path-syntax.ts";
 import { JsonError } from "../values/json/json.ts";
@@ -83,29 +83,36 @@ const unsupportedOptions = new Set(
   ),
 );
 
-/** The replicated text of these arguments. Throws SearchError if they define no index. */
-export function definitionOf(args: readonly string[]): string {
-  if (args.reduce((bytes, arg) => bytes + arg.length + 1, 0) > definitionBytesMax)
+type ArgumentLists = readonly (readonly string[])[];
+
+/** The replicated text for FT.CREATE's arguments, or for the fields that FT.ALTER adds to `extended`. Throws SearchError. */
+export function definitionOf(args: readonly string[], extended: string = "[]"): string {
+  const lists = [...listsIn(extended), args];
+  if (lists.flat().reduce((bytes, arg) => bytes + arg.length + 1, 0) > definitionBytesMax)
     throw new SearchError(`ERR the definition of an index is limited to ${definitionBytesMax} bytes`);
-  parseSchema(args);
-  return JSON.stringify(args);
+  parseSchema(lists);
+  return JSON.stringify(lists);
 }
 
-/** The arguments in a definition; none if it is no list of texts. */
-export function argumentsOfDefinition(definition: string): readonly string[] {
+/** None if the text is something else. */
+function listsIn(definition: string): ArgumentLists {
   try {
-    const args: unknown = JSON.parse(definition);
-    return Array.isArray(args) && args.every((arg) => typeof arg === "string") ? args : [];
+    const lists: unknown = JSON.parse(definition);
+    return Array.isArray(lists) && lists.every(isTextList) ? lists : [];
   } catch (error) {
     if (error instanceof SyntaxError) return [];
     throw error;
   }
 }
 
+function isTextList(list: unknown): list is string[] {
+  return Array.isArray(list) && list.every((arg) => typeof arg === "string");
+}
+
 /** Null for a text that `definitionOf` has not made. */
 export function schemaOf(definition: string): Schema | null {
   try {
-    return parseSchema(argumentsOfDefinition(definition));
+    return parseSchema(listsIn(definition));
   } catch (error) {
     if (error instanceof SearchError) return null;
     throw error;
@@ -123,7 +130,7 @@ export function checkLanguage(language: string): void {
   if (language.toLowerCase() !== "english") throw notSupported(`LANGUAGE ${shown(language)}`);
 }
 
-function parseSchema(list: readonly string[]): Schema {
+function parseSchema([list = [], ...added]: ArgumentLists): Schema {
   const args = new Arguments(list);
   let keyType: Schema["keyType"] = "HASH";
   let prefixes: string[] = [];
@@ -147,11 +154,13 @@ function parseSchema(list: readonly string[]): Schema {
     throw new SearchError(`ERR an index is limited to ${prefixCountMax} prefixes`);
   if (prefixes.length === 0) prefixes = [""];
   if (keyType === "JSON" && scoreField !== null) checkPath(scoreField);
-  return { keyType, prefixes, defaultScore, scoreField, stopWords, fields: parseFields(args, keyType) };
+  const fields = new Map<string, Field>();
+  addFields(fields, args, keyType);
+  for (const each of added) addFields(fields, new Arguments(each), keyType);
+  return { keyType, prefixes, defaultScore, scoreField, stopWords, fields };
 }
 
-function parseFields(args: Arguments, keyType: Schema["keyType"]): Map<string, Field> {
-  const fields = new Map<string, Field>();
+function addFields(fields: Map<string, Field>, args: Arguments, keyType: Schema["keyType"]): void {
   if (args.isAtEnd) throw new SearchError("Fields arguments are missing");
   while (!args.isAtEnd) {
     const field = parseField(args, keyType);
@@ -160,7 +169,6 @@ function parseFields(args: Arguments, keyType: Schema["keyType"]): Map<string, F
     if (keyType === "JSON") checkPath(field.identifier);
     fields.set(field.name, field);
   }
-  return fields;
 }
 
 function parseField(args: Arguments, keyType: Schema["keyType"]): Field {

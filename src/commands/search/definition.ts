@@ -14,13 +14,7 @@ import {
   notSupported,
   SearchError,
 } from "../../search/limits.ts";
-import {
-  argumentsOfDefinition,
-  coversKey,
-  definitionOf,
-  type Schema,
-  schemaOf,
-} from "../../search/schema.ts";
+import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/schema.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -71,14 +65,11 @@ const alter = searchCommand({
   ],
   run(context, args) {
     const { definitions } = context.keyspace;
-    const { name, schema } = definedIndex(context, args[1]!);
+    const { name } = definedIndex(context, args[1]!);
     const words = new Arguments(args, 2);
     if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
     if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
-    // Alone first: appended, a word such as SORTABLE would change the last field.
-    definitionOf(["ON", schema.keyType, "SCHEMA", ...args.slice(4)]);
-    const known = argumentsOfDefinition(definitions.get("index", name)!);
-    definitions.set("index", name, definitionOf([...known, ...args.slice(4)]));
+    definitions.set("index", name, definitionOf(args.slice(4), definitions.get("index", name)));
     context.reply.ok();
   },
 });

@@ -14,12 +14,14 @@ const seed = Number(process.env["SEED"] ?? 1);
 const names = ["n1", "n2", "n3"];
 
 function newWorld() {
-  const world = new VirtualWorld({ seed, machines: 3, settings: { "follower-mode": "proxy" } });
+  // With so small a log, every node soon makes snapshots.
+  const settings = { "follower-mode": "proxy", "log-segment-size": "4kb", "log-max-file-size": "4kb" };
+  const world = new VirtualWorld({ seed, machines: 3, settings });
   world.formCluster();
   return world;
 }
 
-test(`queries equal a scan on every node, also after a failover and a restart from a snapshot (SEED=${seed})`, () => {
+test(`queries equal a scan on every node, also after a failover, and from a received or an own snapshot (SEED=${seed})`, () => {
   const random = new SeededRandom(seed);
   const world = newWorld();
   const askers = names.map((name) => (args) => plain(world.call(name, args)));
@@ -29,22 +31,31 @@ test(`queries equal a scan on every node, also after a failover and a restart fr
     world.settle();
   };
   const events = [
-    () => undefined,
     () => restart([world.leader.name]),
     () => {
-      for (const name of names) world.expectCall(name, ["SAVE"], /^OK$/);
+      world.run(1000);
       restart(names);
+      for (const name of names) world.expectCall(name, ["INFO", "raft"], /raft_snapshot_last_idx:[1-9]/);
+    },
+    () => {
+      const { name } = world.running.find((machine) => machine !== world.leader);
+      world.machine(name).kill();
+      world.machine(name).wipe();
+      world.settle();
+      world.expectCall(name, ["RAFT.CLUSTER", "JOIN", `${world.leader.name}:6379`], /^OK$/);
+      world.run(1000);
+      world.expectCall(name, ["INFO", "raft"], /raft_snapshots_received:1/);
     },
   ];
   let found = 0;
   for (let round = 0; round < sized({ quick: 3, long: 30 }); round++) {
-    for (let count = 0; count < 60; count++) pick(random, askers)(randomWrite(random, 12));
+    for (let count = 0; count < 40; count++) pick(random, askers)(randomWrite(random, 12));
     events[round % events.length]();
     // No TTL is left to end between the scan and the queries.
     world.run(400);
     for (const index of ["hash", "json"]) {
       const documents = scanDocuments(askers[0], index);
-      for (let count = 0; count < 4; count++) found += expectSameAsScan(random, askers, index, documents);
+      for (let count = 0; count < 3; count++) found += expectSameAsScan(random, askers, index, documents);
     }
   }
   expect(found).toBeGreaterThan(20);

@@ -63,12 +63,17 @@ function namesOf([name = "", subname = ""]: Args): string[] {
   return [name.toLowerCase(), `${name}|${subname}`.toLowerCase()];
 }
 
+/** The servers here are built without these modules. */
+const builtInModules = /modules\r\n\*2\r\n[^]*?ReJSON[^]*?args\r\n\*0\r\n/g;
+
 /** Who answers HELLO is no secret. */
 function plain(text: string): string {
-  return text.replace(
-    /(version\r\n)\$\d+\r\n[\d.]+(\r\n\$5\r\nproto\r\n:\d\r\n\$2\r\nid\r\n):\d+(\r\n\$4\r\nmode\r\n)\$\d+\r\n\w+/g,
-    "$1$2$3",
-  );
+  return text
+    .replace(
+      /(version\r\n)\$\d+\r\n[\d.]+(\r\n\$5\r\nproto\r\n:\d\r\n\$2\r\nid\r\n):\d+(\r\n\$4\r\nmode\r\n)\$\d+\r\n\w+/g,
+      "$1$2$3",
+    )
+    .replace(builtInModules, "modules\r\n*0\r\n");
 }
 
 /** Redis goes through all patterns in the order of a hash that it draws anew at each start. */

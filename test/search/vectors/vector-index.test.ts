@@ -1,0 +1,96 @@
+// Vector searches beside plain arithmetic on all vectors.
+
+import { expect, test } from "bun:test";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { VectorIndex } from "../../../src/search/vectors/vector-index.ts";
+import { VectorStore } from "../../../src/search/vectors/vector-store.ts";
+import { sized } from "../../support/long-tests.ts";
+import { clusteredVectors } from "./clustered-vectors.ts";
+
+const dot = (one, other) => one.reduce((sum, element, at) => sum + element * other[at], 0);
+const distances = {
+  L2: (one, other) => one.reduce((sum, element, at) => sum + (element - other[at]) ** 2, 0),
+  IP: (one, other) => 1 - dot(one, other),
+  COSINE: (one, other) => 1 - dot(one, other) / Math.sqrt(dot(one, one) * dot(other, other)),
+};
+const documentsOf = (neighbours) => neighbours.map(({ document }) => document);
+const even = { size: 1, has: (document) => document % 2 === 0 };
+
+test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((metric) => [type, metric])))(
+  "FLAT on %s with %s equals a plain scan, over several banks",
+  (type, metric) => {
+    for (const dimensions of [3, 16, 37]) {
+      const space = { type, metric, dimensions };
+      const index = new VectorIndex(space, null, new VectorStore(space, 8192));
+      const next = clusteredVectors(dimensions, 3);
+      const all = new Map();
+      for (let count = 0; count < 400; count++) {
+        const document = (count * 7) % 150;
+        index.remove(document);
+        all.set(document, Array.from({ length: count % 3 }, next));
+        for (const vector of all.get(document)) index.add(document, vector);
+      }
+      const query = next();
+      const expected = [...all]
+        .map(([document, own]) => ({
+          document,
+          distance: Math.min(...own.map((each) => distances[metric](each, query))),
+        }))
+        .toSorted((one, other) => one.distance - other.distance);
+      const found = index.nearest(query, { count: 10, ef: 0, among: null });
+      expect(documentsOf(found)).toEqual(documentsOf(expected.slice(0, 10)));
+      expect(found[9].distance).toBeCloseTo(expected[9].distance, 3);
+      const radius = (expected[19].distance + expected[20].distance) / 2;
+      expect(documentsOf(index.within(query, radius, even))).toEqual(
+        documentsOf(expected.slice(0, 20)).filter(even.has),
+      );
+    }
+  },
+);
+
+test("an exact search returns all documents that tie for the last place", () => {
+  const index = new VectorIndex({ type: "FLOAT32", metric: "L2", dimensions: 1 }, null);
+  for (const [document, element] of [3, 3, 2, 2, 0, 2, 5].entries())
+    index.add(document, Float32Array.of(element));
+  expect(documentsOf(index.nearest(Float32Array.of(0), { count: 2, ef: 0, among: null })).toSorted()).toEqual(
+    [2, 3, 4, 5],
+  );
+});
+
+test("HNSW keeps its recall while it is behind, with a filter, and after all vectors were replaced again and again", () => {
+  const count = sized({ quick: 2500, long: 20_000 });
+  const space = { type: "FLOAT32", metric: "COSINE", dimensions: 32 };
+  const index = new VectorIndex(space, { m: 8, efConstruction: 60 }, new VectorStore(space, 2 ** 18));
+  const next = clusteredVectors(space.dimensions, 10);
+  const random = new SeededRandom(1);
+  const recall = (among = null) => {
+    let hits = 0;
+    for (const query of Array.from({ length: 50 }, next)) {
+      const [found, exact] = [false, true].map((isExact) =>
+        documentsOf(index.nearest(query, { count: 10, ef: among ? 25 : 50, among, isExact })),
+      );
+      hits += found.filter((document) => exact.includes(document)).length;
+    }
+    return hits / 500;
+  };
+  for (let document = 0; document < count; document++) index.add(document, next());
+  expect(recall()).toBe(1);
+  while (index.backlog > count / 2) index.maintain();
+  expect(recall()).toBeGreaterThan(0.95);
+  while (index.maintain());
+  const { memoryBytes } = index;
+  for (let change = 0; change < 3 * count; change++) {
+    const document = random.below(count);
+    index.remove(document);
+    index.add(document, next());
+    if (change % 100 === 0) while (index.maintain());
+  }
+  expect(recall()).toBeGreaterThan(0.95);
+  expect(recall({ ...even, size: count / 2 })).toBeGreaterThan(0.95);
+  expect(index.memoryBytes).toBeLessThan(1.5 * memoryBytes);
+  for (let document = 3; document < count; document++) index.remove(document);
+  while (index.maintain());
+  expect(documentsOf(index.nearest(next(), { count: 10, ef: 10, among: null })).toSorted()).toEqual([
+    0, 1, 2,
+  ]);
+});

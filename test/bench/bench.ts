@@ -3,6 +3,8 @@
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { applications } from "./parts/applications.ts";
+import { jsonFields } from "./parts/json.ts";
+import { vectorSearch } from "./parts/vectors.ts";
 import { largeValues } from "./parts/large-values.ts";
 import { archiving, restoring } from "./parts/archive.ts";
 import { crossShard } from "./parts/cross-shard.ts";
@@ -38,6 +40,8 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   indexes,
   "redis-replica": redisReplica,
   "distant-replica": distantReplica,
+  json: jsonFields,
+  vectors: vectorSearch,
   nodes,
   failover,
   restart,

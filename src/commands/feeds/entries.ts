@@ -128,6 +128,8 @@ function narrowedArgs(name: string, args: readonly string[], at: number): readon
     case "mset":
     case "msetnx":
       return ["SET", args[at]!, args[at + 1]!];
+    case "json.mset":
+      return ["JSON.SET", ...args.slice(at, at + 3)];
     case "msetex":
       return [args[0]!, "1", args[at]!, args[at + 1]!, ...args.slice(2 + 2 * Number(args[1]))];
     default:

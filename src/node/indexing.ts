@@ -29,6 +29,7 @@ export interface IndexingOptions {
 
 const stepMs = 4;
 const keysPerStepMax = 4000;
+const graphChangesPerStepMax = 200;
 /** So much work on changed keys makes an index far behind. */
 const backlogMsMax = 50;
 
@@ -46,6 +47,7 @@ export class Indexing {
   #admittedCount = 0;
   /** Indexes take turns. */
   #turn = 0;
+  #graphTurn = 0;
   #isStopped = false;
 
   constructor(options: IndexingOptions) {
@@ -119,7 +121,7 @@ export class Indexing {
   #continue(): void {
     const { all } = indexesOf(this.#options.keyspace());
     this.#isActive = all.length > 0;
-    if (this.#timer === null && !this.#isStopped && all.some(({ isCurrent }) => !isCurrent))
+    if (this.#timer === null && !this.#isStopped && all.some(hasWork))
       this.#timer = this.#options.clock.after(0, this.#step);
     if (!this.#isAwaited) return;
     this.#isAwaited = false;
@@ -130,12 +132,24 @@ export class Indexing {
     const { clock, keyspace } = this.#options;
     const monotonicMs = (): number => clock.monotonicMs();
     this.#timer = null;
-    const waiting = indexesOf(keyspace()).all.filter(({ isCurrent }) => !isCurrent);
+    const waiting = indexesOf(keyspace()).all.filter(hasWork);
     const untilMs = monotonicMs() + stepMs;
     for (let count = 0; count < waiting.length && monotonicMs() < untilMs; count++)
       waiting[this.#turn++ % waiting.length]!.advance(monotonicMs, untilMs, keysPerStepMax);
+    // Graphs get the time that is left: no query waits for them.
+    const growing = waiting.filter(({ contents }) => contents.graphBacklog > 0);
+    for (
+      let count = 0;
+      growing.length > 0 && count < graphChangesPerStepMax && monotonicMs() < untilMs;
+      count++
+    )
+      growing[this.#graphTurn++ % growing.length]!.contents.maintainGraphs();
     this.#continue();
   };
+}
+
+function hasWork({ contents, isCurrent }: SearchIndex): boolean {
+  return !isCurrent || contents.graphBacklog > 0;
 }
 
 function isFarBehind({ changedCount, msPerKey }: SearchIndex, comingCount: number): boolean {

@@ -8,11 +8,13 @@ import { elementsOf, type FieldIndex } from "./fields/field-index.ts";
 import { newFieldIndex } from "./fields/field-types.ts";
 import { numberIn } from "./fields/numeric-index.ts";
 import { TextIndex } from "./fields/text-index.ts";
+import { VectorFieldIndex } from "./fields/vector-field-index.ts";
 import { indexedBytesMax, SearchError } from "./limits.ts";
 import type { Field, Schema } from "./schema.ts";
 import { FloatColumn, IntColumn } from "./storage/columns.ts";
 import { Dictionary } from "./storage/dictionary.ts";
 import { TextColumn } from "./storage/text-column.ts";
+import type { VectorIndex } from "./vectors/vector-index.ts";
 import { lowerCase } from "./words.ts";
 
 export interface IndexedField {
@@ -40,6 +42,7 @@ export class IndexContents {
   failureCount = 0;
   lastFailure: { readonly key: string; readonly message: string } | null = null;
   readonly #scores = new FloatColumn();
+  readonly #vectorIndexes: readonly VectorIndex[];
 
   constructor(schema: Schema) {
     this.schema = schema;
@@ -50,6 +53,19 @@ export class IndexContents {
       missing: field.flags.has("INDEXMISSING") ? new IntColumn() : null,
     });
     this.fields = new Map([...schema.fields].map(([name, field]) => [name, indexed(field)]));
+    this.#vectorIndexes = [...this.fields.values()].flatMap(({ index }) =>
+      index instanceof VectorFieldIndex ? index.vectors : [],
+    );
+  }
+
+  /** Changes that HNSW graphs have yet to get. Queries are complete without them, but slower. */
+  get graphBacklog(): number {
+    return this.#vectorIndexes.reduce((sum, { backlog }) => sum + backlog, 0);
+  }
+
+  /** Makes one of those changes; false if there is none. */
+  maintainGraphs(): boolean {
+    return this.#vectorIndexes.some((vectors) => vectors.maintain());
   }
 
   /** The memory of what is kept for each document beside its key and its fields. */

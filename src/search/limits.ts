@@ -11,6 +11,8 @@ export const prefixCountMax = 256;
 export const nameBytesMax = 1024;
 export const definitionBytesMax = 256 * 1024;
 export const vectorDimensionsMax = 32_768;
+/** They bound the time of one change to an HNSW graph, during which the node does nothing else. */
+export const graphLimits = { M: { min: 2, max: 128 }, EF_CONSTRUCTION: { min: 1, max: 2048 } } as const;
 /** FT.DROPINDEX DD visits every key of database 0 in one log entry. */
 export const dropVisitedKeysMax = 1_000_000;
 export const dropDeletedKeysMax = 250_000;

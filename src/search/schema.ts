@@ -7,6 +7,7 @@ import { Arguments, badArguments, shown } from "./arguments.ts";
 import {
   definitionBytesMax,
   fieldCountMax,
+  graphLimits,
   notSupported,
   prefixCountMax,
   SearchError,
@@ -76,6 +77,9 @@ const vectorTuning = {
   FLAT: ["INITIAL_CAP", "BLOCK_SIZE"],
   HNSW: ["INITIAL_CAP", "BLOCK_SIZE", "M", "EF_CONSTRUCTION", "EF_RUNTIME", "EPSILON"],
 };
+
+/** Redis' defaults for HNSW. */
+export const graphDefaults = { M: 16, EF_CONSTRUCTION: 200, EF_RUNTIME: 10 } as const;
 
 const unsupportedOptions = new Set(
   "FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY NOOFFSETS NOFIELDS NOFREQS SKIPINITIALSCAN INDEXALL ASYNC".split(
@@ -226,6 +230,9 @@ function parseVector(outer: Arguments, base: FieldBase): VectorField {
     );
   if (dimensions < 1 || dimensions > vectorDimensionsMax)
     throw badArguments("DIM", `Value is not between 1 and ${vectorDimensionsMax}`);
+  for (const [name, { min, max }] of Object.entries(graphLimits))
+    if ((tuning.get(name) ?? min) < min || (tuning.get(name) ?? max) > max)
+      throw badArguments(name, `Value is not between ${min} and ${max}`);
   return { ...base, type: "VECTOR", algorithm, elementType, dimensions, metric, tuning };
 }
 

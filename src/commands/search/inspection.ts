@@ -7,7 +7,7 @@ import { TextIndex } from "../../search/fields/text-index.ts";
 import { visibilityOf } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
 import { defaultTimeoutMs, resultCountMax, SearchError } from "../../search/limits.ts";
-import type { Field, Schema } from "../../search/schema.ts";
+import { type Field, graphDefaults, type Schema } from "../../search/schema.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -21,6 +21,8 @@ export interface IndexFigures {
   records: number;
   invertedBytes: number;
   vectorBytes: number;
+  /** Changes of vectors that HNSW graphs have yet to get. */
+  graphBacklog: number;
   tableBytes: number;
   sortableBytes: number;
   keyBytes: number;
@@ -122,6 +124,7 @@ export function figuresOf(context: DataContext, index: SearchIndex): IndexFigure
     records: 0,
     invertedBytes: 0,
     vectorBytes: 0,
+    graphBacklog: contents.graphBacklog,
     tableBytes: contents.tableBytes,
     sortableBytes: 0,
     keyBytes: keys.bytes,
@@ -179,6 +182,7 @@ export function writeIndexInfo(
     stopwords_list: [...schema.stopWords],
     total_index_memory_sz_mb: megabytes(figures.totalBytes),
     total_indexing_time: figures.indexingMs,
+    vector_graph_backlog: BigInt(figures.graphBacklog),
     number_of_uses: BigInt(figures.uses),
     "Index Errors": {
       "indexing failures": BigInt(figures.failures),
@@ -217,8 +221,8 @@ function fieldInfo(field: Field, protocol: 2 | 3): InfoValue {
     }),
     ...(field.type === "VECTOR" &&
       field.algorithm === "HNSW" && {
-        M: BigInt(field.tuning.get("M") ?? 16),
-        ef_construction: BigInt(field.tuning.get("EF_CONSTRUCTION") ?? 200),
+        M: BigInt(field.tuning.get("M") ?? graphDefaults.M),
+        ef_construction: BigInt(field.tuning.get("EF_CONSTRUCTION") ?? graphDefaults.EF_CONSTRUCTION),
       }),
   };
   const flags = [...field.flags];

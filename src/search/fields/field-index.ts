@@ -4,7 +4,7 @@
 import type { Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
-import type { FieldNode, Knn, TextNode } from "../query/syntax.ts";
+import type { FieldNode, TextNode } from "../query/syntax.ts";
 import type { Field } from "../schema.ts";
 
 export interface FieldIndex {
@@ -21,8 +21,6 @@ export interface FieldIndex {
   remove(document: number): void;
   /** `node` is of the kind that belongs to the field's type. Throws SearchError. */
   match(node: FieldNode | TextNode, context: MatchContext): Matcher;
-  /** For vectors: the nearest documents among those of `filter`, or among all for null, with their distances. Throws SearchError. */
-  nearest?(knn: Knn, filter: Matcher | null, context: MatchContext): ReadonlyMap<number, number>;
 }
 
 /** The values with each array replaced by its elements, and without nulls. */

@@ -6,6 +6,7 @@ import { GeoIndex } from "./geo-index.ts";
 import { NumericIndex } from "./numeric-index.ts";
 import { TagIndex } from "./tag-index.ts";
 import { TextIndex } from "./text-index.ts";
+import { VectorFieldIndex } from "./vector-field-index.ts";
 
 /** Null for a field that queries cannot ask for. */
 export function newFieldIndex(field: Field, schema: Schema): FieldIndex | null {
@@ -14,5 +15,5 @@ export function newFieldIndex(field: Field, schema: Schema): FieldIndex | null {
   if (field.flags.has("NOINDEX")) return null;
   if (field.type === "TEXT") return new TextIndex(field, schema.stopWords);
   if (field.type === "TAG") return new TagIndex(field);
-  return field.type === "GEO" ? new GeoIndex(field) : null;
+  return field.type === "GEO" ? new GeoIndex(field) : new VectorFieldIndex(field, schema.keyType);
 }

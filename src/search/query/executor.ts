@@ -4,6 +4,7 @@ import { unreachable } from "../../base/assert.ts";
 import { shown } from "../arguments.ts";
 import type { FieldIndex } from "../fields/field-index.ts";
 import { checkIndexesEmpty } from "../fields/tag-index.ts";
+import { VectorFieldIndex } from "../fields/vector-field-index.ts";
 import type { IndexedField } from "../index-contents.ts";
 import type { IndexView } from "../index-view.ts";
 import { SearchError } from "../limits.ts";
@@ -128,7 +129,12 @@ class Planner implements MatchContext {
   }
 
   nearest(knn: Knn, filter: Matcher | null): Matcher {
-    const distances = this.#indexOf(knn, "VECTOR")?.nearest?.(knn, filter, this) ?? new Map<number, number>();
+    const { texts } = this.#view.contents.keys;
+    const index = this.#indexOf(knn, "VECTOR");
+    const nearest = (index instanceof VectorFieldIndex ? index.nearest(knn, filter, this) : [])
+      .toSorted((one, other) => one.distance - other.distance || texts.compare(one.document, other.document))
+      .slice(0, knn.count);
+    const distances = new Map(nearest.map(({ document, distance }) => [document, distance]));
     this.distances.set(knn.distanceName!, distances);
     return listed(distances);
   }

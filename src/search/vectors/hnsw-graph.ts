@@ -121,6 +121,8 @@ export class HnswGraph {
       this.#visits.fill(0);
       this.#searchNumber = 1;
     }
+    // `accepts` may have thrown in the last search.
+    best.size = 0;
     frontier.size = 0;
     this.#visits[start] = this.#searchNumber;
     this.#fresh[0] = start;

@@ -2,6 +2,8 @@
 // slow to change, so changes reach it later, in `maintain`. Until then a search compares the new vectors one by one, and skips the removed
 // ones. So a search never waits for the graph, and never misses a document because the graph is behind.
 
+import type { Budget } from "../limits.ts";
+import type { Matcher } from "../query/matcher.ts";
 import { type GraphOptions, HnswGraph } from "./hnsw-graph.ts";
 import { type Found, SlotHeap } from "./slot-heap.ts";
 import { type Vector, type VectorSpace, VectorStore } from "./vector-store.ts";
@@ -20,13 +22,11 @@ export interface NearestOptions {
   readonly among: DocumentFilter | null;
   /** Compare every vector, even if there is a graph. */
   readonly isExact?: boolean;
+  readonly budget: Spender;
 }
 
-export interface DocumentFilter {
-  /** About how many documents it has. */
-  readonly size: number;
-  has(document: number): boolean;
-}
+type DocumentFilter = Pick<Matcher, "estimate" | "forEach" | "has">;
+type Spender = Pick<Budget, "spend">;
 
 const none = -1;
 /** Roughly how many distances a search of the graph computes for each of its `ef` candidates, and at least. */
@@ -38,6 +38,7 @@ export class VectorIndex {
   size = 0;
   readonly #store: VectorStore;
   readonly #graph: HnswGraph | null;
+  readonly #stepsPerDistance: number;
   /** By slot: its document, and that document's next slot. By document: its first slot. */
   #documents = new Int32Array(0);
   #nextSlots = new Int32Array(0);
@@ -52,6 +53,7 @@ export class VectorIndex {
   /** `graph` is null for FLAT. */
   constructor(space: VectorSpace, graph: GraphOptions | null, store: VectorStore = new VectorStore(space)) {
     this.#store = store;
+    this.#stepsPerDistance = 2 + (space.dimensions >>> 5);
     this.#graph = graph === null ? null : new HnswGraph(store, graph);
   }
 
@@ -63,6 +65,14 @@ export class VectorIndex {
   /** How many changes the graph has yet to get. */
   get backlog(): number {
     return this.#unlinked.size + this.#removed.length;
+  }
+
+  /** Whether the document has exactly these vectors, added in this order. */
+  has(document: number, vectors: readonly Vector[]): boolean {
+    let left = vectors.length;
+    for (let slot = this.#firstSlots[document] ?? none; slot !== none; slot = this.#nextSlots[slot]!)
+      if (left === 0 || !this.#store.has(slot, vectors[--left]!)) return false;
+    return left === 0;
   }
 
   /** Adds a vector of `document`, a small integer. */
@@ -110,31 +120,33 @@ export class VectorIndex {
 
   /** The nearest documents, nearest first: `count` of them, or all that there are; more where the last has the same distance as others. */
   nearest(query: Vector, options: NearestOptions): Neighbour[] {
-    const { among, count, isExact = false } = options;
+    const { among, budget, count, isExact = false } = options;
     if (count === 0 || this.size === 0) return [];
     this.#store.setQuery(query);
     const ef = Math.max(options.ef, count);
-    const candidateCount = Math.min(this.size, among?.size ?? Infinity);
+    const candidateCount = Math.min(this.size, among?.estimate ?? Infinity);
     // With a filter, the graph is searched further for each candidate that it accepts.
     const graphDistances = (ef * distancesPerCandidate * this.size) / Math.max(1, candidateCount);
     if (this.#graph !== null && !isExact && candidateCount > Math.max(graphDistancesMin, graphDistances)) {
-      const found = this.#approximate(this.#graph, ef, among);
+      const found = this.#approximate(this.#graph, ef, among, budget);
       if (found.length >= count) return found.slice(0, count);
     }
-    return this.#scan(count, Infinity, among);
+    return this.#scan(count, Infinity, among, budget);
   }
 
   /** All documents within `radius`, nearest first. It compares every vector. */
-  within(query: Vector, radius: number, among: DocumentFilter | null): Neighbour[] {
+  within(query: Vector, radius: number, budget: Spender): Neighbour[] {
     this.#store.setQuery(query);
-    return this.#scan(Infinity, radius, among);
+    return this.#scan(Infinity, radius, null, budget);
   }
 
-  #approximate(graph: HnswGraph, ef: number, among: DocumentFilter | null): Neighbour[] {
+  #approximate(graph: HnswGraph, ef: number, among: DocumentFilter | null, budget: Spender): Neighbour[] {
     const documents = this.#documents;
-    const accepts = (slot: number): boolean =>
-      documents[slot] !== none && (among === null || among.has(documents[slot]!));
-    let found: Found[] = graph.search(ef, among === null && this.#removed.length === 0 ? null : accepts);
+    const accepts = (slot: number): boolean => {
+      budget.spend(this.#stepsPerDistance);
+      return documents[slot] !== none && (among === null || among.has(documents[slot]!));
+    };
+    let found: Found[] = graph.search(ef, accepts);
     if (this.#unlinked.size > 0) {
       const best = new SlotHeap();
       for (const { distance, slot } of found) best.push(distance, slot);
@@ -150,25 +162,30 @@ export class VectorIndex {
       .filter(({ document }) => seen.size < seen.add(document).size);
   }
 
-  #scan(count: number, radius: number, among: DocumentFilter | null): Neighbour[] {
+  #scan(count: number, radius: number, among: DocumentFilter | null, budget: Spender): Neighbour[] {
     const best = new SlotHeap();
     /** Dropped from `best` with the distance that its top still has. */
     let tied: Neighbour[] = [];
-    for (let slot = 0; slot < this.#slotCount; slot++) {
-      const document = this.#documents[slot]!;
-      if (document === none || this.#firstSlots[document] !== slot || among?.has(document) === false)
-        continue;
-      let distance = this.#store.distanceTo(slot);
-      for (let next = this.#nextSlots[slot]!; next !== none; next = this.#nextSlots[next]!)
-        distance = Math.min(distance, this.#store.distanceTo(next));
-      if (distance > (best.size < count ? radius : best.topKey)) continue;
+    const visit = (document: number): void => {
+      const first = this.#firstSlots[document] ?? none;
+      if (first === none) return;
+      let distance = Infinity;
+      for (let slot = first; slot !== none; slot = this.#nextSlots[slot]!) {
+        budget.spend(this.#stepsPerDistance);
+        distance = Math.min(distance, this.#store.distanceTo(slot));
+      }
+      if (distance > (best.size < count ? radius : best.topKey)) return;
       best.push(distance, document);
-      if (best.size <= count) continue;
+      if (best.size <= count) return;
       const dropped = { document: best.topSlot, distance: best.topKey };
       best.pop();
       if (best.topKey === dropped.distance) tied.push(dropped);
       else if (tied.length > 0) tied = [];
-    }
+    };
+    if (among !== null) among.forEach(visit);
+    else
+      for (let slot = 0; slot < this.#slotCount; slot++)
+        if (this.#firstSlots[this.#documents[slot]!] === slot) visit(this.#documents[slot]!);
     return [...best.takeAll().map(({ slot, distance }) => ({ document: slot, distance })), ...tied];
   }
 }

@@ -73,6 +73,16 @@ export class VectorStore {
     for (const bank of this.#banks) this.#copy(slot, bank, 0);
   }
 
+  /** Whether `put` with this vector would change nothing. It replaces the query. */
+  has(slot: number, vector: Vector): boolean {
+    const bank = this.#banks[slot >>> this.#bankBits]!;
+    const from = this.#placeOf(slot) * this.#stride;
+    this.#write(bank, 0, vector);
+    for (let at = 0; at < vector.length; at++)
+      if (bank.elements[at] !== bank.elements[from + at]) return false;
+    return true;
+  }
+
   /** Starts to fetch a vector from main memory, so that the waits for several overlap. */
   touch(slot: number): void {
     this.touched += this.#banks[slot >>> this.#bankBits]!.elements[this.#placeOf(slot) * this.#stride]!;

@@ -131,9 +131,12 @@ function exactNeighbours(
 ): ReadonlySet<string>[] {
   const flat = new VectorIndex({ type: "FLOAT32", dimensions, metric: "COSINE" }, null);
   for (const [id, vector] of vectors.entries()) flat.add(id, vector);
+  const budget = { spend: (): void => undefined };
   return queries.map(
     (query) =>
-      new Set(flat.nearest(query, { count, ef: 0, among: null }).map(({ document }) => `v${document}`)),
+      new Set(
+        flat.nearest(query, { count, ef: 0, among: null, budget }).map(({ document }) => `v${document}`),
+      ),
   );
 }
 

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
+import { listed } from "../../../src/search/query/matcher.ts";
 import { VectorIndex } from "../../../src/search/vectors/vector-index.ts";
 import { VectorStore } from "../../../src/search/vectors/vector-store.ts";
 import { sized } from "../../support/long-tests.ts";
@@ -14,7 +15,8 @@ const distances = {
   COSINE: (one, other) => 1 - dot(one, other) / Math.sqrt(dot(one, one) * dot(other, other)),
 };
 const documentsOf = (neighbours) => neighbours.map(({ document }) => document);
-const even = { size: 1, has: (document) => document % 2 === 0 };
+const budget = { spend: () => undefined };
+const evenBelow = (count) => listed(new Set(Array.from({ length: count / 2 }, (_, at) => 2 * at)));
 
 test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((metric) => [type, metric])))(
   "FLAT on %s with %s equals a plain scan, over several banks",
@@ -37,13 +39,11 @@ test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((m
           distance: Math.min(...own.map((each) => distances[metric](each, query))),
         }))
         .toSorted((one, other) => one.distance - other.distance);
-      const found = index.nearest(query, { count: 10, ef: 0, among: null });
+      const found = index.nearest(query, { count: 10, ef: 0, among: null, budget });
       expect(documentsOf(found)).toEqual(documentsOf(expected.slice(0, 10)));
       expect(found[9].distance).toBeCloseTo(expected[9].distance, 3);
       const radius = (expected[19].distance + expected[20].distance) / 2;
-      expect(documentsOf(index.within(query, radius, even))).toEqual(
-        documentsOf(expected.slice(0, 20)).filter(even.has),
-      );
+      expect(documentsOf(index.within(query, radius, budget))).toEqual(documentsOf(expected.slice(0, 20)));
     }
   },
 );
@@ -52,9 +52,9 @@ test("an exact search returns all documents that tie for the last place", () => 
   const index = new VectorIndex({ type: "FLOAT32", metric: "L2", dimensions: 1 }, null);
   for (const [document, element] of [3, 3, 2, 2, 0, 2, 5].entries())
     index.add(document, Float32Array.of(element));
-  expect(documentsOf(index.nearest(Float32Array.of(0), { count: 2, ef: 0, among: null })).toSorted()).toEqual(
-    [2, 3, 4, 5],
-  );
+  expect(
+    documentsOf(index.nearest(Float32Array.of(0), { count: 2, ef: 0, among: null, budget })).toSorted(),
+  ).toEqual([2, 3, 4, 5]);
 });
 
 test("HNSW keeps its recall while it is behind, with a filter, and after all vectors were replaced again and again", () => {
@@ -67,7 +67,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
     let hits = 0;
     for (const query of Array.from({ length: 50 }, next)) {
       const [found, exact] = [false, true].map((isExact) =>
-        documentsOf(index.nearest(query, { count: 10, ef: among ? 25 : 50, among, isExact })),
+        documentsOf(index.nearest(query, { count: 10, ef: among ? 25 : 50, among, isExact, budget })),
       );
       hits += found.filter((document) => exact.includes(document)).length;
     }
@@ -86,11 +86,11 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
     if (change % 100 === 0) while (index.maintain());
   }
   expect(recall()).toBeGreaterThan(0.95);
-  expect(recall({ ...even, size: count / 2 })).toBeGreaterThan(0.95);
+  expect(recall(evenBelow(count))).toBeGreaterThan(0.95);
   expect(index.memoryBytes).toBeLessThan(1.5 * memoryBytes);
   for (let document = 3; document < count; document++) index.remove(document);
   while (index.maintain());
-  expect(documentsOf(index.nearest(next(), { count: 10, ef: 10, among: null })).toSorted()).toEqual([
+  expect(documentsOf(index.nearest(next(), { count: 10, ef: 10, among: null, budget })).toSorted()).toEqual([
     0, 1, 2,
   ]);
 });

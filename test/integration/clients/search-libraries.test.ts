@@ -1,9 +1,10 @@
-// LangGraph's checkpointer and store, and redis-om, unchanged, on a follower of three nodes while the leader is killed.
+// LangGraph's checkpointer and store, LangChain's vector store and redis-om, unchanged, on a follower of three nodes while the leader is killed.
 
 import { expect } from "bun:test";
 import { createRequire } from "node:module";
 import { RedisSaver } from "@langchain/langgraph-checkpoint-redis";
 import { RedisStore } from "@langchain/langgraph-checkpoint-redis/store";
+import { FluentRedisVectorStore, Num, Tag, Text } from "@langchain/redis";
 import { EntityId, Repository, Schema } from "redis-om";
 import { Shift } from "../../applications/application.ts";
 import { Cluster } from "../../support/cluster.ts";
@@ -12,6 +13,13 @@ import { until } from "../../support/until.ts";
 
 /** The version of node-redis that redis-om comes with. */
 const { createClient } = createRequire(import.meta.resolve("redis-om"))("redis");
+
+/** One dimension for each of these words, and one that keeps a vector from being zero. */
+const embed = (text) => [...["rice", "pasta", "Delft"].map((word) => Number(text.includes(word))), 0.1];
+const embeddings = {
+  embedQuery: (text) => Promise.resolve(embed(text)),
+  embedDocuments: (texts) => Promise.resolve(texts.map(embed)),
+};
 
 async function checkpointer(url) {
   const saver = await RedisSaver.fromUrl(url);
@@ -46,7 +54,9 @@ async function checkpointer(url) {
 }
 
 async function store(url) {
-  const memories = await RedisStore.fromConnString(url);
+  const memories = await RedisStore.fromConnString(url, {
+    index: { dims: 4, fields: ["likes"], embed: embeddings },
+  });
   const round = async (number) => {
     const namespace = ["memories", `user${number}`];
     await memories.put(namespace, "food-1", { likes: "rice" });
@@ -55,11 +65,39 @@ async function store(url) {
     expect((await memories.get(namespace, "food-1")).value).toEqual({ likes: "pasta" });
     expect((await memories.search(namespace)).map(({ key }) => key).sort()).toEqual(["city", "food-1"]);
     expect(await memories.search(namespace, { filter: { likes: "Delft" } })).toMatchObject([{ key: "city" }]);
+    expect(await memories.search(namespace, { query: "pasta", limit: 1 })).toMatchObject([{ key: "food-1" }]);
     expect(await memories.listNamespaces({ prefix: ["memories"] })).toEqual([namespace]);
     for (const key of ["city", "food-1"]) await memories.delete(namespace, key);
     expect(await memories.get(namespace, "city")).toBeNull();
   };
   return { round, close: () => memories.close() };
+}
+
+async function vectorStore(url) {
+  const redisClient = await createClient({ url }).connect();
+  const customSchema = [
+    { name: "course", type: "tag" },
+    { name: "price", type: "numeric" },
+  ];
+  const dishes = new FluentRedisVectorStore(embeddings, { redisClient, indexName: "dishes", customSchema });
+  const documents = [
+    { pageContent: "fried rice", metadata: { course: "main", price: 12 } },
+    { pageContent: "pasta and rice salad", metadata: { course: "side", price: 6 } },
+    { pageContent: "baked pasta", metadata: { course: "main", price: 15 } },
+  ];
+  const prices = async (text, count, filter) =>
+    (await dishes.similaritySearch(text, count, filter)).map(({ metadata }) => metadata.price);
+  const round = async (number) => {
+    const keys = documents.map((_, at) => `doc:dishes:${number}:${at}`);
+    await dishes.addDocuments(documents, { keys });
+    expect(await prices("rice", 2)).toEqual([12, 6]);
+    expect(await prices("pasta", 3, Tag("course").eq("main"))).toEqual([15, 12]);
+    expect(await prices("pasta", 1, Num("price").lt(13).and(Tag("course").ne("side")))).toEqual([12]);
+    expect(await prices("rice", 3, Text("content").match("baking"))).toEqual([15]);
+    await redisClient.del(keys);
+    expect(await prices("rice", 3)).toEqual([]);
+  };
+  return { round, close: () => redisClient.quit() };
 }
 
 const years = async (search) => (await search.sortAscending("year").return.all()).map(({ year }) => year);
@@ -108,13 +146,14 @@ async function repository(url, dataStructure) {
   return { round, close: () => client.quit() };
 }
 
-scenario("LangGraph's checkpointer and store, and redis-om on JSON and on hashes", 60, async (place) => {
+scenario("LangGraph, LangChain's vector store, and redis-om on JSON and on hashes", 60, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--follower-mode", "standalone"] });
   const leader = await cluster.leader();
   const url = `redis://${cluster.others(leader)[0].address}`;
   const applications = await Promise.all([
     checkpointer(url),
     store(url),
+    vectorStore(url),
     repository(url, "JSON"),
     repository(url, "HASH"),
   ]);

@@ -15,6 +15,7 @@ const field = (algorithm, type = "FLOAT32", ...tuning) =>
   );
 const search = (node, index, query, blob, ...options) =>
   node.ask(["FT.SEARCH", index, query, "PARAMS", "2", "q", blob, "DIALECT", "2", ...options]);
+const replyOf = (some) => [some.length, ...some.flatMap(([name, d]) => [name, ["d", String(d)]])];
 const infoOf = (node, name) => {
   const info = node.ask(["FT.INFO", "i"]);
   return info[info.indexOf(name) + 1];
@@ -76,7 +77,6 @@ test.each(["FLAT", "HNSW"])(
           .filter((each) => each.vectors.length > 0 && (wanted === null || each.tag === wanted))
           .map((each) => [each.key, Math.min(...each.vectors.map(([a, b]) => (a - x) ** 2 + (b - y) ** 2))])
           .toSorted(([one, near], [other, far]) => near - far || (one < other ? -1 : 1));
-        const replyOf = (some) => [some.length, ...some.flatMap(([name, d]) => [name, ["d", String(d)]])];
         const ask = (query) =>
           search(
             node,

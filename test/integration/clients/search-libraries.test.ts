@@ -81,9 +81,9 @@ async function vectorStore(url) {
   ];
   const dishes = new FluentRedisVectorStore(embeddings, { redisClient, indexName: "dishes", customSchema });
   const documents = [
-    { pageContent: "fried rice", metadata: { course: "main", price: 12 } },
-    { pageContent: "pasta and rice salad", metadata: { course: "side", price: 6 } },
-    { pageContent: "baked pasta", metadata: { course: "main", price: 15 } },
+    { pageContent: "fried rice", metadata: { course: ["main"], price: 12 } },
+    { pageContent: "pasta and rice salad", metadata: { course: ["side"], price: 6 } },
+    { pageContent: "baked pasta", metadata: { course: ["main"], price: 15 } },
   ];
   const prices = async (text, count, filter) =>
     (await dishes.similaritySearch(text, count, filter)).map(({ metadata }) => metadata.price);

@@ -73,6 +73,10 @@ import { giveBackCommands } from "./waiting/give-back.ts";
 import { unblockCommands } from "./waiting/unblock.ts";
 import { waitCommands } from "./waiting/wait.ts";
 import { moveEntryCommands } from "./shard-entries/move-entries.ts";
+import { ftAggregateCommand } from "./search/aggregate.ts";
+import { ftCursorCommand } from "./search/cursors.ts";
+import { indexCheckCommand } from "./search/definition-changes.ts";
+import { searchPartCommand } from "./search/shard-parts.ts";
 import { searchDefinitionCommands } from "./search/definition.ts";
 import { ftConfigCommand } from "./search/configuration.ts";
 import { searchInspectionCommands } from "./search/inspection.ts";
@@ -147,6 +151,10 @@ export const allCommands: readonly Command[] = [
   ...jsonInspectionCommands,
   ...searchDefinitionCommands,
   ftSearchCommand,
+  ftAggregateCommand,
+  ftCursorCommand,
+  indexCheckCommand,
+  searchPartCommand,
   ...searchInspectionCommands,
   ftConfigCommand,
   ...hashFieldCommands,

@@ -182,7 +182,9 @@ export interface DataCommand extends CommandFacts {
   /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
   readonly usesAllKeys?: true;
   /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
-  queriedIndex?(args: readonly string[]): string;
+  queriedIndex?(args: readonly string[]): string | undefined;
+  /** For a call whose reply goes to the client's node, which makes the client's reply of it; null for any other. Not asked within MULTI. */
+  finishedByClientNode?(args: readonly string[]): Forwarded | null;
   /** For an internal command whose keys no key specification describes. */
   usedKeys?(args: readonly string[]): UsedKeys;
   /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */

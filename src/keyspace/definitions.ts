@@ -12,6 +12,10 @@ export type SearchKind = (typeof searchKinds)[number];
 /** The kinds in the part `indexes` of a snapshot, in its order. */
 export const searchKinds = ["index", "alias"] as const;
 
+export function isSearchKind(kind: DefinitionKind): kind is SearchKind {
+  return kind === "index" || kind === "alias";
+}
+
 /** The kinds in the part `definitions` of a snapshot, in its order. Change feeds have a part of their own. */
 export const basicDefinitionKinds: readonly DefinitionKind[] = ["script", "library", "user"];
 export const definitionKinds: readonly DefinitionKind[] = [...basicDefinitionKinds, "feed", ...searchKinds];

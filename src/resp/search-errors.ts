@@ -17,6 +17,17 @@ export const searchErrors = {
   scriptOnShards: "ERR a script cannot read an index on several shards: send the command by itself",
   notCurrent: (name: string, progress: number): string =>
     `TRYAGAIN the index ${shortened(name, 128)} is still being built or updated (${Math.floor(100 * progress)}% of the keys scanned): see FT.INFO`,
+  inShardedTransaction:
+    "ERR in a sharded cluster, search commands cannot be part of a transaction: send the command by itself",
+  shardsChange: "TRYAGAIN The command was not executed: the cluster has just become one of several shards",
+  shardTooOld: "ERR a shard runs below the feature level that has indexes: upgrade all shards",
+  shardSilent: "TRYAGAIN a shard did not answer in time, or is still building the index: see FT.INFO",
+  definitionsDiffer: "TRYAGAIN the shards do not have the same definition of the index yet",
+  cursorInTransaction: "ERR WITHCURSOR is not supported in a transaction or a script",
+  cursorNotFound: (id: number): string => `Cursor not found, id: ${id}`,
+  unknownCursor: "Cursor does not exist",
+  tooManyCursors: (countMax: number, bytesMax: number): string =>
+    `ERR a node is limited to ${countMax} cursors with ${bytesMax / 1024 / 1024} MB: read them to their end, or use FT.CURSOR DEL`,
   unknownSetting: (name: string): string => `ERR the setting ${shortened(name, 128)} is not supported`,
   fixedSetting: (name: string, value: string): string =>
     `ERR the setting ${name} is fixed at ${value}: a query can choose its own DIALECT and TIMEOUT`,

@@ -14,6 +14,9 @@ import type { SearchIndex } from "./search-index.ts";
 /** Null for a document without the field. */
 export type SortKey = string | number | null;
 
+/** By slot: 1 for those that a query covers. The shard serves them all. */
+export type SlotFlags = Uint8Array;
+
 /** For finding a key and reading its value. */
 const stepsPerLoad = 200;
 
@@ -28,12 +31,12 @@ export class IndexView {
   readonly #keyspace: Keyspace;
 
   /** `index` must be current. */
-  constructor(keyspace: Keyspace, { contents }: SearchIndex, budget: Budget) {
+  constructor(keyspace: Keyspace, { contents }: SearchIndex, budget: Budget, slots: SlotFlags | null = null) {
     const { keys } = contents;
     this.#keyspace = keyspace;
     this.contents = contents;
     this.budget = budget;
-    this.isVisible = visibilityOf(keyspace, contents);
+    this.isVisible = visibilityOf(keyspace, contents, slots);
     this.all = {
       estimate: keys.size,
       forEach(visit) {
@@ -81,13 +84,18 @@ export function hasFencedSlots({ shard }: Keyspace): boolean {
 }
 
 /** As `IndexView.isVisible`. */
-export function visibilityOf(keyspace: Keyspace, contents: IndexContents): IndexView["isVisible"] {
+export function visibilityOf(
+  keyspace: Keyspace,
+  contents: IndexContents,
+  slots: SlotFlags | null,
+): IndexView["isVisible"] {
   const { dueMs, pins, shard } = keyspace;
   if (shard === null && keyspace.db(0).nextDeadlineMs > dueMs) return null;
   const pinnedSlot = isPinned(pins, 0) ? slotOfKey(pins, 0, "") : null;
   return (document) => {
     const expiryMs = contents.expiryTimesMs.get(document);
     if (expiryMs !== 0 && expiryMs <= dueMs) return false;
-    return shard === null || shard.table.isOwn(pinnedSlot ?? contents.slots.get(document));
+    const slot = pinnedSlot ?? contents.slots.get(document);
+    return slots === null ? shard === null || shard.table.isOwn(slot) : slots[slot] === 1;
   };
 }

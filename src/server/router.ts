@@ -6,7 +6,7 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
-import { changesAllShards } from "../commands/cross-shard/all-shard-changes.ts";
+import { usesAllShards } from "../commands/cross-shard/all-shard-changes.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
@@ -18,6 +18,7 @@ import { obstacleTo, slotHandover, submit } from "../node/requests/leader-admiss
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
 import { errorFor, errors } from "../resp/errors.ts";
+import { searchErrors } from "../resp/search-errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
 import { withoutRedirection } from "../resp/standalone-errors.ts";
 import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
@@ -122,6 +123,9 @@ export class Router {
       return true;
     }
     if (pending >= pendingPerClientMax) return false;
+    const finished = found.command.finishedByClientNode?.(args) ?? null;
+    if (finished !== null)
+      return pending === 0 && this.#forward(client, { command: found.command, args }, finished);
     const request = new Request(client, found.command, args, client.dbIndex, found.isWrite);
     request.value = value;
     return this.#route(client, client, request);
@@ -135,6 +139,8 @@ export class Router {
     if (command.flags.includes("no_multi"))
       return isIdle && this.#refuse(client, args, errors.notInTransaction);
     if (command.scope === "data") {
+      if (command.group === "search" && this.#node.crossShard !== null)
+        return isIdle && this.#refuse(client, args, searchErrors.inShardedTransaction);
       const request = new Request(client, command, args, client.dbIndex, isWrite);
       const disposition = this.#routing.dispositionFor(client);
       const isRefused =
@@ -260,7 +266,7 @@ export class Router {
 
   /** With several shards: the command is sent to another one, or to several. */
   #isForOtherShards(client: Client, request: Request): boolean {
-    if (changesAllShards(request.command)) return this.#node.crossShard !== null;
+    if (usesAllShards(request.command)) return this.#node.crossShard !== null;
     if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
     if (this.#routing.spansShards(client) && this.#node.crossShard?.spans(request) === true) return true;
     return this.#node.remoteShards?.wayFor(request) != null;

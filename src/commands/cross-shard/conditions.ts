@@ -2,9 +2,11 @@
 // their keys, and the coordinator decides from those what each of them runs.
 
 import { errors } from "../../resp/errors.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
 import { pinCheckCommand } from "../cluster/pinning.ts";
 import { changesFeeds, feedCheckCommand } from "../feeds/definition.ts";
 import { keysOf } from "../keys-of.ts";
+import { indexCheckCommand } from "../search/definition-changes.ts";
 import { parseId } from "../streams/ids.ts";
 import { deadlineIn, parseSetOptions } from "../strings/set-options.ts";
 import { readDeadline } from "../waiting/timeout.ts";
@@ -180,15 +182,20 @@ function readingAsConsumer(call: FoundCall, layout: Layout): Conditional {
 }
 
 /** A command of all-shard-changes.ts runs on all shards, unless one objects. */
-function changingAllShards({ command, args }: FoundCall, { owners }: Layout): Conditional {
+function changingAllShards({ command, args, dbIndex }: FoundCall, { owners }: Layout): Conditional {
+  const isOfIndex = command.group === "search";
   const check = changesFeeds(command) ? feedCheckCommand : pinCheckCommand;
   const onAll = (each: readonly string[]): Step[] =>
-    owners.map((shardId) => ({ shardId, dbIndex: 0, args: each }));
+    owners.map((shardId) => ({ shardId, dbIndex: isOfIndex ? dbIndex : 0, args: each }));
   return {
-    probes: onAll([check.name, command.name, ...args.slice(2)]),
+    probes: onAll(
+      isOfIndex ? [indexCheckCommand.name, ...args] : [check.name, command.name, ...args.slice(2)],
+    ),
     steps: onAll(args),
     decide(probes) {
       const objection = probes.find(isErrorReply);
+      if (objection?.startsWith(`-ERR unknown command '${indexCheckCommand.name}'`) === true)
+        return answering(errorReply(searchErrors.shardTooOld));
       return objection === undefined
         ? { runsSteps: true, late: [], merge: firstErrorOrFirst }
         : answering(objection);
@@ -204,6 +211,9 @@ export const conditionals: ReadonlyMap<string, Planner> = new Map<string, Planne
   ["msetex", settingWithOptions],
   // XGROUP CREATE has one key, and so needs no planner.
   ...["pindb", "unpindb", "create", "drop"].map((name) => [name, changingAllShards] as const),
+  ...["create", "alter", "dropindex", "aliasadd", "aliasupdate", "aliasdel"].map(
+    (name) => [`ft.${name}`, changingAllShards] as const,
+  ),
   ["smove", movingMember],
   ["xreadgroup", readingAsConsumer],
   ...["lmove", "blmove", "rpoplpush", "brpoplpush"].map((name) => [name, movingElement] as const),

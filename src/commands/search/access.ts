@@ -4,7 +4,7 @@ import { documentsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { hasFencedSlots, IndexView } from "../../search/index-view.ts";
+import { hasFencedSlots, IndexView, type SlotFlags } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
 import { Budget, SearchError } from "../../search/limits.ts";
 import type { Schema } from "../../search/schema.ts";
@@ -45,6 +45,7 @@ const timedWork = plainWith({
 
 /** The whole definition. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */
 export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
+  const answer = answeringErrors(run);
   return {
     scope: "data",
     group: "search",
@@ -55,15 +56,26 @@ export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
     ...(!facts.flags.includes("noscript") && { work: timedWork }),
     ...facts,
     run(context, args) {
-      const startMs = context.isForScript && !context.isLogged ? context.monotonicMs() : null;
-      try {
-        run(context, args);
-      } catch (error) {
-        if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
-        context.reply.error(error.message);
-      }
+      const { isForScript, isLogged, keyspace, mayWait, part, reply } = context;
+      // With several shards the coordinator runs it. It comes here only from a node that did not know of the other shards yet.
+      if ((keyspace.shard?.remoteShards.size ?? 0) > 0 && part === null && !isForScript)
+        return reply.error(mayWait ? searchErrors.shardsChange : searchErrors.inShardedTransaction);
+      const startMs = isForScript && !isLogged ? context.monotonicMs() : null;
+      answer(context, args);
       if (startMs !== null) scriptedMs += context.monotonicMs() - startMs;
     },
+  };
+}
+
+/** Makes error replies of the SearchError and JsonError that `run` throws. */
+export function answeringErrors(run: DataCommand["run"]): DataCommand["run"] {
+  return (context, args) => {
+    try {
+      run(context, args);
+    } catch (error) {
+      if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
+      context.reply.error(error.message);
+    }
   };
 }
 
@@ -80,16 +92,21 @@ export function findIndex(context: DataContext, name: string, unknown: string): 
 
 /**
  * The index with all changes up to now, for a query that may take `timeoutMs`. The command must declare `queriedIndex`, so that the node
- * holds it back while much is left to index. Throws SearchError.
+ * holds it back while much is left to index. It shows the documents in `slots`, or for null all of this shard. Throws SearchError.
  */
-export function openIndex(context: DataContext, name: string, timeoutMs: number): IndexView {
+export function openIndex(
+  context: DataContext,
+  name: string,
+  timeoutMs: number,
+  slots: SlotFlags | null,
+): IndexView {
   const { keyspace } = context;
   const index = findIndex(context, name, searchErrors.noSuchIndex(name));
   if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
   catchUp(context, index);
   if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
   index.useCount++;
-  return new IndexView(keyspace, index, new Budget(() => context.monotonicMs(), timeoutMs));
+  return new IndexView(keyspace, index, new Budget(() => context.monotonicMs(), timeoutMs), slots);
 }
 
 /** Indexes what is left, unless that takes long. Nothing else runs meanwhile. */
@@ -100,7 +117,8 @@ export function catchUp(context: DataContext, index: SearchIndex): void {
 
 /** Throws SearchError unless `isPermitted`. */
 export function checkPermission(context: DataContext, schema: Schema, writes: boolean): void {
-  if (!isPermitted(context, schema, writes))
+  // A committed part of a change on all shards was checked when it was prepared, and must not fail on some of them.
+  if (context.part === null && !isPermitted(context, schema, writes))
     throw new SearchError(writes ? errors.noPermissionForKey : searchErrors.noPermission);
 }
 

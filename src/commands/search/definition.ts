@@ -18,12 +18,13 @@ import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/sch
 import { slotOfKey } from "../../shard-state/pins.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import { checkPermission, indexArgument, searchCommand } from "./access.ts";
+import { checkPermission, indexArgument } from "./access.ts";
+import { type Change, definitionCommand } from "./definition-changes.ts";
 
 const alias: ArgumentSpec = { name: "alias", type: "string" };
 const fields: ArgumentSpec = { name: "field", type: "string", multiple: true };
 
-const create = searchCommand({
+const create = definitionCommand({
   name: "ft.create",
   summary: "Creates an index on hashes or JSON documents.",
   since: "1.0.0",
@@ -36,7 +37,7 @@ const create = searchCommand({
     { name: "option", type: "string", optional: true, multiple: true },
     { ...fields, token: "SCHEMA" },
   ],
-  run(context, [, name = "", ...args]) {
+  changeOf(context, [, name = "", ...args]) {
     const { definitions } = context.keyspace;
     if (context.dbIndex !== 0) throw new SearchError(searchErrors.otherDatabase);
     if (resolveName(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
@@ -45,12 +46,11 @@ const create = searchCommand({
     checkPermission(context, schemaOf(definition)!, false);
     if (definitions.count("index") >= indexCountMax)
       throw new SearchError(searchErrors.tooMany("indexes", indexCountMax));
-    definitions.set("index", name, definition);
-    context.reply.ok();
+    return { texts: [{ kind: "index", name, text: definition }] };
   },
 });
 
-const alter = searchCommand({
+const alter = definitionCommand({
   name: "ft.alter",
   summary: "Adds fields to an index.",
   since: "1.0.0",
@@ -63,18 +63,18 @@ const alter = searchCommand({
     { name: "schema", type: "pure-token", token: "SCHEMA" },
     { ...fields, token: "ADD" },
   ],
-  run(context, args) {
+  changeOf(context, args) {
     const { definitions } = context.keyspace;
     const { name } = definedIndex(context, args[1]!);
     const words = new Arguments(args, 2);
     if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
     if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
-    definitions.set("index", name, definitionOf(args.slice(4), definitions.get("index", name)));
-    context.reply.ok();
+    const text = definitionOf(args.slice(4), definitions.get("index", name));
+    return { texts: [{ kind: "index", name, text }] };
   },
 });
 
-const dropIndex = searchCommand({
+const dropIndex = definitionCommand({
   name: "ft.dropindex",
   summary: "Deletes an index and its aliases, and with DD its documents.",
   since: "2.0.0",
@@ -84,57 +84,57 @@ const dropIndex = searchCommand({
   categories: ["dangerous"],
   effects: "result",
   event: "del",
-  usesAllKeys: true,
   arguments: [indexArgument, { name: "delete-documents", type: "pure-token", token: "DD", optional: true }],
-  run(context, args) {
+  changeOf(context, args) {
     const { definitions } = context.keyspace;
     const { name, schema } = definedIndex(context, args[1]!);
     const words = new Arguments(args, 2);
     const deletesDocuments = words.take("DD");
     // redis-py 5 sends an empty argument in the place of DD.
     if (!words.isAtEnd && (args.length > 3 || args[2] !== "")) throw words.unknown();
-    if (deletesDocuments)
-      for (const key of documentsToDelete(context, schema)) context.keyspace.db(0).remove(key);
-    for (const [each, target] of [...definitions.entries("alias")])
-      if (target === name) definitions.delete("alias", each);
-    definitions.delete("index", name);
-    context.reply.ok();
+    const aliases = [...definitions.entries("alias")].filter(([, target]) => target === name);
+    return {
+      texts: [
+        ...aliases.map(([each]) => ({ kind: "alias" as const, name: each, text: null })),
+        { kind: "index", name, text: null },
+      ],
+      deletedKeys: deletesDocuments ? documentsToDelete(context, schema) : [],
+    };
   },
 });
 
-const aliasAdd = searchCommand({
+const aliasAdd = definitionCommand({
   name: "ft.aliasadd",
   summary: "Gives an index another name.",
   since: "1.0.0",
   arity: 3,
   flags: ["write", "denyoom", "noscript"],
   arguments: [alias, indexArgument],
-  run: (context, args) => setAlias(context, args, false),
+  changeOf: (context, args) => aliasChange(context, args, false),
 });
 
-const aliasUpdate = searchCommand({
+const aliasUpdate = definitionCommand({
   name: "ft.aliasupdate",
   summary: "Gives an index another name, which another index may have had.",
   since: "1.0.0",
   arity: 3,
   flags: ["write", "denyoom", "noscript"],
   arguments: [alias, indexArgument],
-  run: (context, args) => setAlias(context, args, true),
+  changeOf: (context, args) => aliasChange(context, args, true),
 });
 
-const aliasDelete = searchCommand({
+const aliasDelete = definitionCommand({
   name: "ft.aliasdel",
   summary: "Deletes an alias.",
   since: "1.0.0",
   arity: 2,
   flags: ["write", "noscript"],
   arguments: [alias],
-  run(context, [, name = ""]) {
+  changeOf(context, [, name = ""]) {
     const { definitions } = context.keyspace;
     if (definitions.get("alias", name) === undefined) throw new SearchError(searchErrors.unknownAlias);
     if (isAlias(definitions, name)) definedIndex(context, name);
-    definitions.delete("alias", name);
-    context.reply.ok();
+    return { texts: [{ kind: "alias", name, text: null }] };
   },
 });
 
@@ -176,11 +176,11 @@ function documentsToDelete(context: DataContext, schema: Schema): string[] {
   return keys;
 }
 
-function setAlias(
+function aliasChange(
   context: DataContext,
   [, name = "", target = ""]: readonly string[],
   mayReplace: boolean,
-): void {
+): Change {
   const { definitions } = context.keyspace;
   if (definitions.get("index", target) === undefined) throw new SearchError(searchErrors.aliasTarget);
   definedIndex(context, target);
@@ -191,8 +191,7 @@ function setAlias(
     definedIndex(context, name);
   } else if (definitions.count("alias") >= aliasCountMax)
     throw new SearchError(searchErrors.tooMany("aliases", aliasCountMax));
-  definitions.set("alias", name, target);
-  context.reply.ok();
+  return { texts: [{ kind: "alias", name, text: target }] };
 }
 
 /** False too for an alias whose index another shard has dropped. */

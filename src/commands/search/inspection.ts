@@ -4,7 +4,8 @@ import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { TagIndex } from "../../search/fields/tag-index.ts";
 import { TextIndex } from "../../search/fields/text-index.ts";
-import { visibilityOf } from "../../search/index-view.ts";
+import type { IndexContents } from "../../search/index-contents.ts";
+import { type SlotFlags, visibilityOf } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
 import { defaultTimeoutMs, resultCountMax, SearchError } from "../../search/limits.ts";
 import { type Field, graphDefaults, type Schema } from "../../search/schema.ts";
@@ -40,7 +41,7 @@ export interface IndexFigures {
 /** A bigint is written as an integer, a number as a double, and an object as a map. */
 type InfoValue = string | bigint | number | readonly InfoValue[] | { readonly [name: string]: InfoValue };
 
-export const ftInfoCommand: DataCommand = searchCommand({
+const ftInfoCommand: DataCommand = searchCommand({
   name: "ft.info",
   summary: "Returns the definition and the size of an index.",
   since: "1.0.0",
@@ -51,7 +52,7 @@ export const ftInfoCommand: DataCommand = searchCommand({
   arguments: [indexArgument],
   run(context, args) {
     const index = findIndex(context, args[1]!, searchErrors.unknownIndex);
-    writeIndexInfo(context.reply, index, figuresOf(context, index));
+    writeIndexInfo(context.reply, index, figuresOf(context, index, null));
   },
 });
 
@@ -62,18 +63,12 @@ const list = searchCommand({
   complexity: "O(N) where N is the number of indexes.",
   arity: 1,
   flags: ["readonly", "noscript"],
+  usesAllKeys: true,
   arguments: [],
-  run(context) {
-    if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
-    const permitted = indexesOf(context.keyspace).all.filter(({ schema }) =>
-      isPermitted(context, schema, false),
-    );
-    context.reply.set(permitted.length);
-    for (const name of permitted.map((index) => index.name).sort()) context.reply.bulk(name);
-  },
+  run: (context) => writeSet(context.reply, indexNamesFor(context)),
 });
 
-export const ftTagValuesCommand: DataCommand = searchCommand({
+const ftTagValuesCommand: DataCommand = searchCommand({
   name: "ft.tagvals",
   summary: "Returns the distinct values of a TAG field.",
   since: "1.0.0",
@@ -84,39 +79,58 @@ export const ftTagValuesCommand: DataCommand = searchCommand({
   usesAllKeys: true,
   queriedIndex: (args) => args[1]!,
   arguments: [indexArgument, { name: "field", type: "string" }],
-  run(context, [, indexName = "", fieldName = ""]) {
-    const { budget, contents, isVisible } = openIndex(context, indexName, defaultTimeoutMs);
-    const indexed = contents.fields.get(fieldName);
-    if (indexed === undefined) throw new SearchError("No such field");
-    if (!(indexed.index instanceof TagIndex)) throw new SearchError("Not a tag field");
-    const { postings } = indexed.index;
-    const { dictionary, ordered } = postings;
-    const tags: string[] = [];
-    ordered.forEach(
-      ordered.find(() => false),
-      ordered.find(() => true),
-      (term) => {
-        let isShown = isVisible === null;
-        budget.spend(10 + dictionary.texts.lengthOf(term) + (isShown ? 0 : postings.countOf(term)));
-        if (isVisible !== null)
-          postings.forEachDocument(term, (document) => (isShown ||= isVisible(document)));
-        if (isShown && tags.push(dictionary.texts.get(term)) > resultCountMax)
-          throw new SearchError(`ERR FT.TAGVALS is limited to ${resultCountMax} values`);
-      },
-    );
-    context.reply.set(tags.length);
-    for (const tag of tags) context.reply.bulk(tag);
-  },
+  run: (context, args) => writeSet(context.reply, tagValuesOf(context, args, null)),
 });
 
 export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, list, ftTagValuesCommand];
 
+/** Those that the caller may query, in order. Throws SearchError. */
+export function indexNamesFor(context: DataContext): string[] {
+  if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
+  const permitted = indexesOf(context.keyspace).all.filter(({ schema }) =>
+    isPermitted(context, schema, false),
+  );
+  return permitted.map((index) => index.name).sort();
+}
+
+/** For FT.TAGVALS, in order. Throws SearchError. */
+export function tagValuesOf(
+  context: DataContext,
+  [, indexName = "", fieldName = ""]: readonly string[],
+  slots: SlotFlags | null,
+): string[] {
+  const { budget, contents, isVisible } = openIndex(context, indexName, defaultTimeoutMs, slots);
+  const indexed = contents.fields.get(fieldName);
+  if (indexed === undefined) throw new SearchError("No such field");
+  if (!(indexed.index instanceof TagIndex)) throw new SearchError("Not a tag field");
+  const { postings } = indexed.index;
+  const { dictionary, ordered } = postings;
+  const tags: string[] = [];
+  ordered.forEach(
+    ordered.find(() => false),
+    ordered.find(() => true),
+    (term) => {
+      let isShown = isVisible === null;
+      budget.spend(10 + dictionary.texts.lengthOf(term) + (isShown ? 0 : postings.countOf(term)));
+      if (isVisible !== null) postings.forEachDocument(term, (document) => (isShown ||= isVisible(document)));
+      if (isShown && tags.push(dictionary.texts.get(term)) > resultCountMax)
+        throw new SearchError(`ERR FT.TAGVALS is limited to ${resultCountMax} values`);
+    },
+  );
+  return tags;
+}
+
+export function writeSet(reply: Reply, texts: readonly string[]): void {
+  reply.set(texts.length);
+  for (const text of texts) reply.bulk(text);
+}
+
 /** First indexes what is left, unless that takes long. */
-export function figuresOf(context: DataContext, index: SearchIndex): IndexFigures {
+export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotFlags | null): IndexFigures {
   catchUp(context, index);
   const { contents } = index;
   const { keys } = contents;
-  const isVisible = visibilityOf(context.keyspace, contents);
+  const isVisible = visibilityOf(context.keyspace, contents, slots);
   const figures: IndexFigures = {
     documents: keys.size,
     documentIds: keys.idLimit - 1,
@@ -151,7 +165,11 @@ export function figuresOf(context: DataContext, index: SearchIndex): IndexFigure
 /** node-redis 4 reads the fields up to `stopwords_list` by their positions. Those about parts that vlot does not have are 0. */
 export function writeIndexInfo(
   reply: Reply,
-  { name, schema, contents }: SearchIndex,
+  {
+    name,
+    schema,
+    contents,
+  }: Pick<SearchIndex, "name" | "schema"> & { readonly contents: Pick<IndexContents, "lastFailure"> },
   figures: IndexFigures,
 ): void {
   writeValue(reply, {

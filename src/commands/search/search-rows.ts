@@ -1,7 +1,7 @@
 // The rows that FT.SEARCH finds on this shard. Their order is the same on every node: by sort key or score, then by the bytes of the key.
 
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { IndexView, SortKey } from "../../search/index-view.ts";
+import type { IndexView, SlotFlags, SortKey } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import { findMatches, type Matches } from "../../search/query/executor.ts";
 import type { DataContext } from "../context.ts";
@@ -17,6 +17,8 @@ export interface Rank {
 
 export interface SearchRow extends Rank {
   readonly key: string;
+  /** Null unless the query has a KNN. */
+  readonly distance: number | null;
   /** Names and values in turn; empty for NOCONTENT. */
   readonly fields: readonly string[];
 }
@@ -35,10 +37,16 @@ interface Candidate extends Rank {
 const overheadBytes = 16;
 
 /** The rows that the request's offset and count select. Throws SearchError or JsonError. */
-export function findRows(context: DataContext, request: SearchRequest): SearchResult {
-  const view = openIndex(context, request.indexName, request.timeoutMs);
+export function findRows(
+  context: DataContext,
+  request: SearchRequest,
+  slots: SlotFlags | null,
+): SearchResult {
+  const view = openIndex(context, request.indexName, request.timeoutMs, slots);
   const matches = findMatches(view, request.query, request);
   const { total, best } = bestMatches(view, matches, request);
+  const { knn } = request.query;
+  const distances = knn === null ? undefined : matches.distances.get(knn.distanceName!);
   let bytes = 0;
   const rows = best.slice(request.offset).map(({ document, score, sortKey }): SearchRow => {
     const key = view.keyOf(document);
@@ -50,7 +58,7 @@ export function findRows(context: DataContext, request: SearchRequest): SearchRe
     view.budget.spend(rowBytes >>> 2);
     bytes += rowBytes + (request.hasSortKeys ? String(sortKey).length : 0);
     if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
-    return { key, score, sortKey, fields };
+    return { key, score, sortKey, distance: distances?.get(document) ?? null, fields };
   });
   return { total, rows };
 }

@@ -24,7 +24,7 @@ export const ftSearchCommand: DataCommand = searchCommand({
   ],
   run(context, args) {
     const request = parseSearch(args);
-    writeSearchReply(context.reply, request, findRows(context, request));
+    writeSearchReply(context.reply, request, findRows(context, request, null));
   },
 });
 

@@ -7,8 +7,10 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { crossShardLevel, documentsLevel, effectsLevel, sharedDefinitionsLevel } from "../../base/version.ts";
+import { isSearchKind } from "../../keyspace/definitions.ts";
 import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../../shard-state/pins.ts";
@@ -60,6 +62,12 @@ export const defineCommand: DataCommand = {
       if (editions === null) return reply.error(shardErrors.notListening);
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);
+      // The lock may be that of a change of indexes, whose part has yet to run here.
+      const changesIndex = told.some(
+        (each) => isSearchKind(each.kind) && editions.isNewer(each.kind, each.name, each),
+      );
+      if (changesIndex && keyspace.shard.transactions.locks.isWhole)
+        return reply.error(crossShardErrors.keysLocked);
       const revision = keyspace.definitions.revision("library");
       for (const definition of told) {
         const { kind, name, text } = definition;

@@ -24,6 +24,12 @@ import { rangesOf, slotCount } from "../../shard-state/slots.ts";
 import { afterRefusal } from "./attempt.ts";
 import { ask, askAll, patienceEndOf, pause, type Session } from "./session.ts";
 
+/** How a shard is asked about some slots, and how its reply is decoded. */
+interface SlotRequests<Result> {
+  readonly argsOf: typeof keysArgs;
+  readonly resultOf: (reply: string) => Result;
+}
+
 /** One SCAN asks so many shards at most, one after the other. */
 const scanStepsMax = 16;
 const retryMs = 10;
@@ -71,21 +77,25 @@ function merging(
   merge: (results: readonly KeysResult[], session: Session) => string,
 ): (session: Session, call: InnerCall) => Task<string> {
   return function* (session, call) {
-    const results = yield* readEachSlot(session, call);
+    const results = yield* readEachSlot(session, call, { argsOf: keysArgs, resultOf: keysResultOf });
     return typeof results === "string" ? results : merge(results, session);
   };
 }
 
 /** Results that cover each slot with an owner exactly once, or an encoded error. */
-function* readEachSlot(session: Session, { args, dbIndex }: InnerCall): Task<readonly KeysResult[] | string> {
+export function* readEachSlot<Result extends Pick<KeysResult, "slots">>(
+  session: Session,
+  { args, dbIndex }: InnerCall,
+  { argsOf, resultOf }: SlotRequests<Result>,
+): Task<readonly Result[] | string> {
   const untilMs = patienceEndOf(session);
-  const results: KeysResult[] = [];
+  const results: Result[] = [];
   const isOpen = new Uint8Array(slotCount);
   for (const { first, last } of session.shards().ownedSlots) isOpen.fill(1, first, last + 1);
   for (let round = 0; isOpen.includes(1); round++) {
     if (round > 0 && session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
     if (round > 1) yield* pause(session, retryMs);
-    const request = keysArgs(
+    const request = argsOf(
       rangesOf((slot) => isOpen[slot] === 1),
       args,
     );
@@ -101,7 +111,7 @@ function* readEachSlot(session: Session, { args, dbIndex }: InnerCall): Task<rea
         if (typeof refusal !== "string") return refusal.reply;
         continue;
       }
-      const result = keysResultOf(reply);
+      const result = resultOf(reply);
       // A slot has migrated between two answers.
       if (result.slots.some(({ first, last }) => isOpen.subarray(first, last + 1).includes(0))) continue;
       for (const { first, last } of result.slots) isOpen.fill(0, first, last + 1);

@@ -2,7 +2,7 @@
 
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
-import { changesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
+import { usesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
 import { readsIndirectly } from "../../commands/call-report.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
@@ -15,6 +15,7 @@ import {
   type SlottedCall,
   usesNamedKeysOnly,
 } from "../../commands/shard-entries/ownership.ts";
+import { shardReads } from "../../commands/search/shard-reads.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -25,6 +26,7 @@ import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request, Requester } from "../requests/request.ts";
 import { allKeysReaders } from "./all-keys.ts";
+import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
 import { patienceEndOf, type Session } from "./session.ts";
@@ -78,7 +80,7 @@ export class Coordinator {
     const { commands, member } = this.#options;
     const { pins } = member.sharding.proxy;
     if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
-    if (changesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
+    if (usesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
@@ -204,6 +206,7 @@ function* runOne(session: Session, request: Request, blocking: Blocking): Task<s
   const { args, command } = request;
   if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
   if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
+  if (shardReads.has(command.name)) return yield* readIndex(session, request);
   const reader = allKeysReaders.get(command.name);
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);

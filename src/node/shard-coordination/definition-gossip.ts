@@ -3,6 +3,7 @@
 
 import { sharedDefinitionsLevel } from "../../base/version.ts";
 import { changesAfter, defineCommand } from "../../commands/shard-entries/definition-entries.ts";
+import { isSearchKind } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
@@ -69,6 +70,14 @@ export class DefinitionGossip {
     if (member.level < sharedDefinitionsLevel) return true;
     const told = this.#told.get(id);
     return told !== undefined && (told.isOlder || told.revision === editions?.revision);
+  }
+
+  /** Whether a change of an index or alias has yet to reach a shard that can take it. */
+  lacksIndexChange(id: ShardId): boolean {
+    const { editions } = this.#options.member.replica.stateMachine.keyspace;
+    const told = this.#told.get(id);
+    if (editions === null || told?.isOlder === true) return false;
+    return editions.after(told?.revision ?? 0).some(({ kind }) => isSearchKind(kind));
   }
 
   /** How many shards have yet to get something; null on a node that does not tell them. */

@@ -28,6 +28,8 @@ export interface DriverOptions {
   /** With more changes the log is told from time to time which of them the target knows. */
   readonly changesMax: number;
   readonly limits: MigrationLimits;
+  /** Whether the target has yet to hear of a change of indexes. There is no further change while slots are fenced. */
+  readonly lacksDefinitions?: (departure: Departure) => boolean;
   /** Writes an entry; `done` is told once it has been applied, or cannot be. */
   readonly write: (args: readonly string[], done: () => void) => void;
   /** Has the target write one; `done` gets its answer, null without one. */
@@ -154,6 +156,8 @@ export class MigrationDriver {
     // Keys whose deadline has come are gone for some and there for others until they are freed.
     if (word === "accept" && this.#options.keyspace().isBehind)
       return this.#options.after(freeingMs, this.#next);
+    if (word === "accept" && this.#options.lacksDefinitions?.(departure) === true)
+      return this.#options.after(retryMs, this.#next);
     const args = this.#argsOf(word, shard, departure);
     if (args === null) return this.#options.after(0, this.#next);
     const accept = word === "piece" ? this.#acceptWithPiece(shard, departure) : null;
@@ -188,6 +192,7 @@ export class MigrationDriver {
     const pieceCount = this.#told?.pieceCount ?? 0;
     const isLast = departure.stage === "fenced" && leftToCopy(departure, this.#progress) === "nothing";
     if (!isLast || pieceCount <= this.#doubtfulCount || this.#options.keyspace().isBehind) return null;
+    if (this.#options.lacksDefinitions?.(departure) === true) return null;
     const [, ...rest] = this.#argsOf("accept", shard, departure) ?? [];
     return [String(pieceCount + 1), ...rest];
   }

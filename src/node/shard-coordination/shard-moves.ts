@@ -24,6 +24,7 @@ export interface ShardMovesOptions extends Pick<
   readonly member: LeadingMember & Pick<ClusterMember, "raft" | "replica">;
   /** A shard has what it needs for its first slots: users and functions. */
   readonly isInformed: (id: ShardId) => boolean;
+  readonly lacksIndexChange: (id: ShardId) => boolean;
   /** Commands that were held may go on. */
   readonly slotsReopened: () => void;
 }
@@ -175,6 +176,10 @@ export class ShardMoves {
     const driver = new MigrationDriver(id, {
       keyspace: () => member.replica.stateMachine.keyspace,
       changesMax,
+      // A shard that owns slots has taken part in each change itself.
+      lacksDefinitions: ({ target }) =>
+        this.#options.lacksIndexChange(target) &&
+        !this.#shard!.table.runs().some(({ owner }) => owner === target),
       limits: this.#options.migrationLimits ?? defaultMigrationLimits,
       write: (args, done) => {
         logger.verbose(`Slots: ${args.slice(1, 3).join(" ")}`);

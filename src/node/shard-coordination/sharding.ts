@@ -37,7 +37,10 @@ import { AbandonedMoves } from "./abandoned-moves.ts";
 import { ShardGossiper, type ShardGossipOptions } from "./shard-gossip.ts";
 
 export interface ShardingOptions
-  extends ClusterMemberOptions, Omit<ShardMovesOptions, "isInformed">, ShardGossipOptions {
+  extends
+    ClusterMemberOptions,
+    Omit<ShardMovesOptions, "isInformed" | "lacksIndexChange">,
+    ShardGossipOptions {
   readonly member: ClusterMember;
   readonly linkOptions: TransportOptions;
 }
@@ -105,7 +108,11 @@ export class Sharding {
       },
     });
     this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
-    this.#moves = new ShardMoves({ ...options, isInformed: (id) => this.definitions.isInformed(id) });
+    this.#moves = new ShardMoves({
+      ...options,
+      isInformed: (id) => this.definitions.isInformed(id),
+      lacksIndexChange: (id) => this.definitions.lacksIndexChange(id),
+    });
     this.#abandoned = new AbandonedMoves(options);
     this.lostShards = new LostShardWatch(options);
     this.#gossip = new ShardGossiper(options);

@@ -80,7 +80,11 @@ export class GeoIndex implements FieldIndex {
 }
 
 /** By the haversine formula. */
-function metresBetween(centre: Circle, longitude: number, latitude: number): number {
+export function metresBetween(
+  centre: Omit<Circle, "radiusMetres">,
+  longitude: number,
+  latitude: number,
+): number {
   const east = sine(((longitude - centre.longitude) * radiansPerDegree) / 2);
   const north = sine(((latitude - centre.latitude) * radiansPerDegree) / 2);
   const cosines = cosine(latitude * radiansPerDegree) * cosine(centre.latitude * radiansPerDegree);

@@ -1,7 +1,7 @@
 // A command that a client's command stands for (`LocalCommand.forward`): the node answers this requester, which makes the
 // client's answer of it. The client waits meanwhile, so nothing of it can come in between.
 
-import type { Forwarded, LocalCommand } from "../../commands/command.ts";
+import type { Forwarded, RunnableCommand } from "../../commands/command.ts";
 import type { LaterReply } from "../../commands/context.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -9,7 +9,7 @@ import type { Client } from "./client.ts";
 
 /** What the client has sent. */
 export interface SentCommand {
-  readonly command: LocalCommand;
+  readonly command: RunnableCommand;
   readonly args: readonly string[];
 }
 

@@ -11,7 +11,7 @@
 //
 // A command for several shards goes to the node's coordinator, and is alone: it waits for all before it, and all after it wait for it.
 
-import { changesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
+import { usesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../node/cross-shard/scripts.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
@@ -269,8 +269,7 @@ export class ShardQueues {
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
     const coordinator =
-      (this.#options.spansShards() || changesAllShards(command)) &&
-      node.crossShard?.spans(place.call) === true
+      (this.#options.spansShards() || usesAllShards(command)) && node.crossShard?.spans(place.call) === true
         ? node.crossShard
         : null;
     if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;

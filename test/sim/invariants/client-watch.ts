@@ -4,7 +4,7 @@
 // A command that a follower passes on is seen twice: its write is judged where the client is told, its read where the
 // leader answers the follower.
 
-import { changesAllShards } from "../../../src/commands/cross-shard/all-shard-changes.ts";
+import { usesAllShards } from "../../../src/commands/cross-shard/all-shard-changes.ts";
 import type { CommandTable } from "../../../src/commands/table.ts";
 import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.ts";
 import { slotOfCall } from "../../../src/commands/shard-entries/ownership.ts";
@@ -173,7 +173,7 @@ export class ClientWatch implements ClientTap {
     const found = this.#options.commands.lookup(args);
     if (found.kind !== "command" || found.command.scope !== "data") return false;
     return (
-      changesAllShards(found.command) ||
+      usesAllShards(found.command) ||
       slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins) === "several"
     );
   }

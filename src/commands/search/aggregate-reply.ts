@@ -1,0 +1,40 @@
+// The rows of an aggregation as a reply. Numbers are strings in both protocols, as in Redis.
+
+import type { Reply } from "../../resp/reply.ts";
+import type { AggregateResult } from "../../search/aggregation/pipeline.ts";
+import { isList, toText, type Value } from "../../search/aggregation/values.ts";
+
+export function writeAggregateReply(reply: Reply, { total, rows }: AggregateResult): void {
+  if (reply.protocol === 2) {
+    reply.array(1 + rows.length);
+    reply.integer(total);
+    for (const row of rows) writeValue(reply, row);
+    return;
+  }
+  reply.map(5);
+  reply.simple("attributes");
+  reply.array(0);
+  reply.simple("format");
+  reply.simple("STRING");
+  reply.simple("results");
+  reply.array(rows.length);
+  for (const row of rows) {
+    reply.map(2);
+    reply.simple("extra_attributes");
+    reply.map(row.length / 2);
+    for (const value of row) writeValue(reply, value);
+    reply.simple("values");
+    reply.array(0);
+  }
+  reply.simple("total_results");
+  reply.integer(total);
+  reply.simple("warning");
+  reply.array(0);
+}
+
+function writeValue(reply: Reply, value: Value): void {
+  if (value === null) return reply.nil();
+  if (!isList(value)) return reply.bulk(toText(value));
+  reply.array(value.length);
+  for (const element of value) writeValue(reply, element);
+}

@@ -1,0 +1,88 @@
+// How a command changes the definitions of indexes and aliases. With several shards it is a cross-shard transaction that locks every shard
+// that owns slots: each answers RAFT.INDEXCHECK under its lock, and if none objects, each runs the command as its part. Gossip about indexes
+// is refused under that lock, so the part finds what was checked. Other shards get the change by gossip, before they accept slots.
+
+import { documentsLevel } from "../../base/version.ts";
+import type { SearchKind } from "../../keyspace/definitions.ts";
+import { errors } from "../../resp/errors.ts";
+import type { DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
+
+export interface Change {
+  /** A null `text` deletes the definition. */
+  readonly texts: readonly {
+    readonly kind: SearchKind;
+    readonly name: string;
+    readonly text: string | null;
+  }[];
+  /** Of database 0. */
+  readonly deletedKeys?: readonly string[];
+}
+
+/** Changes nothing itself. Throws SearchError if the command is refused. */
+type ChangeOf = (context: DataContext, args: readonly string[]) => Change;
+
+type DefinitionCommand = Pick<
+  DataCommand,
+  Exclude<keyof SearchCommand, "run" | "scope" | "group" | "keySpecs" | "complexity">
+> & {
+  readonly complexity?: string;
+  readonly changeOf: ChangeOf;
+};
+
+/** By the command's name. */
+const changesOf = new Map<string, ChangeOf>();
+
+export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): DataCommand {
+  changesOf.set(facts.name, changeOf);
+  return searchCommand({
+    ...facts,
+    usesAllKeys: true,
+    run(context, args) {
+      apply(context, changeOf(context, args));
+      context.reply.ok();
+    },
+  });
+}
+
+/** Whether the command changes indexes or aliases. */
+export function changesIndexes({ group, flags }: DataCommand): boolean {
+  return group === "search" && flags.includes("write");
+}
+
+/** `RAFT.INDEXCHECK command argument …` */
+export const indexCheckCommand: DataCommand = {
+  name: "raft.indexcheck",
+  scope: "data",
+  summary: "Internal: tells whether this shard accepts a command that changes indexes or aliases.",
+  since: "0.14.0",
+  group: "raft",
+  complexity: "As the command in it.",
+  arity: -3,
+  flags: ["noscript", "no_multi"],
+  level: documentsLevel,
+  internal: true,
+  usesAllKeys: true,
+  keySpecs: [],
+  arguments: [{ name: "argument", type: "string", multiple: true }],
+  run: answeringErrors((context, [, ...args]) => {
+    const changeOf = changesOf.get(args[0]!.toLowerCase());
+    if (changeOf === undefined || context.commands.lookup(args).kind === "error")
+      return context.reply.error(errors.syntax);
+    changeOf(context, args);
+    context.reply.ok();
+  }),
+};
+
+function apply({ keyspace, part }: DataContext, { texts, deletedKeys = [] }: Change): void {
+  const { definitions, editions } = keyspace;
+  for (const key of deletedKeys) keyspace.db(0).remove(key);
+  for (const { kind, name, text } of texts) {
+    const knownMs = editions?.of(kind, name)?.atMs ?? 0;
+    if (text === null) definitions.delete(kind, name);
+    else definitions.set(kind, name, text);
+    // All participants record the same version, so that late gossip about one change cannot undo the next.
+    if (part !== null) editions?.take(kind, name, { atMs: Math.max(part.atMs, knownMs + 1), shardId: "" });
+  }
+}

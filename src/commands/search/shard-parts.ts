@@ -1,0 +1,76 @@
+// RAFT.SEARCH: one shard's part of a command that reads an index. Like RAFT.KEYS it names the slots that its answer covers, so that the
+// coordinator counts each document once while slots migrate.
+//
+//   request   RAFT.SEARCH 0 slots command argument …
+//   reply     covered slots, the index's name and definition, record …
+
+import { documentsLevel } from "../../base/version.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { decodeCells, encodeCells } from "../../search/aggregation/values.ts";
+import { resolveName } from "../../search/indexes.ts";
+import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
+import type { DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
+import { textsIn } from "../cross-shard/encoded-replies.ts";
+import { answerTexts, denialOf, readFacts } from "../cross-shard/parts.ts";
+import { answeringErrors } from "./access.ts";
+import { type Records, shardReads } from "./shard-reads.ts";
+
+export interface SearchPart {
+  readonly slots: readonly SlotRange[];
+  /** Equal for two shards that have read the same index with the same definition. */
+  readonly version: string;
+  readonly records: Records;
+}
+
+const commandAt = 3;
+
+/** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
+export function searchPartArgs(wanted: readonly SlotRange[], args: readonly string[]): readonly string[] {
+  return [searchPartCommand.name, "0", formatSlots(wanted), ...args];
+}
+
+/** Decodes a shard's reply, which is no error. */
+export function searchPartOf(reply: string): SearchPart {
+  const texts = textsIn(reply);
+  return { slots: parseSlots(texts[0]!) ?? [], version: texts[1]!, records: texts.slice(2).map(decodeCells) };
+}
+
+export const searchPartCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.search",
+  since: "0.14.0",
+  summary: "Internal: reads an index for those of the given slots that the shard serves.",
+  complexity: "As the command in it.",
+  arity: -4,
+  level: documentsLevel,
+  runsOthers: true,
+  usedKeys: () => ({ keys: [], isWhole: true }),
+  // FT.INFO does not wait for an index that is being built.
+  queriedIndex: (args) => (args[commandAt]!.toLowerCase() === "ft.info" ? undefined : args[commandAt + 1]),
+  run: answeringErrors((context, all) => {
+    const { commands, dbIndex, keyspace, reply } = context;
+    const { shard } = keyspace;
+    const args = all.slice(commandAt);
+    const wanted = parseSlots(all[2]!);
+    const read = shardReads.get(args[0]!.toLowerCase());
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (wanted === null || read === undefined || commands.lookup(args).kind === "error")
+      return reply.error(errors.syntax);
+    const denial = denialOf(context, [{ args, dbIndex }]);
+    if (denial !== null) return reply.error(denial);
+    const slots = new Uint8Array(slotCount);
+    for (const { first, last } of wanted)
+      for (let slot = first; slot <= last; slot++) if (shard.standingOf(slot) === "served") slots[slot] = 1;
+    const covered = rangesOf((slot) => slots[slot] === 1);
+    // A shard without slots may not have the definition yet.
+    const records = covered.length === 0 ? [] : read.part(context, args, slots);
+    answerTexts(reply, [formatSlots(covered), versionOf(context, args[1]), ...records.map(encodeCells)]);
+  }),
+};
+
+function versionOf({ keyspace: { definitions } }: DataContext, given: string | undefined): string {
+  const name = given === undefined ? undefined : resolveName(definitions, given);
+  return name === undefined ? "" : `${name} ${definitions.get("index", name)}`;
+}

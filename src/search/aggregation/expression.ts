@@ -1,0 +1,238 @@
+// Compiles the expressions of APPLY and FILTER into functions of a row. Operators from the weakest to the strongest:
+//
+//   ||     &&     !     == != < <= > >=     + -     * / %     ^ (from the right)     a sign
+
+import { shown } from "../arguments.ts";
+import { type Budget, notSupported, SearchError } from "../limits.ts";
+import { functions, numberFor } from "./functions.ts";
+import { expressionDepthMax, expressionOperandsMax } from "./resources.ts";
+import { bytesOf, type Cell, compareCells, isTrue, toNumber, type Value } from "./values.ts";
+
+/** Throws SearchError. */
+export type Expression = (cells: readonly Cell[], budget: Budget) => Value;
+
+export interface Names {
+  /** The column of a property. Throws SearchError. */
+  columnOf(name: string): number;
+  readonly parameters: ReadonlyMap<string, string>;
+}
+
+interface Operator {
+  readonly strength: number;
+  readonly combine: (left: Expression, right: Expression) => Expression;
+}
+
+const notStrength = 3;
+const signStrength = 8;
+
+const operators: ReadonlyMap<string, Operator> = new Map([
+  ["||", logical(1, true)],
+  ["&&", logical(2, false)],
+  ["==", binary(4, (one, other) => Number(areEqual(one, other)))],
+  ["!=", binary(4, (one, other) => Number(!areEqual(one, other)))],
+  ["<", binary(4, (one, other) => Number(compare(one, other) < 0))],
+  ["<=", binary(4, (one, other) => Number(compare(one, other) <= 0))],
+  [">", binary(4, (one, other) => Number(compare(one, other) > 0))],
+  [">=", binary(4, (one, other) => Number(compare(one, other) >= 0))],
+  ["+", binary(5, (one, other) => numberFor(one) + numberFor(other))],
+  ["-", binary(5, (one, other) => numberFor(one) - numberFor(other))],
+  ["*", binary(6, (one, other) => numberFor(one) * numberFor(other))],
+  ["/", binary(6, (one, other) => numberFor(one) / numberFor(other))],
+  ["%", binary(6, (one, other) => numberFor(one) % numberFor(other))],
+  ["^", binary(7, (one, other) => numberFor(one) ** numberFor(other))],
+]);
+
+const tokenPattern =
+  /[ \t-\r]*(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|[@$](?:[\w\x80-\xff]|\\[^])+|[A-Za-z]\w*|"(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*'|[=!<>]=|&&|\|\||[^]|$)/y;
+/** A backslash before punctuation or a space. */
+const escapePattern = /\\([\t-\r -/:-@[-`{-~])/g;
+
+/** Throws SearchError. */
+export function compileExpression(text: string, names: Names): Expression {
+  const parser = new Parser(text, names);
+  const expression = parser.whole();
+  const steps = 2 * parser.operandCount;
+  return (cells, budget) => {
+    budget.spend(steps);
+    return expression(cells, budget);
+  };
+}
+
+class Parser {
+  operandCount = 0;
+  readonly #text: string;
+  readonly #names: Names;
+  /** The next one; "" at the end. */
+  #token = "";
+  #tokenEnd = 0;
+  #depth = 0;
+  /** The column of each expression that is only a property. */
+  readonly #columns = new Map<Expression, number>();
+
+  constructor(text: string, names: Names) {
+    this.#text = text;
+    this.#names = names;
+    this.#advance();
+  }
+
+  whole(): Expression {
+    const expression = this.#expression(0);
+    this.#expect("");
+    return expression;
+  }
+
+  /** Takes the operators that are stronger than `strength`. */
+  #expression(strength: number): Expression {
+    if (++this.#depth > expressionDepthMax)
+      throw new SearchError(`ERR an expression is limited to ${expressionDepthMax} levels of nesting`);
+    let left = this.#operand();
+    for (;;) {
+      const operator = operators.get(this.#token);
+      if (operator === undefined || operator.strength <= strength) break;
+      const isFromRight = this.#advance() === "^";
+      left = operator.combine(left, this.#expression(operator.strength - Number(isFromRight)));
+    }
+    this.#depth--;
+    return left;
+  }
+
+  #operand(): Expression {
+    if (++this.operandCount > expressionOperandsMax)
+      throw new SearchError(`ERR an expression is limited to ${expressionOperandsMax} operands`);
+    if (!/^(?:[\dA-Za-z(!+-]|[@$"'][^])/.test(this.#token) || this.#token === "!=") throw this.#syntaxError();
+    const token = this.#advance();
+    if (token === "(") {
+      const inner = this.#expression(0);
+      this.#expect(")");
+      return inner;
+    }
+    if (token === "!") {
+      const inner = this.#expression(notStrength);
+      return (cells, budget) => Number(!isTrue(inner(cells, budget)));
+    }
+    if (token === "-" || token === "+") {
+      const inner = this.#expression(signStrength);
+      const sign = token === "-" ? -1 : 1;
+      return (cells, budget) => sign * numberFor(inner(cells, budget));
+    }
+    if (token.startsWith("@")) return this.#property(token.slice(1).replace(escapePattern, "$1"));
+    if (this.#token === "(" && /^[a-z]/i.test(token)) return this.#call(token);
+    const value = this.#constant(token);
+    return () => value;
+  }
+
+  #constant(token: string): Value {
+    if (/^\d/.test(token)) return Number(token);
+    if (/^["']/.test(token)) return token.slice(1, -1).replace(escapePattern, "$1");
+    if (token === "NULL") return null;
+    if (token === "inf") return Infinity;
+    if (!token.startsWith("$")) throw new SearchError(`Unknown symbol '${shown(token)}'`);
+    const value = this.#names.parameters.get(token.slice(1));
+    if (value === undefined) throw new SearchError(`No such parameter \`${shown(token.slice(1))}\``);
+    return value;
+  }
+
+  #property(name: string): Expression {
+    const column = this.#names.columnOf(name);
+    const expression: Expression = (cells) => {
+      const cell = cells[column];
+      if (cell !== undefined) return cell;
+      throw new SearchError(
+        `Could not find the value for a parameter name, consider using EXISTS if applicable for ${shown(name)}`,
+      );
+    };
+    this.#columns.set(expression, column);
+    return expression;
+  }
+
+  #call(given: string): Expression {
+    const name = given.toLowerCase();
+    if (name === "matched_terms") throw notSupported("the function matched_terms");
+    const known = functions.get(name);
+    if (known === undefined && name !== "exists" && name !== "case")
+      throw new SearchError(`Unknown function name '${shown(given)}'`);
+    const args = this.#arguments();
+    const [min, max] = known?.arity ?? (name === "case" ? [3, 3] : [1, 1]);
+    if (args.length < min || args.length > max)
+      throw new SearchError(`Invalid number of arguments for function '${name}': got ${args.length}`);
+    const [first, second, third] = args;
+    if (name === "case")
+      return (cells, budget) => (isTrue(first!(cells, budget)) ? second! : third!)(cells, budget);
+    if (known === undefined) {
+      const column = this.#columns.get(first!);
+      return (cells, budget) =>
+        Number((column === undefined ? first!(cells, budget) : cells[column]) != null);
+    }
+    return (cells, budget) => {
+      const values = args.map((arg) => arg(cells, budget));
+      budget.spend(bytesOf(values) >>> 1);
+      return known.run(values, budget);
+    };
+  }
+
+  #arguments(): readonly Expression[] {
+    const args: Expression[] = [];
+    this.#expect("(");
+    while (this.#token !== ")") {
+      if (args.length > 0) this.#expect(",");
+      args.push(this.#expression(0));
+    }
+    this.#advance();
+    return args;
+  }
+
+  #expect(token: string): void {
+    if (this.#token !== token) throw this.#syntaxError();
+    this.#advance();
+  }
+
+  /** Returns the token that it passes. */
+  #advance(): string {
+    const passed = this.#token;
+    tokenPattern.lastIndex = this.#tokenEnd;
+    this.#token = tokenPattern.exec(this.#text)?.[1] ?? "\0";
+    this.#tokenEnd = tokenPattern.lastIndex;
+    return passed;
+  }
+
+  #syntaxError(): SearchError {
+    const offset = Math.max(0, this.#tokenEnd - this.#token.length);
+    return new SearchError(`Syntax error at offset ${offset} near '${shown(this.#token)}'`);
+  }
+}
+
+/** The right side is evaluated only if the truth of the left side is not `decisive`. */
+function logical(strength: number, decisive: boolean): Operator {
+  return {
+    strength,
+    combine: (left, right) => (cells, budget) =>
+      Number(isTrue(left(cells, budget)) === decisive ? decisive : isTrue(right(cells, budget))),
+  };
+}
+
+function binary(strength: number, apply: (one: Value, other: Value) => number): Operator {
+  return {
+    strength,
+    combine: (left, right) => (cells, budget) => {
+      const one = left(cells, budget);
+      const other = right(cells, budget);
+      if (typeof one !== "number" || typeof other !== "number")
+        budget.spend((bytesOf(one) + bytesOf(other)) >>> 2);
+      return apply(one, other);
+    },
+  };
+}
+
+function areEqual(one: Value, other: Value): boolean {
+  if (typeof one === "number" || typeof other === "number") return toNumber(one) === toNumber(other);
+  return compareCells(one, other) === 0;
+}
+
+/** Null is less than everything else, and beside a number the other value counts as one. NaN if either is NaN. */
+function compare(one: Value, other: Value): number {
+  if (one === null || other === null) return Number(one !== null) - Number(other !== null);
+  if (typeof one !== "number" && typeof other !== "number") return compareCells(one, other);
+  const left = numberFor(one);
+  const right = numberFor(other);
+  return left === right ? 0 : left - right;
+}

@@ -1,0 +1,53 @@
+// The limits of an aggregation, and what it has used of them. docs/search.md has the table.
+
+import type { Random } from "../../base/random.ts";
+import { type Budget, resultBytesMax, resultCountMax, SearchError } from "../limits.ts";
+
+/** APPLY, FILTER, GROUPBY, SORTBY and LIMIT. */
+export const stepCountMax = 256;
+/** Of all expressions of one command together. */
+export const expressionBytesMax = 64 * 1024;
+/** In one expression. It also bounds the depth of calls that evaluate a chain such as `1+1+1`. */
+export const expressionOperandsMax = 2048;
+export const expressionDepthMax = 128;
+/** Of a string that `format` builds. */
+export const builtTextBytesMax = 16 * 1024 * 1024;
+export const sampleSizeMax = 1000;
+
+/** For the part of one aggregation that runs on one node. */
+export class Resources {
+  readonly budget: Budget;
+  readonly random: Random;
+  #heldBytes = 0;
+
+  constructor(budget: Budget, random: Random) {
+    this.budget = budget;
+    this.random = random;
+  }
+
+  /** Accounts for memory that stays in use. Throws SearchError. */
+  hold(bytes: number): void {
+    this.budget.spend(bytes >>> 4);
+    this.#heldBytes += bytes;
+    if (this.#heldBytes > resultBytesMax) throw tooLarge(`${resultBytesMax / 1024 / 1024} MB`);
+  }
+
+  release(bytes: number): void {
+    this.#heldBytes -= bytes;
+  }
+
+  releaseAll(): void {
+    this.#heldBytes = 0;
+  }
+}
+
+/** Throws SearchError if a step may not keep so many rows or groups. */
+export function checkRowCount(count: number): void {
+  if (count > resultCountMax) throw tooLarge(`${resultCountMax} rows`);
+}
+
+function tooLarge(limit: string): SearchError {
+  return new SearchError(
+    `ERR an aggregation is limited to ${limit} in memory: narrow the query, load fewer fields, or use LIMIT`,
+  );
+}

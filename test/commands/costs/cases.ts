@@ -157,7 +157,7 @@ const documents = `
 `;
 
 const others = `
-  ! LPUSH short value | ! SET new value <bytes> | ! <bytes> | ! GET | ! FT.SEARCH index * | PING | ECHO <bytes> | TIME
+  ! LPUSH short value | ! SET new value <bytes> | ! <bytes> | ! GET | ! FT.SEARCH index * | ! FT.AGGREGATE index * | PING | ECHO <bytes> | TIME
   [one pattern] GET short | [many patterns] GET short | [many patterns] ! GET none | [many patterns] ACL_CHECK_CMD GET short | ACL_CHECK_CMD GET <bytes>
 `;
 

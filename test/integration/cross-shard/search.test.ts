@@ -1,0 +1,249 @@
+// Indexes on three shards, compared with one shard that has the same documents. The checks share the two clusters.
+
+import { expect } from "bun:test";
+import { createClient } from "redis";
+import { SeededRandom } from "../../../src/base/random.ts";
+import {
+  asExpected,
+  definitions,
+  randomAggregation,
+  randomDocuments,
+  writesOf,
+} from "../../search/random-aggregations.ts";
+import { pick } from "../../search/random-writes.ts";
+import { Cluster } from "../../support/cluster.ts";
+import { sized } from "../../support/long-tests.ts";
+import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
+import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
+import { until } from "../../support/until.ts";
+
+const seed = Number(process.env["SEED"] ?? 1);
+const isLong = sized({ quick: false, long: true });
+const flags = ["--election-timeout", "500"];
+
+scenario(`three shards answer as one (SEED=${seed})`, 240, async (place) => {
+  const [shards, single] = await Promise.all([
+    StandaloneShards.form(place, [1, 3, 1], { flags }),
+    Cluster.form(place, sized({ quick: 1, long: 3 }), { flags: ["--follower-mode", "proxy"] }),
+  ]);
+  const random = new SeededRandom(seed);
+  const documents = randomDocuments(random, 120);
+  const clients = await Promise.all(shards.nodes.map((node) => node.connect()));
+  const one = await single.nodes.at(-1).connect();
+  const site = { place, shards, random, documents, clients, one };
+  for (const client of [one, clients[2]])
+    await client.askAll([definitions[0], ...documents.flatMap(writesOf), definitions[1]]);
+  await compares(site, sized({ quick: 15, long: 300 }));
+  await changesDefinitions(site);
+  await checksPermissions(site);
+  for (const node of [single.nodes.at(-1), shards.nodes[3]]) await readsCursors(node, documents);
+  await worksInOtherModes(site);
+  await comparesWhileMigrating(site);
+  if (isLong) await reachesNewShard(site);
+  await survivesFailures(site);
+});
+
+function randomSearch(random) {
+  const query = pick(random, ["*", "@n:[-3 7]", "@tags:{red} -fish"]);
+  const sortBy = pick(random, [
+    [],
+    ["SORTBY", "n", "DESC"],
+    ["SORTBY", "m", "WITHSORTKEYS"],
+    ["SORTBY", "colour"],
+  ]);
+  const content = pick(random, [[], ["NOCONTENT"], ["RETURN", "2", "m", "tags"]]);
+  const limit = pick(random, [[], ["LIMIT", "0", "0"], ["LIMIT", String(random.below(70)), "25"]]);
+  return [
+    "FT.SEARCH",
+    pick(random, ["hash", "json"]),
+    query,
+    ...sortBy,
+    ...content,
+    ...limit,
+    "DIALECT",
+    "2",
+  ];
+}
+
+const infoOf = (info, name) => info[info.indexOf(name) + 1];
+
+async function compares({ clients, documents, one, random }, rounds) {
+  for (let round = 0; round < rounds; round++) {
+    const client = pick(random, clients);
+    const aggregation = randomAggregation(random, documents);
+    const { args, total, rows } = aggregation;
+    for (const each of [one, client])
+      expect(asExpected(await each.ask(...args), aggregation)).toEqual({ args, total, rows });
+    for (const call of [randomSearch(random), ["FT.TAGVALS", "hash", "tags"]]) {
+      const expected = await one.ask(...call);
+      expect(expected).toBeArray();
+      expect([call, await client.ask(...call)]).toEqual([call, expected]);
+    }
+    // Scores depend on each shard's statistics, so only their order is checked.
+    const [count, ...scored] = await client.ask(
+      "FT.SEARCH",
+      "hash",
+      "cat",
+      "NOCONTENT",
+      "WITHSCORES",
+      "LIMIT",
+      "0",
+      "200",
+    );
+    const scores = scored.filter((_, at) => at % 2 === 1).map(Number);
+    expect([count, scores.length]).toEqual(
+      Array(2).fill(documents.filter(({ note }) => note.includes("cat")).length),
+    );
+    expect(scores).toEqual(scores.toSorted((a, b) => b - a));
+    expect(infoOf(await client.ask("FT.INFO", "json"), "num_docs")).toBe(documents.length);
+  }
+}
+
+/** Each command goes to another node than the one before it. */
+async function changesDefinitions({ clients, shards }) {
+  let turn = 0;
+  const ask = (line) => clients[turn++ % clients.length].ask(...line.split(" "));
+  const keys = [0, 1, 2].map((at) => shards.keyOn(at, "own"));
+  for (let round = 0; round < sized({ quick: 1, long: 50 }); round++) {
+    for (const key of keys) await ask(`HSET ${key} a 1 b 2`);
+    expect(await ask("FT.CREATE own PREFIX 1 own: SCHEMA a NUMERIC")).toBe("OK");
+    expect(await ask("FT.CREATE own SCHEMA a TAG")).toBe("-Index already exists");
+    expect(await ask("FT.ALTER own SCHEMA ADD b NUMERIC")).toBe("OK");
+    expect(await ask("FT.AGGREGATE own * GROUPBY 0 REDUCE SUM 1 @b AS b")).toEqual([1, ["b", "6"]]);
+    expect(await ask("FT.ALIASADD name hash")).toBe("OK");
+    expect(await ask("FT.ALIASUPDATE name own")).toBe("OK");
+    expect(await ask("FT.SEARCH name * NOCONTENT")).toEqual([3, ...keys.toSorted()]);
+    expect(await ask("FT._LIST")).toEqual(["hash", "json", "own"]);
+    expect(await ask("FT.DROPINDEX own DD")).toBe("OK");
+    expect(await ask("FT.SEARCH name *")).toBe("-name: no such index");
+    expect(await ask(`EXISTS ${keys.join(" ")}`)).toBe(0);
+  }
+  const [, queued, executed] = await clients[1].askAll([["MULTI"], ["FT.SEARCH", "hash", "*"], ["EXEC"]]);
+  expect([queued, executed]).toEqual([
+    expect.stringContaining("transaction"),
+    expect.stringContaining("EXECABORT"),
+  ]);
+  const script = "return redis.call('FT.AGGREGATE', 'hash', '*')";
+  expect(await clients[1].ask("EVAL_RO", script, "0")).toContain("several shards");
+}
+
+async function checksPermissions({ clients, shards }) {
+  await clients[0].ask("ACL", "SETUSER", "reader", "on", ">secret", "%R~hash:*", "+@all");
+  const reader = await shards.nodes[2].connect();
+  await until("the user exists", async () => (await reader.ask("AUTH", "reader", "secret")) === "OK");
+  expect(await reader.ask("FT._LIST")).toEqual(["hash"]);
+  expect(await reader.ask("FT.AGGREGATE", "hash", "*", "LIMIT", "0", "0")).toEqual([120]);
+  for (const line of [
+    "FT.AGGREGATE json *",
+    "FT.SEARCH json *",
+    "FT.INFO json",
+    "FT.DROPINDEX json",
+    "FT.DROPINDEX hash DD",
+  ])
+    expect(await reader.ask(...line.split(" "))).toStartWith("-NOPERM");
+  const [, id] = await clients[2].ask("FT.AGGREGATE", "json", "*", "WITHCURSOR", "COUNT", "1");
+  const read = ["FT.CURSOR", "READ", "json", String(id)];
+  for (const other of [reader, clients[1]]) expect(await other.ask(...read)).toStartWith("-Cursor not found");
+  expect(await clients[2].askAll([read, read.with(1, "DEL"), read.with(1, "DEL")])).toEqual([
+    [[120, []], id],
+    "OK",
+    "-Cursor does not exist",
+  ]);
+}
+
+const python = `
+import json, sys, redis
+from redis.commands.search import reducers
+from redis.commands.search.aggregation import AggregateRequest, Asc
+index = redis.Redis(port=int(sys.argv[1]), decode_responses=True).ft("hash")
+request = AggregateRequest("*").group_by("@id", reducers.count().alias("c")).sort_by(Asc("@id"), max=200)
+page = index.aggregate(request.cursor(count=50))
+ids = [row[1] for row in page.rows]
+while page.cursor.cid != 0:
+    page = index.aggregate(page.cursor)
+    ids += [row[1] for row in page.rows]
+print(json.dumps(ids))`;
+
+/** The first page is read in one protocol, and the others in the other. */
+async function readsCursors({ port }, documents) {
+  const socket = { host: "127.0.0.1", port };
+  const both = await Promise.all([2, 3].map((RESP) => createClient({ socket, RESP }).connect()));
+  const ids = documents.map(({ id }) => id);
+  for (const [first, second] of [both, both.toReversed()]) {
+    let page = await first.ft.aggregateWithCursor("json", "*", { LOAD: "@id", COUNT: 7 });
+    const pages = [page.results];
+    while (page.cursor !== 0)
+      pages.push((page = await second.ft.cursorRead("json", page.cursor, { COUNT: 60 })).results);
+    expect(pages.map(({ length }) => length)).toEqual([7, 60, 53]);
+    expect(pages.flat().map(({ id }) => id)).toEqual(ids);
+    const STEPS = [
+      { type: "SORTBY", BY: { BY: "@id", DIRECTION: "DESC" }, MAX: 2 },
+      { type: "GROUPBY", REDUCE: { type: "TOLIST", property: "@id", AS: "ids" } },
+    ];
+    const { total, results } = await first.ft.aggregate("hash", "*", { STEPS });
+    expect([total, results[0].ids]).toEqual([1, ids.slice(-2)]);
+  }
+  for (const client of both) client.destroy();
+  if (isLong && pythonWithRedis !== null) expect(await redisPy(python, String(port))).toEqual(ids);
+}
+
+async function worksInOtherModes(site) {
+  for (const mode of [...sized({ quick: ["redirect"], long: ["redirect", "proxy", "auto"] }), "standalone"]) {
+    for (const client of site.clients)
+      expect(await client.ask("CONFIG", "SET", "follower-mode", mode)).toBe("OK");
+    const [, , follower, other] = site.clients;
+    expect(await follower.ask("FT.ALIASADD", mode, "hash")).toBe("OK");
+    expect(await other.ask("FT.SEARCH", mode, "*", "LIMIT", "0", "0")).toEqual([120]);
+    expect(await site.clients[4].ask("FT.ALIASDEL", mode)).toBe("OK");
+    await compares(site, sized({ quick: 2, long: 30 }));
+  }
+}
+
+async function comparesWhileMigrating(site) {
+  const { shards } = site;
+  for (let at = 0; at < sized({ quick: 1, long: 12 }); at++) {
+    const state = { hasEnded: false };
+    const migrating = shards.migrate([0, 2700], at % 3, (at + 1) % 3).finally(() => (state.hasEnded = true));
+    while (!state.hasEnded) {
+      await compares(site, 1);
+      if (isLong) await changesDefinitionsOnce(site);
+    }
+    await migrating;
+  }
+  await compares(site, 2);
+}
+
+async function changesDefinitionsOnce({ clients, random }) {
+  const ask = (line) => pick(random, clients).ask(...line.split(" "));
+  expect(await ask("FT.CREATE brief PREFIX 1 hash: SCHEMA n NUMERIC")).toBe("OK");
+  expect(await ask("FT.SEARCH brief * LIMIT 0 0")).toEqual([120]);
+  expect(await ask("FT.DROPINDEX brief")).toBe("OK");
+  expect(await ask("FT._LIST")).toEqual(["hash", "json"]);
+}
+
+async function reachesNewShard(site) {
+  const added = await Cluster.form(site.place, 1, {
+    prefix: "added-",
+    flags: [...flags, "--follower-mode", "standalone"],
+  });
+  const client = await added.nodes[0].connect();
+  expect(await client.ask("CLUSTER", "MEET", "127.0.0.1", String(site.shards.nodes[0].port))).toBe("OK");
+  site.shards.shards.push(added);
+  const state = { hasEnded: false };
+  const migrating = site.shards.migrate([12_000, 14_000], 2, 3).finally(() => (state.hasEnded = true));
+  while (!state.hasEnded) await changesDefinitionsOnce(site);
+  await migrating;
+  await compares({ ...site, clients: [client, ...site.clients] }, 20);
+}
+
+async function survivesFailures(site) {
+  const { clients, shards } = site;
+  const leader = await shards.shards[1].leader();
+  const others = clients.filter((_, at) => shards.nodes[at] !== leader);
+  await Promise.all([leader.kill(), compares({ ...site, clients: others }, sized({ quick: 4, long: 30 }))]);
+  await shards.shards[2].nodes[0].kill();
+  await clients[0].ask("CONFIG", "SET", "leader-wait-timeout", "200");
+  for (const line of ["FT.SEARCH hash *", "FT.AGGREGATE hash *", "FT.ALIASADD late hash"])
+    expect(await clients[0].ask(...line.split(" "))).toStartWith("-TRYAGAIN");
+}

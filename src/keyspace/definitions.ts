@@ -12,6 +12,7 @@ export type SearchKind = (typeof searchKinds)[number];
 /** The kinds in the part `indexes` of a snapshot, in its order. */
 export const searchKinds = ["index", "alias"] as const;
 
+/** Whether it is one of `searchKinds`. */
 export function isSearchKind(kind: DefinitionKind): kind is SearchKind {
   return kind === "index" || kind === "alias";
 }

@@ -109,10 +109,10 @@ test("LOAD takes *, AS, the key and JSONPaths", () => {
   expect(ask("j * LOAD *")).toEqual([1, ["$", node.ask(["JSON.GET", "j:1"])]]);
 });
 
-  const numbers = (line) =>
-    ask(`h * ${line}`)
-      .map((row) => (Array.isArray(row) ? row[1] : row))
-      .join(" ");
+const numbers = (line) =>
+  ask(`h * ${line}`)
+    .map((row) => (Array.isArray(row) ? row[1] : row))
+    .join(" ");
 
 test("SORTBY, MAX and LIMIT combine as in Redis, and the total ignores them", () => {
   expect(numbers("SORTBY 1 @n")).toBe("12 1 2 3 4 5 6 7 8 9 10");
@@ -152,7 +152,7 @@ test.each([
   expect(ask(line)).toMatch(new RegExp(`^-.*${RegExp.escape(error)}`));
 });
 
-  const doubled = (count) => `APPLY 'abcdefgh' AS s${" APPLY format('%s%s',@s,@s) AS s".repeat(count)}`;
+const doubled = (count) => `APPLY 'abcdefgh' AS s${" APPLY format('%s%s',@s,@s) AS s".repeat(count)}`;
 
 test("length, nesting, steps, string growth, memory and time are limited", () => {
   expect(valueOf("1".repeat(70_000))).toContain("limited to 65536 bytes");

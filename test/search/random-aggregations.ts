@@ -157,8 +157,8 @@ function deviation(values) {
     : Math.sqrt(sum(values.map((value) => (value - mean) ** 2)) / (values.length - 1));
 }
 
-  const quantile = (values) =>
-    values.sort((a, b) => a - b).find((_, at) => 4 * (at + 1) >= 3 * values.length) ?? NaN;
+const quantile = (values) =>
+  values.sort((a, b) => a - b).find((_, at) => 4 * (at + 1) >= 3 * values.length) ?? NaN;
 
 /** Its words, its function of a group's rows, and the type of its result. Later steps do not use what is `rounded`. */
 function randomReducer(random, state) {
@@ -194,7 +194,7 @@ function randomReducer(random, state) {
   ]);
 }
 
-  const valuesOf = (cell) => ([cell ?? null].flat().length === 0 ? [null] : [cell ?? null].flat());
+const valuesOf = (cell) => ([cell ?? null].flat().length === 0 ? [null] : [cell ?? null].flat());
 
 function group(random, state) {
   const candidates = namesOf(state, "number", "text", "optional", "list");

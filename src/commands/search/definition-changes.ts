@@ -34,6 +34,7 @@ type DefinitionCommand = Pick<
 /** By the command's name. */
 const changesOf = new Map<string, ChangeOf>();
 
+/** The whole definition of a command that applies what `changeOf` returns. */
 export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): DataCommand {
   changesOf.set(facts.name, changeOf);
   return searchCommand({

@@ -120,6 +120,7 @@ export function tagValuesOf(
   return tags;
 }
 
+/** In RESP2 an array. */
 export function writeSet(reply: Reply, texts: readonly string[]): void {
   reply.set(texts.length);
   for (const text of texts) reply.bulk(text);

@@ -35,6 +35,7 @@ scenario(`three shards answer as one (SEED=${seed})`, 240, async (place) => {
   for (const client of [one, clients[2]])
     await client.askAll([definitions[0], ...documents.flatMap(writesOf), definitions[1]]);
   await compares(site, sized({ quick: 15, long: 300 }));
+  await comparesNearest(site);
   await changesDefinitions(site);
   await checksPermissions(site);
   for (const node of [single.nodes.at(-1), shards.nodes[3]]) await readsCursors(node, documents);
@@ -97,6 +98,54 @@ async function compares({ clients, documents, one, random }, rounds) {
     );
     expect(scores).toEqual(scores.toSorted((a, b) => b - a));
     expect(infoOf(await client.ask("FT.INFO", "json"), "num_docs")).toBe(documents.length);
+  }
+}
+
+/** The distance of `v:n` from the origin is n squared. */
+async function comparesNearest({ clients, one }) {
+  const writes = Array.from({ length: 40 }, (_, n) => [
+    "JSON.SET",
+    `v:${n}`,
+    "$",
+    JSON.stringify({ n, v: [n, 0] }),
+  ]);
+  const create =
+    "FT.CREATE v ON JSON PREFIX 1 v: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
+  const knn = "@n:[2 +inf]=>[KNN 5 @v $origin AS d]";
+  const range = "@v:[VECTOR_RANGE 9 $origin]=>{$YIELD_DISTANCE_AS: d}";
+  for (const client of [one, clients[2]]) {
+    const ask = (command, query, line) =>
+      client.ask(
+        command,
+        "v",
+        query,
+        ...line.split(" "),
+        "PARAMS",
+        "2",
+        "origin",
+        "\0".repeat(8),
+        "DIALECT",
+        "2",
+      );
+    await client.askAll([...writes, create.split(" ")]);
+    expect(await ask("FT.SEARCH", knn, "RETURN 1 d LIMIT 3 9")).toEqual([
+      5,
+      "v:5",
+      ["d", "25"],
+      "v:6",
+      ["d", "36"],
+    ]);
+    expect(await ask("FT.SEARCH", knn, "NOCONTENT SORTBY n DESC LIMIT 0 2")).toEqual([5, "v:6", "v:5"]);
+    expect(await ask("FT.SEARCH", knn, "NOCONTENT SORTBY d DESC LIMIT 0 1")).toEqual([5, "v:6"]);
+    expect(await ask("FT.SEARCH", knn, "LIMIT 0 0")).toEqual([5]);
+    expect(await ask("FT.AGGREGATE", knn, "GROUPBY 0 REDUCE SUM 1 @d AS sum")).toEqual([1, ["sum", "90"]]);
+    expect(await ask("FT.AGGREGATE", knn, "FILTER @n>4")).toEqual([
+      2,
+      ["d", "25", "n", "5"],
+      ["d", "36", "n", "6"],
+    ]);
+    expect(await ask("FT.AGGREGATE", range, "SORTBY 2 @d DESC MAX 2")).toEqual([4, ["d", "9"], ["d", "4"]]);
+    expect(await client.ask("FT.DROPINDEX", "v", "DD")).toBe("OK");
   }
 }
 

@@ -157,6 +157,7 @@ const doubled = (count) => `APPLY 'abcdefgh' AS s${" APPLY format('%s%s',@s,@s) 
 test("length, nesting, steps, string growth, memory and time are limited", () => {
   expect(valueOf("1".repeat(70_000))).toContain("limited to 65536 bytes");
   expect(valueOf(`${"(".repeat(200)}1${")".repeat(200)}`)).toContain("128 levels");
+  expect(valueOf(`strlen("${"a".repeat(60_000)}")`)).toBe("60000");
   expect(valueOf(`${"2^".repeat(200)}1`)).toContain("128 levels");
   expect(valueOf(`${"1+".repeat(2047)}1`)).toBe("2048");
   expect(valueOf(`${"1+".repeat(2048)}1`)).toContain("2048 operands");

@@ -6,12 +6,14 @@ import { documentsLevel } from "../../base/version.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import type { AggregateResult } from "../../search/aggregation/pipeline.ts";
-import { decodeCells, encodeCells, type Value } from "../../search/aggregation/values.ts";
+import { encodeRows } from "../../search/aggregation/resources.ts";
+import { decodeCells, type Value } from "../../search/aggregation/values.ts";
 import { Arguments } from "../../search/arguments.ts";
 import { SearchError } from "../../search/limits.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { isErrorReply, textsIn } from "../cross-shard/encoded-replies.ts";
+import { answerTexts } from "../cross-shard/parts.ts";
 import { helpSubcommand } from "../help.ts";
 import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
@@ -86,11 +88,9 @@ export const ftCursorCommand: Command = {
   subcommands: [read, remove, help],
 };
 
-/** The whole result, for `openCursor`. */
+/** The whole result, for `openCursor`. Throws SearchError. */
 export function writeForCursor(reply: Reply, { total, rows }: AggregateResult): void {
-  reply.array(1 + rows.length);
-  reply.bulk(String(total));
-  for (const row of rows) reply.bulk(encodeCells(row));
+  answerTexts(reply, [String(total), ...encodeRows(rows)]);
 }
 
 /** Answers FT.AGGREGATE with the first page. `encoded` is from `writeForCursor`, or an error. */

@@ -7,9 +7,11 @@
 import { documentsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { decodeCells, encodeCells } from "../../search/aggregation/values.ts";
+import { encodeRows } from "../../search/aggregation/resources.ts";
+import { decodeCells } from "../../search/aggregation/values.ts";
+import { hasFencedSlots } from "../../search/index-view.ts";
 import { resolveName } from "../../search/indexes.ts";
-import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
+import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { textsIn } from "../cross-shard/encoded-replies.ts";
@@ -60,15 +62,30 @@ export const searchPartCommand: DataCommand = {
       return reply.error(errors.syntax);
     const denial = denialOf(context, [{ args, dbIndex }]);
     if (denial !== null) return reply.error(denial);
+    if (hasFencedSlots(keyspace)) return reply.error(shardErrors.slotWaits);
+    const own = shard.table.runs().filter(({ owner }) => owner === shard.id);
+    const covered = intersection(own, wanted);
     const slots = new Uint8Array(slotCount);
-    for (const { first, last } of wanted)
-      for (let slot = first; slot <= last; slot++) if (shard.standingOf(slot) === "served") slots[slot] = 1;
-    const covered = rangesOf((slot) => slots[slot] === 1);
+    for (const { first, last } of covered) slots.fill(1, first, last + 1);
     // A shard without slots may not have the definition yet.
     const records = covered.length === 0 ? [] : read.part(context, args, slots);
-    answerTexts(reply, [formatSlots(covered), versionOf(context, args[1]), ...records.map(encodeCells)]);
+    answerTexts(reply, [formatSlots(covered), versionOf(context, args[1]), ...encodeRows(records)]);
   }),
 };
+
+/** Both lists are in ascending order. Ranges that touch are joined. */
+function intersection(one: readonly SlotRange[], other: readonly SlotRange[]): readonly SlotRange[] {
+  const ranges: SlotRange[] = [];
+  for (let at = 0, otherAt = 0; at < one.length && otherAt < other.length;) {
+    const first = Math.max(one[at]!.first, other[otherAt]!.first);
+    const last = Math.min(one[at]!.last, other[otherAt]!.last);
+    if (first <= last)
+      ranges.push({ first: ranges.at(-1)?.last === first - 1 ? ranges.pop()!.first : first, last });
+    if (one[at]!.last === last) at++;
+    else otherAt++;
+  }
+  return ranges;
+}
 
 function versionOf({ keyspace: { definitions } }: DataContext, given: string | undefined): string {
   const name = given === undefined ? undefined : resolveName(definitions, given);

@@ -134,7 +134,7 @@ class Statistics implements Accumulator {
   #min = Infinity;
   #max = -Infinity;
   #mean = 0;
-  /** The sum of the squared distances from the mean, which Chan's formula merges without cancellation. */
+  /** The sum of the squared distances from the mean, by the formulas of Welford and Chan, which avoid cancellation. */
   #squares = 0;
 
   constructor(name: "SUM" | "AVG" | "MIN" | "MAX" | "STDDEV", column: number, resources: Resources) {
@@ -144,9 +144,9 @@ class Statistics implements Accumulator {
   }
 
   add({ cells }: Row): void {
-    forEachNumber(cells[this.#column], this.#resources, (value) =>
-      this.merge([1, value, value, value, value, 0]),
-    );
+    const cell = cells[this.#column];
+    if (typeof cell === "number") this.#take(cell);
+    else forEachNumber(cell, this.#resources, (value) => this.#take(value));
   }
 
   state(): StatisticsState {
@@ -172,6 +172,15 @@ class Statistics implements Accumulator {
     if (name !== "STDDEV") return this.#count === 0 ? NaN : this.#sum / (name === "AVG" ? this.#count : 1);
     if (this.#count < 2) return 0;
     return Number.isFinite(this.#max - this.#min) ? Math.sqrt(this.#squares / (this.#count - 1)) : NaN;
+  }
+
+  #take(value: number): void {
+    const distance = value - this.#mean;
+    this.#mean += distance / ++this.#count;
+    this.#squares += distance * (value - this.#mean);
+    this.#sum += value;
+    this.#min = Math.min(this.#min, value);
+    this.#max = Math.max(this.#max, value);
   }
 }
 

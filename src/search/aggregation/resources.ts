@@ -2,6 +2,7 @@
 
 import type { Random } from "../../base/random.ts";
 import { type Budget, resultBytesMax, resultCountMax, SearchError } from "../limits.ts";
+import { type Cell, encodeCells } from "./values.ts";
 
 /** APPLY, FILTER, GROUPBY, SORTBY and LIMIT. */
 export const stepCountMax = 256;
@@ -44,6 +45,19 @@ export class Resources {
 /** Throws SearchError if a step may not keep so many rows or groups. */
 export function checkRowCount(count: number): void {
   if (count > resultCountMax) throw tooLarge(`${resultCountMax} rows`);
+}
+
+/** For another node or a cursor. The limit applies again, because escapes make binary values longer. Throws SearchError. */
+export function encodeRows(rows: readonly (readonly Cell[])[]): string[] {
+  let bytes = 0;
+  return rows.map((row) => {
+    const text = encodeCells(row);
+    if ((bytes += text.length) > resultBytesMax)
+      throw new SearchError(
+        `ERR a shard's part of a result, and a cursor, are limited to ${resultBytesMax / 1024 / 1024} MB: use LIMIT, or load fewer fields`,
+      );
+    return text;
+  });
 }
 
 function tooLarge(limit: string): SearchError {

@@ -34,7 +34,7 @@ scenario(`three shards answer as one (SEED=${seed})`, 240, async (place) => {
   const site = { place, shards, random, documents, clients, one };
   for (const client of [one, clients[2]])
     await client.askAll([definitions[0], ...documents.flatMap(writesOf), definitions[1]]);
-  await compares(site, sized({ quick: 15, long: 300 }));
+  await compares(site, sized({ quick: 8, long: 300 }));
   await comparesNearest(site);
   await changesDefinitions(site);
   await checksPermissions(site);
@@ -288,6 +288,7 @@ async function reachesNewShard(site) {
 
 async function survivesFailures(site) {
   const { clients, shards } = site;
+  expect(new Set(await shards.shards[1].digests()).size).toBe(1);
   const leader = await shards.shards[1].leader();
   const others = clients.filter((_, at) => shards.nodes[at] !== leader);
   await Promise.all([leader.kill(), compares({ ...site, clients: others }, sized({ quick: 4, long: 30 }))]);

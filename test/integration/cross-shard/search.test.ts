@@ -292,6 +292,11 @@ async function survivesFailures(site) {
   const leader = await shards.shards[1].leader();
   const others = clients.filter((_, at) => shards.nodes[at] !== leader);
   await Promise.all([leader.kill(), compares({ ...site, clients: others }, sized({ quick: 4, long: 30 }))]);
+  if (isLong) {
+    const patient = await shards.nodes[0].connect(40_000);
+    shards.shards[2].nodes[0].pause();
+    expect(await patient.ask("FT.SEARCH", "hash", "*")).toStartWith("-TRYAGAIN");
+  }
   await shards.shards[2].nodes[0].kill();
   await clients[0].ask("CONFIG", "SET", "leader-wait-timeout", "200");
   for (const line of ["FT.SEARCH hash *", "FT.AGGREGATE hash *", "FT.ALIASADD late hash"])

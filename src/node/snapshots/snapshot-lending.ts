@@ -159,7 +159,8 @@ export class SnapshotLending {
       const path = snapshots.newPath("rdb");
       // What the other process reads must stay as it is.
       const held = snapshots.openNewest();
-      const task = { ...storedStateIn(files, toIndex), format: "rdb", path, isUrgent: false } as const;
+      // A client waits for the file, and a Redis replica's backlog grows meanwhile.
+      const task = { ...storedStateIn(files, toIndex), format: "rdb", path, isUrgent: true } as const;
       this.#job = worker.make(task, (result) => {
         this.#job = null;
         held.close();

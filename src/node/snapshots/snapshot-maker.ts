@@ -41,7 +41,7 @@ export interface SnapshotTask extends StoredState {
   readonly format: SnapshotFormat;
   /** Where to write. */
   readonly path: string;
-  /** The log grows faster than it should: the node's own work may have to wait. */
+  /** The log grows faster than it should, or a client waits: the node's own work may have to wait. */
   readonly isUrgent: boolean;
 }
 

@@ -5,7 +5,8 @@ import { shortened } from "../base/byte-strings.ts";
 export const searchErrors = {
   exists: "Index already exists",
   unknownIndex: "Unknown index name",
-  noSuchIndex: (name: string): string => `${shortened(name, 128)}: no such index`,
+  // With a code, so that a name such as "MOVED 1 host:1" cannot become one.
+  noSuchIndex: (name: string): string => `ERR ${shortened(name, 128)}: no such index`,
   aliasExists: "Alias already exists",
   unknownAlias: "Alias does not exist",
   aliasTarget: "Unknown index name (or name is an alias itself)",

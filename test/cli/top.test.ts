@@ -10,6 +10,7 @@ const node: NodeView = {
   isAway: false,
   id: 1,
   role: "leader",
+  priority: 0,
   version: "1.0",
   term: 3,
   index: 100,

@@ -48,8 +48,8 @@ test.each(groups)(`a snapshot is not changed by commands of group %s (SEED=${see
     const nowMs = startMs + index * 7;
     if (found.isWrite) {
       execution.beginEntry(index, nowMs, 1);
-      execution.run(call, new ReplyRecorder(3));
-    } else execution.read(call, new ReplyRecorder(3), { nowMs });
+      execution.run(call, new ReplyRecorder(3, found.command.group));
+    } else execution.read(call, new ReplyRecorder(3, found.command.group), { nowMs });
   };
   while (index < count / groups.length) {
     for (let i = 0; i < fillers; i++) {

@@ -27,7 +27,7 @@ class Replica {
     const found = table.lookup(args);
     if (found.kind === "error" || found.command.scope !== "data") return null;
     if (!found.isWrite && !reads) return null;
-    const reply = new ReplyRecorder(3);
+    const reply = new ReplyRecorder(3, found.command.group);
     const call = { command: found.command, args, dbIndex: index % 50 === 0 ? 1 : 0, caller: nobody };
     const nowMs = startMs + index * 7;
     if (found.isWrite) {

@@ -26,8 +26,12 @@ export class ReplyRecorder implements Reply {
   /** Announced aggregates that still miss elements, outermost first. */
   readonly #open: Aggregate[] = [];
 
-  constructor(protocol: 2 | 3) {
+  readonly #needsErrorCodes: boolean;
+
+  /** `group` is that of the command. As in Redis, most errors of the search commands have no code. */
+  constructor(protocol: 2 | 3, group = "") {
     this.protocol = protocol;
+    this.#needsErrorCodes = group !== "search";
   }
 
   /** The one reply recorded; fails unless the handler gave exactly one whole reply. */
@@ -48,7 +52,7 @@ export class ReplyRecorder implements Reply {
   }
 
   error(text: string): void {
-    assert(/^[A-Z]+ /.test(text), "an error that starts with its code");
+    assert(!this.#needsErrorCodes || /^[A-Z]+ /.test(text), "an error that starts with its code");
     this.#add({ kind: "error", text });
   }
 

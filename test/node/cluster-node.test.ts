@@ -74,6 +74,7 @@ describe("ClusterNode", () => {
         myself: true,
         connected: true,
         voting: true,
+        staysLearner: false,
         connectedForMs: 0,
         queuedBytes: 0,
         matchIndex: 0,

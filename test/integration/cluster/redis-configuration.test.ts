@@ -83,7 +83,7 @@ scenario(
   async (place) => {
     const path = fileOf(place, "vlot.conf", [
       guarded,
-      "user ann on >a ~app:* +@all +json.get",
+      "user ann on >a ~app:* +@all +ts.get",
       'rename-command FLUSHALL ""',
     ]);
     const [port = 0, secondPort = 0] = freePorts(2);
@@ -101,7 +101,7 @@ scenario(
     const closed = "-NOPERM User ann has no permissions to run the 'flushall' command";
     const logIn = (): Promise<RespClient> => place.connect(port, { user: "ann", password: "a" });
     expect(await (await logIn()).ask("FLUSHALL")).toBe(closed);
-    expect(warningsOf(node).filter((text) => /json\.get|-flushall/.test(text))).toHaveLength(2);
+    expect(warningsOf(node).filter((text) => /ts\.get|-flushall/.test(text))).toHaveLength(2);
 
     expect(await node.ask("ACL", "DELUSER", "ann")).toBe(1);
     await node.kill();

@@ -165,7 +165,7 @@ async function changesDefinitions({ clients, shards }) {
     expect(await ask("FT.SEARCH name * NOCONTENT")).toEqual([3, ...keys.toSorted()]);
     expect(await ask("FT._LIST")).toEqual(["hash", "json", "own"]);
     expect(await ask("FT.DROPINDEX own DD")).toBe("OK");
-    expect(await ask("FT.SEARCH name *")).toBe("-name: no such index");
+    expect(await ask("FT.SEARCH name *")).toBe("-ERR name: no such index");
     expect(await ask(`EXISTS ${keys.join(" ")}`)).toBe(0);
   }
   const [, queued, executed] = await clients[1].askAll([["MULTI"], ["FT.SEARCH", "hash", "*"], ["EXEC"]]);

@@ -195,6 +195,8 @@ function parseField(args: Arguments, keyType: Schema["keyType"]): Field {
     else if (type === "TAG" && args.take("SEPARATOR")) separator = separatorOf(args.text("SEPARATOR"));
     else break;
   }
+  // As in Redis.
+  if (keyType === "JSON" && flags.has("SORTABLE")) flags.add("UNF");
   if (weight < 0 || weight === Infinity) throw badArguments("WEIGHT", "Value is outside acceptable bounds");
   if (flags.has("NOINDEX") && flags.has("INDEXMISSING"))
     throw new SearchError(`Field \`${shown(name)}\` cannot be defined with both NOINDEX and INDEXMISSING`);

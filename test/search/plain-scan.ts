@@ -150,7 +150,8 @@ export function expectSameAsScan(random, askers, index, documents) {
   const { text, test } =
     random.below(12) === 0 ? { text: "*", test: () => true } : randomQuery(random, dialect, 2);
   const [field, direction] = [pick(random, ["n", "title", "body"]), pick(random, ["ASC", "DESC"])];
-  const sortKeyOf = (document) => (field === "title" ? document.title[0]?.toLowerCase() : document[field][0]);
+  const sortKeyOf = (document) =>
+    field === "title" && index === "hash" ? document.title[0]?.toLowerCase() : document[field][0];
   const order = (one, other) => {
     const [key, otherKey] = [sortKeyOf(one), sortKeyOf(other)];
     const byPresence = Number(key === undefined) - Number(otherKey === undefined);

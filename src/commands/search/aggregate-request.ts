@@ -55,6 +55,7 @@ export function parseAggregate(list: readonly string[]): AggregateRequest {
   const bytes = clauses.reduce((sum, each) => sum + ("expression" in each ? each.expression.length : 0), 0);
   if (bytes > expressionBytesMax)
     throw new SearchError(`ERR the expressions of an aggregation are limited to ${expressionBytesMax} bytes`);
+  if (options.addsScores) common.checkScorer();
   const { dialect, isVerbatim, parameters, timeoutMs } = common;
   const query = parseQuery(list[2]!, dialect, parameters);
   const plan = planAggregation({ ...options, query, parameters });

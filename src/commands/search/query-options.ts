@@ -5,6 +5,7 @@ import { defaultTimeoutMs, notSupported, SearchError, timeoutMsMax } from "../..
 
 export const defaultDialect = 1;
 const dialectMax = 3;
+const onlyScorer = "BM25STD";
 
 /** They start with their defaults. */
 export class CommonQueryOptions {
@@ -12,6 +13,7 @@ export class CommonQueryOptions {
   timeoutMs = defaultTimeoutMs;
   isVerbatim = false;
   readonly parameters = new Map<string, string>();
+  #scorer = onlyScorer;
 
   /** Reads the next option if it is one of these. Throws SearchError. */
   take(args: Arguments): boolean {
@@ -22,11 +24,14 @@ export class CommonQueryOptions {
     else if (args.take("DIALECT")) {
       this.dialect = args.count("DIALECT");
       if (this.dialect < 1 || this.dialect > dialectMax) throw notSupported(`DIALECT ${this.dialect}`);
-    } else if (args.take("SCORER")) {
-      const scorer = args.text("SCORER");
-      if (scorer.toUpperCase() !== "BM25STD") throw notSupported(`SCORER ${shown(scorer)}`);
-    } else return false;
+    } else if (args.take("SCORER")) this.#scorer = args.text("SCORER");
+    else return false;
     return true;
+  }
+
+  /** For a command that uses scores. redis-py names a scorer in every aggregation, also in those that use none. Throws SearchError. */
+  checkScorer(): void {
+    if (this.#scorer.toUpperCase() !== onlyScorer) throw notSupported(`SCORER ${shown(this.#scorer)}`);
   }
 
   #addParameters(list: readonly string[]): void {

@@ -70,6 +70,7 @@ export function parseSearch(list: readonly string[]): SearchRequest {
   if (options.offset + options.count > resultCountMax)
     throw new SearchError(`LIMIT exceeds maximum of ${resultCountMax}`);
   if (options.returned?.length === 0) options.hasContent = false;
+  common.checkScorer();
   const { dialect, isVerbatim, parameters, timeoutMs } = common;
   const { filter, knn } = parseQuery(list[2]!, dialect, parameters);
   if (knn !== null) options.sortBy ??= { name: knn.distanceName!, isDescending: false };

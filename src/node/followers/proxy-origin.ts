@@ -387,7 +387,8 @@ export class ProxyOrigin implements PassedWrites {
     if (client === undefined) return;
     this.#clients.delete(requester);
     this.#lost.delete(client);
-    for (const outstanding of client.outstanding) {
+    // This may run while the client is being answered. No later answer may follow, or an element would be given back twice.
+    for (const outstanding of client.outstanding.splice(0)) {
       const { requestId, waiterId } = outstanding;
       this.#clientByRequest.delete(requestId);
       if (waiterId !== 0) this.#options.waiting.release(waiterId);
@@ -506,7 +507,7 @@ export class ProxyOrigin implements PassedWrites {
         outstanding.reply !== null ||
         (outstanding.request.isWrite && !outstanding.returned && isUnknown(outstanding)),
     );
-    for (let i = 0; i <= last; i++) {
+    for (let i = 0; i <= last && client.outstanding.length > 0; i++) {
       const { request, reply } = this.#takeOldest(client);
       if (reply === null) this.#answerUnknown(client, request);
       else client.requester.answeredByLeader(request, reply);

@@ -461,6 +461,20 @@ describe("ProxyOrigin and clients that have gone", () => {
       expect([unheard, blocked.count]).toEqual([[], 0]);
   });
 
+  test("gives an answer back, and does not also hand it over, when an earlier answer ends the client", () => {
+    const origin = tracingOriginWith("INCR a", "BLPOP k 5");
+    origin.proxy.linkLost(leader);
+    origin.proxy.wasExecuted(1000, Buffer.from(":1\r\n"));
+    origin.proxy.wasExecuted(1001, Buffer.from("$1\r\na\r\n"));
+    let answers = 0;
+    origin.client.answeredByLeader = () => {
+      answers++;
+      origin.proxy.forget(origin.client);
+    };
+    origin.proxy.applied();
+    expect([answers, origin.unheard]).toEqual([1, ["BLPOP k 5: $1\r\na"]]);
+  });
+
   test("does not hand an answer to one whose connection has just ended", () => {
     const origin = tracingOriginWith("BLPOP k 5");
     ran(origin, 77);

@@ -207,6 +207,8 @@ export class RemoteShardProxy {
       });
       if (node === undefined) continue;
       if (this.#wayTo(shard, slot)?.node === node) return false;
+      // The slot may have come back to the owner that the log knows.
+      this.#slotHints.delete(slot);
       if (shard.table.ownerOf(slot) === shardId) this.#leaderHints.set(shardId, node);
       else this.#slotHints.set(slot, this.#wayBy(shardId, node));
       this.#hintCount++;

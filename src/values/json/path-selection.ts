@@ -28,6 +28,9 @@ const stepsMax = 10_000_000;
 const bytesPerStep = 16;
 const compileSteps = 2000;
 const tooManySteps = `ERR JSONPath needs more than ${stepsMax} steps: use a more specific path`;
+/** A path may select so many values more than the document has. That bounds the memory of a selection by the document's. */
+const repeatedMatchesMax = 100_000;
+const tooManyMatches = "ERR JSONPath selects the same values too often: use a more specific path";
 
 /** The steps of all selections so far. Scripts are charged by its growth during a call. */
 export const selectionSteps = { count: 0 };
@@ -68,6 +71,7 @@ function isContainer(value: Json): value is Json[] | JsonObject {
 class Selection {
   readonly #root: Json;
   #stepsLeft = stepsMax;
+  #matchesMax = repeatedMatchesMax;
   /** Operands that do not depend on the current value are evaluated once. */
   readonly #ofRoot = new Map<Operand, readonly Json[]>();
   #lastPattern: string | null = null;
@@ -80,11 +84,20 @@ class Selection {
     let matches: readonly Match[] = [{ value: start, parent: null, key: "" }];
     for (const segment of segments) {
       const found: Match[] = [];
-      for (const match of matches) this.#apply(segment, match, found);
+      for (const match of matches) {
+        this.#apply(segment, match, found);
+        if (found.length > this.#matchesMax) this.#raiseMatchesMax(found.length);
+      }
       if (found.length === 0) return found;
       matches = found;
     }
     return matches;
+  }
+
+  /** The document is measured only when that matters. */
+  #raiseMatchesMax(count: number): void {
+    this.#matchesMax = repeatedMatchesMax + sizeOf(this.#root) / valueBytes;
+    if (count > this.#matchesMax) throw new JsonError(tooManyMatches);
   }
 
   #apply(segment: Segment, parent: Match, found: Match[]): void {

@@ -50,5 +50,8 @@ test.each([
 
 test("a path that multiplies its matches is stopped", () => {
   const nested = `${"[".repeat(100)}${"]".repeat(100)}`;
-  expect(() => selected("$..*..*..*..*..*..*", nested)).toThrow(/more than 10000000 steps/);
+  expect(() => selected("$..*..*..*..*..*..*", nested)).toThrow(/selects the same values too often/);
+  expect(() => selected("$..[?(@..[?(@..[?(@..[?(@..[?(@..x)])])])])]", nested)).toThrow(
+    /more than 10000000 steps/,
+  );
 });

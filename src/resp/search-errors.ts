@@ -22,7 +22,7 @@ export const searchErrors = {
     "ERR in a sharded cluster, search commands cannot be part of a transaction: send the command by itself",
   shardsChange: "TRYAGAIN The command was not executed: the cluster has just become one of several shards",
   shardTooOld: "ERR a shard runs below the feature level that has indexes: upgrade all shards",
-  shardSilent: "TRYAGAIN a shard did not answer in time, or is still building the index: see FT.INFO",
+  shardSilent: "TRYAGAIN a shard did not answer in time, or is still building the index: see vlot doctor",
   definitionsDiffer: "TRYAGAIN the shards do not have the same definition of the index yet",
   cursorInTransaction: "ERR WITHCURSOR is not supported in a transaction or a script",
   cursorNotFound: (id: number): string => `Cursor not found, id: ${id}`,

@@ -101,6 +101,9 @@ export function randomWrite(random, keyCount) {
     () => ["EVAL", "redis.call('DEL', KEYS[1]) redis.call('HSET', KEYS[1], 'n', 3)", "1", key()],
   ];
   if (random.below(keyCount * 12) === 0)
-    return pick(random, [["FLUSHDB"], ["SWAPDB", "0", "1"], ["SWAPDB", "1", "0"]]);
+    return pick(random, [
+      ["SWAPDB", "0", "1"],
+      ["SWAPDB", "1", "0"],
+    ]);
   return pick(random, random.below(2) === 0 ? whole : parts)();
 }

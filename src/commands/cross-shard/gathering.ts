@@ -6,12 +6,14 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../shard-state/lock-set.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
+import { takesDocuments } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { hasHiddenKeys } from "../keys-of.ts";
 import { type FoundCall, idOfKey, isScript, namedKeysOf, readsByPattern } from "./footprint.ts";
 import type { Ending, Gathered } from "./messages.ts";
 import type { NamedKey } from "./text-lists.ts";
 import {
+  hasDocument,
   piecesOf,
   sizeOfKeys,
   storePieces,
@@ -29,6 +31,9 @@ type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded
 const copiesValues = /^(rename|renamenx|move|copy|bitop|sort|georadius|georadiusbymember|.*store)$/;
 /** Those of them that change their source too. */
 const movesValue = /^(rename|renamenx|move)$/;
+
+/** The first byte of a JSON document's DUMP. */
+const rdbModuleType = 7;
 
 /** As `PartScope.hasPatternKeys`. Any other part with such a command locks its shard as a whole. */
 export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall[]): boolean {
@@ -58,6 +63,8 @@ export class Gathering {
   readonly #ownNames: ReadonlySet<string>;
   /** The version of each key of the other shards when it was put here, by `idOfKey`. */
   readonly #versions = new Map<string, number>();
+  /** Those of them whose shards cannot store JSON documents. */
+  readonly #withoutDocuments: ReadonlySet<string>;
   /** Keys of the same names that a slot migration has here. */
   readonly #displaced: Displaced[] = [];
   /** The sizes of the foreign keys that commands have written, but for the last command's. */
@@ -76,6 +83,8 @@ export class Gathering {
     this.#locked = locked;
     this.#calls = calls;
     this.#ownNames = new Set(locked.keys);
+    const older = gathered.filter(({ shardId }) => !takesDocuments(keyspace.settings, shardId));
+    this.#withoutDocuments = new Set(older.flatMap(({ keys }) => keys.map(idOfKey)));
   }
 
   begin(): void {
@@ -106,6 +115,8 @@ export class Gathering {
     const unknown = keys.find((key) => !this.#versions.has(idOfKey(key)) && !this.#isOwn(key));
     if (unknown !== undefined) return crossShardErrors.keyNotDeclared(unknown.key);
     if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
+    if (foreign.some((key) => this.#withoutDocuments.has(idOfKey(key))) && this.#mayStoreDocument(call, keys))
+      return crossShardErrors.documentsRefused;
     this.#measureWritten();
     this.#lastWritten = foreign;
     const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
@@ -161,6 +172,11 @@ export class Gathering {
   #isOwn({ dbIndex, key }: NamedKey): boolean {
     const { pins, shard } = this.#keyspace;
     return this.#ownNames.has(key) && shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) === true;
+  }
+
+  #mayStoreDocument({ command, args }: FoundCall, keys: readonly NamedKey[]): boolean {
+    if (command.name.startsWith("restore")) return args[3]?.charCodeAt(0) === rdbModuleType;
+    return command.group === "json" || (copiesValues.test(command.name) && hasDocument(this.#keyspace, keys));
   }
 
   #isMeasuredBefore({ command }: FoundCall): boolean {

@@ -3,10 +3,12 @@
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { isPinned, pinName } from "../../shard-state/pins.ts";
+import { takesDocuments } from "../../shard-state/remote-levels.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
@@ -16,7 +18,7 @@ import { foundCalls, namedKeysOf } from "./footprint.ts";
 import { type Prepare, type Prepared, preparedTexts, readPrepare } from "./messages.ts";
 import { answerTexts, denialOf, entryFacts, hasChanged, openEntry, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextWriter } from "./text-lists.ts";
-import { piecesOf, sizeOfKeys } from "./travelling-values.ts";
+import { hasDocument, piecesOf, sizeOfKeys } from "./travelling-values.ts";
 
 export const prepareCommand: DataCommand = {
   ...entryFacts,
@@ -48,6 +50,8 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   if (keyspace.following !== null) return errors.following;
   const fenced = prepare.isWhole ? fencedSlotOf(shard) : null;
   if (fenced !== null) return shardErrors.slotOnTheWay(fenced);
+  const mayGetDocuments = prepare.home === shard.id || takesDocuments(keyspace.settings, prepare.home);
+  if (!mayGetDocuments && hasDocument(keyspace, prepare.sent)) return crossShardErrors.documentsRefused;
   const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);
   return denialOf(context, prepare.checked) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
 }

@@ -14,6 +14,11 @@ export function sizeOfKeys(keyspace: Keyspace, keys: readonly NamedKey[]): numbe
   return keys.reduce((sum, { dbIndex, key }) => sum + (keyspace.db(dbIndex).peek(key)?.recordBytes ?? 0), 0);
 }
 
+/** Whether one of the keys holds a JSON document. */
+export function hasDocument(keyspace: Keyspace, keys: readonly NamedKey[]): boolean {
+  return keys.some(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key)?.type === "rejson-rl");
+}
+
 /** Those of the keys, all different, that exist. */
 export function piecesOf(keyspace: Keyspace, keys: readonly NamedKey[]): Pieces {
   const existing = keys.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined);

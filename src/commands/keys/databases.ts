@@ -8,6 +8,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../command.ts";
 import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
 import { plain } from "../costs/work.ts";
+import { dropIndexesByFlush } from "../search/definition-changes.ts";
 
 const flushType: ArgumentSpec = {
   name: "flush-type",
@@ -44,6 +45,7 @@ const flushall = {
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.keyspace.clear();
+    dropIndexesByFlush(context);
     if (context.isForScript) for (const db of context.keyspace.databases) freeFlushed(db);
     context.reply.ok();
   },
@@ -69,6 +71,7 @@ const flushdb = {
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.db.clear();
+    if (context.dbIndex === 0) dropIndexesByFlush(context);
     if (context.isForScript) freeFlushed(context.db);
     context.reply.ok();
   },

@@ -3,8 +3,9 @@
 // is refused under that lock, so the part finds what was checked. Other shards get the change by gossip, before they accept slots.
 
 import { documentsLevel } from "../../base/version.ts";
-import type { SearchKind } from "../../keyspace/definitions.ts";
+import { type SearchKind, searchKinds } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
+import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
@@ -75,6 +76,16 @@ export const indexCheckCommand: DataCommand = {
     context.reply.ok();
   }),
 };
+
+/** As in Redis, a flush of database 0 drops all indexes. Not if it empties only one of several shards: the definitions are those of all. */
+export function dropIndexesByFlush(context: DataContext): void {
+  const { definitions } = context.keyspace;
+  if (definitions.count("index") === 0 || (context.part === null && !isOnlyShard(context.keyspace))) return;
+  const texts = searchKinds.flatMap((kind) =>
+    Array.from(definitions.entries(kind), ([name]) => ({ kind, name, text: null })),
+  );
+  apply(context, { texts });
+}
 
 function apply({ keyspace, part }: DataContext, { texts, deletedKeys = [] }: Change): void {
   const { definitions, editions } = keyspace;

@@ -19,6 +19,7 @@ import { isKnownBar, takeoverCommand } from "./takeover-entries.ts";
 import { isOverruled } from "../../shard-state/takeover.ts";
 import { takeoverLevel } from "../../base/version.ts";
 import { isAnnouncement } from "../../shard-state/client-address.ts";
+import { isLevelSetting } from "../../shard-state/remote-levels.ts";
 import { settingsCommand } from "../server/settings.ts";
 
 /** `RAFT.RELAY shard [database] command argument …` */
@@ -79,7 +80,9 @@ function callIn(words: readonly string[]): {
 /** Whether another shard may ask for that. */
 function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
   if (name === settingsCommand.name)
-    return word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text));
+    return (
+      word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text))
+    );
   // Whoever is asked to move a slot of another shard has that begin, or give up.
   if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   if (name === takeoverCommand.name) return true;

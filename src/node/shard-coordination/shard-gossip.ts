@@ -1,12 +1,14 @@
 // Tells the other shards where this one is and which slots it owns, and what it has heard of the rest, whenever that changes and this
 // node leads. They send clients by it, and moves. Who has not heard sends a client to an old owner, which sends it on.
 
+import { documentsLevel } from "../../base/version.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { gossipArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
 import { shardedClusterCommand } from "../../commands/shard-entries/sharded-cluster-entries.ts";
 import { barArgs } from "../../commands/shard-entries/takeover-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../../shard-state/client-address.ts";
+import { levelSettingOf } from "../../shard-state/remote-levels.ts";
 import type { ShardGossip } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { noShardedCluster } from "../../shard-state/sharded-cluster.ts";
@@ -60,7 +62,7 @@ export class ShardGossiper {
   /** To be called when entries have been applied, and now and then. */
   look(): void {
     const { member } = this.#options;
-    const { shard } = member.replica.stateMachine.keyspace;
+    const { level, shard } = member.replica.stateMachine.keyspace;
     if (shard === null || shard.remoteShards.size === 0 || shard.shardedClusterId === noShardedCluster)
       return;
     const { currentTerm, membershipIndex } = member.raft;
@@ -69,7 +71,7 @@ export class ShardGossiper {
     if (member.disposition !== "serve" || member.replica.stateMachine.isWithinEntry) return;
     const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
-    const state = `${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
+    const state = `${level} ${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.remoteShards.keys()) {
       const told = this.#told.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
       this.#told.set(id, told);
@@ -96,6 +98,13 @@ export class ShardGossiper {
           about: `lost ${other}`,
           content: lost.successor,
           args: barArgs(shard.shardedClusterId, other, lost),
+        });
+      // After all else, which a build before level 14 has to get although it refuses this.
+      if (level >= documentsLevel)
+        gossip.push({
+          about: levelSettingOf(shard.id),
+          content: String(level),
+          args: settingsArgs([levelSettingOf(shard.id), String(level)]),
         });
       const unheard = gossip.filter(({ about, content }) => told.gossip.get(about) !== content);
       this.#tell(id, told, unheard, (isTold) => {

@@ -139,7 +139,8 @@ export class Scanner {
   syntaxError(): SearchError {
     this.peek();
     const near = this.#text.slice(this.offset, Math.max(this.#wordEnd(), this.offset + 1));
-    return new SearchError(`Syntax error at offset ${this.offset} near ${shown(near)}`);
+    const hint = this.dialect === 1 && /[$<>=]/.test(this.#text) ? ". It may need DIALECT 2" : "";
+    return new SearchError(`Syntax error at offset ${this.offset} near ${shown(near)}${hint}`);
   }
 
   #count(text: string): void {

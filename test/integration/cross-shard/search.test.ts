@@ -45,6 +45,49 @@ scenario(`three shards answer as one (SEED=${seed})`, 240, async (place) => {
   await survivesFailures(site);
 });
 
+scenario(
+  "JSON documents go only to shards that can store them; a flush drops indexes on all",
+  60,
+  async (place) => {
+    const shards = await StandaloneShards.form(place, [1, 1], { flags: ["--max-feature-level", "13"] });
+    const [newer, older] = shards.nodes;
+    await raise(newer);
+    const [document, large, target] = [shards.keyOn(0, "a"), shards.keyOn(1, "large"), shards.keyOn(1, "b")];
+    await newer.ask("JSON.SET", document, "$", JSON.stringify("x".repeat(300_000)));
+    await newer.ask("SET", large, "x".repeat(600_000));
+    const payload = await newer.ask("DUMP", document);
+    // The shard with the larger values runs the script, so each of the two does once.
+    const script = (body, ...keys) => [
+      "EVAL",
+      `return redis.call(${body})`,
+      String(keys.length),
+      ...keys,
+      payload,
+    ];
+    const calls = [
+      ["COPY", document, target, "REPLACE"],
+      script("'COPY', KEYS[1], KEYS[2], 'REPLACE'", document, target, large),
+      script("'JSON.SET', KEYS[2], '$', '1'", document, target),
+      script("'RESTORE', KEYS[2], 0, ARGV[1], 'REPLACE'", document, target),
+    ];
+    for (const call of calls) expect(await newer.ask(...call)).toContain("upgrade all shards");
+    expect(await older.ask("EXISTS", target)).toBe(0);
+    await raise(older);
+    await until("a document arrives", async () => (await newer.ask(...calls[0])) === 1);
+    for (const call of calls) expect([1, "OK"]).toContain(await newer.ask(...call));
+
+    expect(await newer.ask("FT.CREATE", "i", "SCHEMA", "t", "TEXT")).toBe("OK");
+    expect(await older.ask("FLUSHALL")).toBe("OK");
+    expect(await newer.ask("FT._LIST")).toEqual([]);
+    expect(await newer.ask("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC")).toBe("OK");
+  },
+);
+
+async function raise(node) {
+  await node.ask("CONFIG", "SET", "max-feature-level", "14");
+  await until("the level has risen", async () => (await node.field("cluster_feature_level")) === "14");
+}
+
 function randomSearch(random) {
   const query = pick(random, ["*", "@n:[-3 7]", "@tags:{red} -fish"]);
   const sortBy = pick(random, [

@@ -10,7 +10,7 @@ import { median, ratioOf } from "./statistics.ts";
 import { digits, ratioText, table } from "./table.ts";
 
 const delayMs = 100;
-/** The replica shares the cores and the disk with the voters here. */
+/** The replica shares the cores with the voters here. */
 const ratioMax = 1.25;
 const requestsPerSecond = 1000;
 const write = ["SET", "key", "value"];
@@ -26,7 +26,17 @@ export async function distantReplica({ alone, builds, rounds, seconds }: Options
   await replica.stop();
   const address = network.open("replica", replica.port);
   network.setRule(strangers, "replica", { kind: "delayed", delayMs });
-  await replica.start(["--addr", address, "--voting", "no", "--join", clusters[1]!.addresses[0]!]);
+  // In another site its syncs would not compete with the voters' for one disk.
+  await replica.start([
+    "--log-fsync",
+    "no",
+    "--addr",
+    address,
+    "--voting",
+    "no",
+    "--join",
+    clusters[1]!.addresses[0]!,
+  ]);
   await until("the replica has joined", async () => (await replica.field("is_promotable")) === "no");
   const times = clusters.map((): number[] => []);
   await alone(async () => {

@@ -31,6 +31,8 @@ const slowFiles = [
   "data/{redis-data,following,following-servers}",
   "clients/{applications,standalone,cluster-clients}",
   "cluster/{failover,processes,shard-backup,shards,startup,upgrade}",
+  "cross-shard/{change-feed,differential,keyless,search}",
+  "redis-replicas/random-load",
   "faults/{names,nemesis,tls-input}",
   "operators/{console,procedures}",
 ];

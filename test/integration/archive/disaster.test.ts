@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -15,8 +15,8 @@ import { SequenceWriters } from "./sequence-writers.ts";
 
 const tags = ["a", "b", "c", "d"];
 const intervalMs = 1000;
-const outageMs = sized({ quick: 500, long: 60_000 });
-const restoreCount = sized({ quick: 4, long: 20 });
+const outageMs = 60_000;
+const restoreCount = 20;
 const seed = Number(process.env["SEED"] ?? 1);
 
 /** A store that can be stopped. A directory is stopped by putting a file in its place. */
@@ -149,8 +149,6 @@ long(scenario)(`three nodes are restored to any time from their archive (SEED=${
   disaster(place, [3]),
 );
 
-scenario(
-  `three shards are restored to any time from their archive (SEED=${seed})`,
-  sized({ quick: 120, long: 400 }),
-  (place) => disaster(place, sized({ quick: [3, 1, 1], long: [3, 3, 3] })),
+long(scenario)(`three shards are restored to any time from their archive (SEED=${seed})`, 400, (place) =>
+  disaster(place, [3, 3, 3]),
 );

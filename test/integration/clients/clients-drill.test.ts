@@ -10,6 +10,7 @@ import { redisPyClient } from "../../applications/clients/redis-py-client.ts";
 import type { StockClient } from "../../applications/clients/stock-client.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { pythonWithRedis } from "../../support/redis-py.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
@@ -25,7 +26,7 @@ async function openAll(place: Place, ports: readonly number[], proxyPort: number
   return clients;
 }
 
-scenario("stock clients use everything, and follow when the leader is killed", 60, async (place) => {
+long(scenario)("stock clients use everything, and follow when the leader is killed", 60, async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [follower] = cluster.others(leader);

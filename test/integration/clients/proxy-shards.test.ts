@@ -7,6 +7,7 @@ import { TestAuthority } from "../../support/certificates.ts";
 import { checkOrder, CommandModel } from "../../support/command-model.ts";
 import { Cluster } from "../../support/cluster.ts";
 import type { RespClient } from "../../support/resp-client.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
@@ -64,7 +65,7 @@ const library = "#!lua name=lib\nredis.register_function('where', function(keys)
 /** Names with keys of both shards in turn. */
 const keys = Array.from({ length: 100 }, (_, at) => `key:${at}`);
 
-scenario(
+long(scenario)(
   `plain clients see one big server, whichever node they talk to (SEED=${seed})`,
   120,
   async (place) => {

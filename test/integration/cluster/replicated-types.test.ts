@@ -8,15 +8,15 @@ import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import type { Args } from "../../differential/targets/target.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 100, long: 250 }));
+const count = Number(process.env["COUNT"] ?? 250);
 const batchLength = 50;
 /** Between two kills. */
-const familiesAtOnce = sized({ quick: 8, long: 4 });
+const familiesAtOnce = 4;
 
 /** One for each family of commands that change data. */
 function generatorsOf(seedOfAll: number): CommandGenerator[] {
@@ -27,7 +27,7 @@ function generatorsOf(seedOfAll: number): CommandGenerator[] {
     .filter(({ commandNames }) => commandNames.length > 1);
 }
 
-scenario(`all types are the same on all nodes after kills (SEED=${seed})`, 180, async (place) => {
+long(scenario)(`all types are the same on all nodes after kills (SEED=${seed})`, 180, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--log-max-file-size", "200kb"] });
   const random = new SeededRandom(seed);
   const generators = generatorsOf(seed);

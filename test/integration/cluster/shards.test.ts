@@ -229,7 +229,7 @@ while r.get("over") is None:
 print(json.dumps({"errors": errors[:5], "rounds": rounds}))
 `;
 
-scenario("clients as they come see no error while slots move", 60, async (place) => {
+long(scenario)("clients as they come see no error while slots move", 60, async (place) => {
   const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
   const [one, two] = clusters.map(({ nodes }) => nodes[0] as VlotProcess) as [VlotProcess, VlotProcess];
   expect(await two.ask("CLUSTER", "MEET", "127.0.0.1", String(one.port))).toBe("OK");

@@ -34,7 +34,7 @@ scenario(`three shards answer as one (SEED=${seed})`, 240, async (place) => {
   const site = { place, shards, random, documents, clients, one };
   for (const client of [one, clients[2]])
     await client.askAll([definitions[0], ...documents.flatMap(writesOf), definitions[1]]);
-  await compares(site, sized({ quick: 8, long: 300 }));
+  await compares(site, sized({ quick: 4, long: 300 }));
   await comparesNearest(site);
   await changesDefinitions(site);
   await checksPermissions(site);

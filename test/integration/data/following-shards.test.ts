@@ -67,7 +67,7 @@ if (redisServerPath === null)
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  scenario("three masters are followed into one shard, and into three", 60, async (place) => {
+  long(scenario)("three masters are followed into one shard, and into three", 60, async (place) => {
     const databases = hasValkey ? ["0", "3"] : ["0"];
     const [masters, shards, single] = await Promise.all([
       hasValkey
@@ -237,34 +237,38 @@ if (process.env["IMPORT_FAULTS"] !== undefined) {
     expect(await contentsOfAll(shards)).toEqual(await contentsOfAll(now));
   });
 
-  scenario("shards that stand at different offsets after kills get each write once", 120, async (place) => {
-    const [masters, shards] = await Promise.all([
-      startRedisCluster(place, ["--repl-backlog-size", "64mb"]),
-      startShards(place, [0, 8192]),
-    ]);
-    const args = [`redis://127.0.0.1:${masters[0]!.port}`, "--into", shards[0]!.address];
-    let round = 0;
-    const stop = new AbortController();
-    const writing = (async (): Promise<void> => {
-      for (; !stop.signal.aborted; await Bun.sleep(10)) await writeRound(masters, round++);
-    })();
-    for (let kill = 0; kill < 6; kill++) {
-      const running = follow(place, `import${kill}`, args);
-      await until("it follows", saysFollowing(place, `import${kill}`));
-      await Bun.sleep(100 * kill);
-      const shard = shards[kill % 2]!;
-      shard.pause();
-      await Bun.sleep(300);
-      running.kill("SIGKILL");
-      await shard.kill();
-      await shard.start();
-      await until("it leads", async () => (await shard.field("role")) === "leader");
-    }
-    stop.abort();
-    await writing;
-    await promote(place, args);
-    expect(await contentsOfAll(shards)).toEqual(await contentsOfAll(masters));
-    for (const { client } of masters)
-      expect(String(await client.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
-  });
+  long(scenario)(
+    "shards that stand at different offsets after kills get each write once",
+    120,
+    async (place) => {
+      const [masters, shards] = await Promise.all([
+        startRedisCluster(place, ["--repl-backlog-size", "64mb"]),
+        startShards(place, [0, 8192]),
+      ]);
+      const args = [`redis://127.0.0.1:${masters[0]!.port}`, "--into", shards[0]!.address];
+      let round = 0;
+      const stop = new AbortController();
+      const writing = (async (): Promise<void> => {
+        for (; !stop.signal.aborted; await Bun.sleep(10)) await writeRound(masters, round++);
+      })();
+      for (let kill = 0; kill < 6; kill++) {
+        const running = follow(place, `import${kill}`, args);
+        await until("it follows", saysFollowing(place, `import${kill}`));
+        await Bun.sleep(100 * kill);
+        const shard = shards[kill % 2]!;
+        shard.pause();
+        await Bun.sleep(300);
+        running.kill("SIGKILL");
+        await shard.kill();
+        await shard.start();
+        await until("it leads", async () => (await shard.field("role")) === "leader");
+      }
+      stop.abort();
+      await writing;
+      await promote(place, args);
+      expect(await contentsOfAll(shards)).toEqual(await contentsOfAll(masters));
+      for (const { client } of masters)
+        expect(String(await client.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
+    },
+  );
 }

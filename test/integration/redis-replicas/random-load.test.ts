@@ -22,7 +22,7 @@ const releases = sized<readonly Release[]>({
   long: ["redis-7.2", "redis-8.8", "valkey-9.1"],
 });
 const killCount = sized({ quick: 1, long: 4 });
-const batchesPerRound = sized({ quick: 8, long: 40 });
+const batchesPerRound = sized({ quick: 4, long: 40 });
 const callsPerBatch = 100;
 const filler = "x".repeat(2000);
 

@@ -114,7 +114,7 @@ const conversations: Readonly<Record<string, readonly Step[]>> = {
     ["b", "SET new x"],
     ["a", "SET new y"],
     ["a", "CLIENT TRACKING OFF", "CLIENT TRACKING ON BCAST NOLOOP", "SET anything x"],
-    ["b", "SET anything x", "FLUSHALL"],
+    ["b", "MULTI", "SET anything x", "FLUSHALL", "EXEC"],
     ["a", "RESET"],
     ["b", "SET anything x"],
   ],

@@ -5,6 +5,11 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { indexesOf } from "../../../src/search/indexes.ts";
 import { expectSameAsScan, scanDocuments } from "../../search/plain-scan.ts";
 import { definitions, pick, randomWrite } from "../../search/random-writes.ts";
+import {
+  expectVectorsAsScan,
+  randomVectorWrite,
+  vectorDefinitions,
+} from "../../search/vectors/random-vectors.ts";
 import { plain } from "../../server/test-client.ts";
 import { sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -25,7 +30,8 @@ test(`queries equal a scan on every node, also after a failover, and from a rece
   const random = new SeededRandom(seed);
   const world = newWorld();
   const askers = names.map((name) => (args) => plain(world.call(name, args)));
-  for (const definition of Object.values(definitions)) expect(askers[1](definition)).toBe("OK");
+  for (const definition of [...Object.values(definitions), ...vectorDefinitions("HNSW")])
+    expect(askers[1](definition)).toBe("OK");
   const restart = (restarted) => {
     for (const name of restarted) world.machine(name).kill();
     world.settle();
@@ -48,17 +54,21 @@ test(`queries equal a scan on every node, also after a failover, and from a rece
     },
   ];
   let found = 0;
+  let foundVectors = 0;
   for (let round = 0; round < sized({ quick: 3, long: 30 }); round++) {
     for (let count = 0; count < 40; count++) pick(random, askers)(randomWrite(random, 12));
+    for (let count = 0; count < 30; count++) pick(random, askers)(randomVectorWrite(random));
     events[round % events.length]();
     // No TTL is left to end between the scan and the queries.
     world.run(400);
+    foundVectors += expectVectorsAsScan(random, askers);
     for (const index of ["hash", "json"]) {
       const documents = scanDocuments(askers[0], index);
       for (let count = 0; count < 3; count++) found += expectSameAsScan(random, askers, index, documents);
     }
   }
   expect(found).toBeGreaterThan(20);
+  expect(foundVectors).toBeGreaterThan(5);
 }, 120_000);
 
 test("a query waits for an index that is being built, and every node builds it unasked", () => {

@@ -507,12 +507,14 @@ export class ProxyOrigin implements PassedWrites {
         outstanding.reply !== null ||
         (outstanding.request.isWrite && !outstanding.returned && isUnknown(outstanding)),
     );
+    // Before any answer: the last one may cause a new request, which is under way and must not count as returned.
+    for (const outstanding of client.outstanding.slice(last + 1)) this.#markReturned(client, outstanding);
+    this.#lost.delete(client);
     for (let i = 0; i <= last && client.outstanding.length > 0; i++) {
       const { request, reply } = this.#takeOldest(client);
       if (reply === null) this.#answerUnknown(client, request);
       else client.requester.answeredByLeader(request, reply);
     }
-    for (const outstanding of client.outstanding) this.#markReturned(client, outstanding);
     this.#settle(client);
   }
 

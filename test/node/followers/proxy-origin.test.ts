@@ -475,6 +475,20 @@ describe("ProxyOrigin and clients that have gone", () => {
     expect([answers, origin.unheard]).toEqual([1, ["BLPOP k 5: $1\r\na"]]);
   });
 
+  test("does not hand back a write that the answer of a lost leader has caused to be sent", () => {
+    const origin = tracingOriginWith("INCR a");
+    origin.proxy.linkLost(leader);
+    origin.proxy.wasExecuted(1000, Buffer.from(":1\r\n"));
+    let answers = 0;
+    origin.client.answeredByLeader = () => {
+      if (++answers === 1) expect(origin.submit("INCR b")).toBe(true);
+    };
+    origin.proxy.applied();
+    expect([origin.client.events, origin.client.pendingProxied]).toEqual([[], 1]);
+    origin.reply(1, ":1");
+    expect([answers, origin.client.pendingProxied]).toEqual([2, 0]);
+  });
+
   test("does not hand an answer to one whose connection has just ended", () => {
     const origin = tracingOriginWith("BLPOP k 5");
     ran(origin, 77);

@@ -76,7 +76,7 @@ spec:
             matchLabels: { app: vlot }
       containers:
         - name: vlot
-          image: registry.example/vlot:0.14.0
+          image: registry.example/vlot:0.15.0
           # Pods beyond the first three leave the cluster when they stop, so that scaling down leaves no voters behind.
           command:
             - sh

@@ -4,7 +4,7 @@
 declare const VLOT_COMMIT: string | undefined;
 
 /** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/upgrades.md has a row for each. */
-export const vlotVersion = "0.14.0";
+export const vlotVersion = "0.15.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */
 export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unknown";
@@ -31,11 +31,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   12   commands and transactions on the keys of several slots and shards
  *   13   a replication stream for Redis replicas, change feeds, members that are never promoted, leader priorities
  *   14   JSON documents and search indexes
+ *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
  */
-export const featureLevel = 14;
+export const featureLevel = 15;
 
 /** The first level at which all members take a snapshot in the place of entries. */
 export const snapshotLevel = 2;
@@ -108,6 +109,9 @@ export const memberRolesLevel = 13;
 
 /** The first level with JSON documents and search indexes. */
 export const documentsLevel = 14;
+
+/** The first level at which WATCH notices a key that was created and removed, and results that broke a documented guarantee are corrected. */
+export const guaranteesLevel = 15;
 
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;

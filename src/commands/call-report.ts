@@ -3,6 +3,7 @@
 // the reply if the client is connected to another node. Nothing in it may influence replicated state.
 
 import { shortened } from "../base/byte-strings.ts";
+import { type KeyMark, markOf, mayHaveChanged } from "../keyspace/key-marks.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { DeniedAttempt } from "./acl/denial-log.ts";
 import type { Denial } from "./acl/permission.ts";
@@ -36,7 +37,7 @@ const objectBytesMax = 512;
 
 interface ReadVersion {
   readonly dbIndex: number;
-  readonly version: number;
+  readonly mark: KeyMark;
 }
 
 /** The report of one run of one call. Its size is limited. */
@@ -59,7 +60,7 @@ export class CallReport {
     const known = this.#versions.get(key);
     if (known === undefined) this.#keyBytes += key.length + keyOverheadBytes;
     else if (hasChanged(keyspace, key, known)) this.#rewritten.add(key);
-    this.#versions.set(key, { dbIndex, version: versionOf(keyspace, dbIndex, key) });
+    this.#versions.set(key, { dbIndex, mark: markOf(keyspace, dbIndex, key) });
   }
 
   /** The call has ended, and no other has run yet. */
@@ -108,10 +109,6 @@ export function reportDenial(call: ReportedCall, { context, denial, found, args 
   (call.report ??= new CallReport(false)).addDenial({ kind: reason, context, object, count: 1 });
 }
 
-function hasChanged(keyspace: Keyspace, key: string, { dbIndex, version }: ReadVersion): boolean {
-  return versionOf(keyspace, dbIndex, key) !== version;
-}
-
-function versionOf(keyspace: Keyspace, dbIndex: number, key: string): number {
-  return keyspace.db(dbIndex).peek(key, true)?.version ?? 0;
+function hasChanged(keyspace: Keyspace, key: string, { dbIndex, mark }: ReadVersion): boolean {
+  return mayHaveChanged(keyspace, dbIndex, key, mark);
 }

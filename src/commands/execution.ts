@@ -6,11 +6,12 @@ import { assert } from "../base/assert.ts";
 import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
 import type { CallWithValue, ValueBytes } from "../base/value-bytes.ts";
-import { countedWaitersLevel, crossShardLevel, redis8Level } from "../base/version.ts";
+import { countedWaitersLevel, crossShardLevel, guaranteesLevel, redis8Level } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../keyspace/memory-limit.ts";
+import { RemovedKeys } from "../keyspace/removed-keys.ts";
 import {
   argsForTheRest,
   type Caller,
@@ -469,9 +470,11 @@ export class Execution implements DataContext {
   }
 
   #beginCommand(call: Call, reply: Reply): void {
-    const { effects } = this;
+    const { effects, keyspace } = this;
+    if (keyspace.removedKeys?.isReplicated !== true && keyspace.level >= guaranteesLevel)
+      keyspace.removedKeys = new RemovedKeys(keyspace.databases.length, keyspace.revision, true);
     effects.beginStep();
-    this.keyspace.beginCommand();
+    keyspace.beginCommand();
     if (this.feedWriter.isOn) this.feedWriter.write(null);
     // The keys that were freed just now are a step of their own.
     if (effects.isOn) effects.endStep();

@@ -365,6 +365,7 @@ export class Database {
 
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
+    this.#timeline.removedKeys?.addFlushed(this.index, this.#keys);
     if (this.#frozen === null) this.#discarded.push(this.#keys);
     else this.#frozen.leaveAlone();
     this.#frozen = null;
@@ -497,6 +498,8 @@ export class Database {
     this.#markUsed();
     other.#markUsed();
     this.#timeline.revision += 1;
+    for (const { index } of [this, other])
+      this.#timeline.removedKeys?.swapped(index, this.#timeline.revision);
     this.#timeline.noteAll(this.index);
     this.#timeline.noteAll(other.index);
   }
@@ -586,6 +589,7 @@ export class Database {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     if (this.#fieldDeadlines.size > 0) this.release(entry);
     this.#dropDeadline(entry);
+    this.#timeline.removedKeys?.add(this.index, entry.key, entry.version);
     this.#timeline.nextRevision(this.#keys.rows, entry.row);
     this.#keys.delete(entry.row, entry.key);
     if (isExpired) this.#timeline.note("expired", this.index, entry.key);

@@ -24,6 +24,7 @@ import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
+import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
 import { someQueuesAreLong } from "./row-queue.ts";
 import type { Shard } from "../shard-state/shard.ts";
@@ -134,6 +135,15 @@ export class Keyspace {
     this.#timeline.pins = pins;
     // Other shards are told of the pins together with the definitions.
     if (this.editions !== null) this.editions.revision++;
+  }
+
+  /** Replicated from the first command at feature level 15 on. Before that, it is this node's own, and null until a read needs it. */
+  get removedKeys(): RemovedKeys | null {
+    return this.#timeline.removedKeys;
+  }
+
+  set removedKeys(removedKeys: RemovedKeys | null) {
+    this.#timeline.removedKeys = removedKeys;
   }
 
   /** Count of changes so far; the version of a key is the revision of its last change. */

@@ -8,6 +8,7 @@ import { readFeeds, writeFeeds } from "./feeds/feeds-part.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
 import { readPins, writePins } from "./pins-part.ts";
+import { RemovedKeys } from "./removed-keys.ts";
 import { readStreamPosition, writeStreamPosition } from "./replication/replication-stream.ts";
 import { readShard, writeShard } from "./shard-part.ts";
 import {
@@ -141,5 +142,13 @@ export const stateParts: readonly StatePart[] = [
     write: writeStagings,
     read: readStagings,
     digest: digestStagings,
+  },
+  {
+    kind: "removed-keys",
+    freezes: true,
+    isPresent: ({ removedKeys }) => removedKeys?.isReplicated === true,
+    write: ({ removedKeys }, writer) => removedKeys!.write(writer),
+    read: (reader, keyspace) =>
+      (keyspace.removedKeys = new RemovedKeys(keyspace.databases.length, 0, true)).read(reader),
   },
 ];

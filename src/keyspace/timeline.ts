@@ -10,6 +10,7 @@ import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../shard-state/shard.ts";
 import type { KeyRows } from "./key-rows.ts";
 import type { KeyStore } from "./key-store.ts";
+import type { RemovedKeys } from "./removed-keys.ts";
 import type { Staging } from "./staging.ts";
 import { restartStagings } from "./staging-upkeep.ts";
 import { Waiters } from "./waiters.ts";
@@ -48,6 +49,8 @@ export class Timeline {
   accessMs = 0;
   /** The command that runs is a read, which only one node runs: it must change nothing that replicas share. */
   isRead = false;
+  /** Null until it is needed; see `Keyspace.removedKeys`. */
+  removedKeys: RemovedKeys | null = null;
   /** Commands that wait for keys. */
   readonly waiters = new Waiters();
   /** Who listens on this node; null when nobody does. */
@@ -103,7 +106,6 @@ export class Timeline {
       }
       // The source tells its clients when a staged key ends.
       if (this.stagings.size > 0 && isAutomatic(change, event) && this.#isStaged(dbIndex, key)) return;
-      if (this.shard.removals !== null && isRemoval(change)) this.shard.removals.note(key, this.revision);
     }
     if (this.waiters.count > 0) this.waiters.signal(dbIndex, key);
     if (this.observer !== null) this.observer.keyChanged(change, dbIndex, key, event);
@@ -138,8 +140,4 @@ export class Timeline {
 /** Whether no command has asked for the change. */
 export function isAutomatic(change: KeyChange, event: string | undefined): boolean {
   return change === "expired" || change === "evicted" || event === "hexpired";
-}
-
-function isRemoval(change: KeyChange): boolean {
-  return change === "removed" || change === "emptied" || change === "expired" || change === "evicted";
 }

@@ -11,7 +11,8 @@ import type { Forwarded, RunnableCommand } from "../commands/command.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
 import type { CommandTable, FoundCommand } from "../commands/table.ts";
-import { exec, multi, versionsCommand } from "../commands/transactions/session.ts";
+import { exec, multi } from "../commands/transactions/session.ts";
+import { tokenCommands } from "../commands/transactions/watched-keys.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { obstacleTo, slotHandover, submit } from "../node/requests/leader-admission.ts";
@@ -279,7 +280,7 @@ export class Router {
       return true;
     if (!client.readOnly || this.#node.shardRefusal(request, client.link) !== null) return false;
     // Redirected, its transaction would run on a connection that watches nothing.
-    if (command === versionsCommand || client.transaction.isWatching) return true;
+    if (tokenCommands.includes(command) || client.transaction.isWatching) return true;
     return !isWrite && command.waits?.(args) === true;
   }
 

@@ -3,6 +3,7 @@
 
 import { documentsLevel } from "../base/version.ts";
 import type { ShardId } from "./slot-table.ts";
+import type { Shard } from "./shard.ts";
 
 const prefix = "feature-level:";
 
@@ -14,6 +15,18 @@ export function levelSettingOf(id: ShardId): string {
 /** Whether the name is that of some shard's level. */
 export function isLevelSetting(name: string): boolean {
   return name.startsWith(prefix);
+}
+
+/** What a node knows of levels. */
+export interface KnownLevels {
+  readonly level: number;
+  readonly settings: ReadonlyMap<string, string>;
+  readonly shard: Shard | null;
+}
+
+/** The level that a shard is known to have, 0 if none is known; this shard's own without an id. */
+export function levelOfShard({ level, settings, shard }: KnownLevels, id?: ShardId): number {
+  return id === undefined || id === shard?.id ? level : Number(settings.get(levelSettingOf(id)) ?? 0);
 }
 
 /** Whether another shard is known to store JSON documents. One that does not would halt on the entry that brings it one. */

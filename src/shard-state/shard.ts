@@ -14,7 +14,6 @@ import { type ShardId, SlotTable } from "./slot-table.ts";
 import { hasSlot, overlap, slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./sharded-cluster.ts";
 import type { LostShard } from "./lost-shard.ts";
-import type { RecentRemovals } from "./recent-removals.ts";
 import { Transactions } from "./transactions.ts";
 
 /** Whether a shard answers for a slot: not while it is fenced, and not when it is another's. */
@@ -38,8 +37,6 @@ export class Shard {
   readonly departures = new Map<string, Departure>();
   readonly arrivals = new Map<string, Arrival>();
   readonly transactions = new Transactions();
-  /** Null until this node has answered a cross-shard read. */
-  removals: RecentRemovals | null = null;
   /** The newest last. Of this node alone, from its start on. */
   readonly past: PastMove[] = [];
   /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */
@@ -313,7 +310,6 @@ export class Shard {
 
   /** All keys of a database were removed. */
   databaseEmptied(dbIndex: number, revision: number): void {
-    this.removals?.noteAll(revision);
     for (const departure of this.departures.values())
       if (isSending(departure)) departure.changes.noteEmptied(dbIndex, revision);
   }

@@ -24,7 +24,7 @@ import {
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, runCalls } from "./parts.ts";
 import { TextReader } from "./text-lists.ts";
-import { storePieces, travelMegabytesMax, unobserved } from "./travelling-values.ts";
+import { removeTravelled, storePieces, travelMegabytesMax, unobserved } from "./travelling-values.ts";
 
 /** What an entry answers beside the outcome, which is read from the state; or an error. */
 type Result =
@@ -170,7 +170,7 @@ export function runPart(context: DataContext, part: PreparedPart, ending: Ending
     // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
     context.effects.recordResultsOf(() =>
       unobserved(keyspace, () => {
-        for (const { dbIndex, key } of ending.removed) keyspace.db(dbIndex).remove(key);
+        for (const key of ending.removed) removeTravelled(keyspace, key);
         storePieces(keyspace, ending.pieces);
       }),
     );

@@ -1,7 +1,9 @@
 // The home of a transaction whose data flow between shards runs all of it. The other shards' keys are put into its own databases for
 // that time, and taken out again before anything else can see them.
 
+import { guaranteesLevel } from "../../base/version.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
+import { mayHaveChanged } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../shard-state/lock-set.ts";
@@ -70,6 +72,8 @@ export class Gathering {
   /** The sizes of the foreign keys that commands have written, but for the last command's. */
   readonly #writtenSizes = new Map<string, number>();
   #writtenBytes = 0;
+  /** When the calls began. */
+  #revision = 0;
   #lastWritten: readonly NamedKey[] = [];
 
   constructor(
@@ -98,6 +102,7 @@ export class Gathering {
         for (const key of keys) this.#versions.set(idOfKey(key), this.#versionOf(key));
       }
     });
+    this.#revision = keyspace.revision;
   }
 
   /** Whether the key is one that `begin` has put here for another shard. */
@@ -131,7 +136,7 @@ export class Gathering {
     const changed = this.#gathered.map(({ shardId, keys }) => ({
       shardId,
       events: keyspace.feeds.foreignEventsOf(keys),
-      keys: keys.filter((key) => this.#versionOf(key) !== this.#versions.get(idOfKey(key))),
+      keys: keys.filter((key) => this.#hasChanged(key)),
     }));
     const sizeBytes = changed.reduce((sum, { keys }) => sum + sizeOfKeys(keyspace, keys), 0);
     if (sizeBytes > travelBytesMax && this.#isOneStore) return null;
@@ -199,6 +204,17 @@ export class Gathering {
       this.#displaced.push({ dbIndex, key, value, expireAtMs, rawEncoded });
     }
     database.remove(key);
+  }
+
+  /** A key that was created and removed again counts as removed, so that its shard fails the transactions that watch it. */
+  #hasChanged(named: NamedKey): boolean {
+    const version = this.#versionOf(named);
+    if (version !== this.#versions.get(idOfKey(named))) return true;
+    if (version !== 0 || this.#keyspace.level < guaranteesLevel) return false;
+    return mayHaveChanged(this.#keyspace, named.dbIndex, named.key, {
+      revision: this.#revision,
+      exists: false,
+    });
   }
 
   #versionOf({ dbIndex, key }: NamedKey): number {

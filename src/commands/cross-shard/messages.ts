@@ -11,7 +11,8 @@
 
 import type { KeyEvents } from "../../keyspace/feeds/feed.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import type { InnerCall, WatchedKey } from "../transactions/execute.ts";
+import type { InnerCall } from "../transactions/execute.ts";
+import type { WatchedKey } from "../transactions/watched-keys.ts";
 import { type NamedKey, type TextReader, TextWriter } from "./text-lists.ts";
 
 /** The keys that a request uses. They follow the clock in every request that has any. */
@@ -115,9 +116,7 @@ export function readUsedKeys(reader: TextReader): UsedKeys {
 /** Begins a RAFT.PREPARE or RAFT.READ. */
 export function openingWriter(name: string, clockMs: number, opening: Opening): TextWriter {
   const writer = requestWriter(name, clockMs, opening).calls(opening.checked);
-  writer.list(opening.watched, ({ dbIndex, key, version }) =>
-    writer.number(dbIndex).text(key).number(version),
-  );
+  writer.list(opening.watched, ({ dbIndex, key, token }) => writer.number(dbIndex).text(key).text(token));
   return writer.number(opening.protocol).calls(opening.calls);
 }
 
@@ -125,7 +124,7 @@ export function openingWriter(name: string, clockMs: number, opening: Opening): 
 export function readOpening(reader: TextReader): Opening {
   const { isWhole, keys } = readUsedKeys(reader);
   const checked = reader.calls();
-  const watched = reader.list(() => ({ ...reader.key(), version: reader.number() }));
+  const watched = reader.list(() => ({ ...reader.key(), token: reader.text() }));
   return { isWhole, keys, checked, watched, protocol: reader.protocol(), calls: reader.calls() };
 }
 

@@ -10,7 +10,7 @@ import { restrictedCaller } from "../acl/users.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { TransactionBudget } from "../costs/limit.ts";
-import type { InnerCall, WatchedKey } from "../transactions/execute.ts";
+import type { InnerCall } from "../transactions/execute.ts";
 import { readUsedKeys, type UsedKeys } from "./messages.ts";
 import { TextReader } from "./text-lists.ts";
 
@@ -67,13 +67,6 @@ export function denialOf(context: DataContext, calls: readonly InnerCall[]): str
     if (denial !== null) return denial.text;
   }
   return null;
-}
-
-/** Whether a watched key has another version by now. */
-export function hasChanged({ keyspace }: DataContext, watched: readonly WatchedKey[]): boolean {
-  return watched.some(
-    ({ dbIndex, key, version }) => (keyspace.db(dbIndex).peek(key)?.version ?? 0) !== version,
-  );
 }
 
 const buffer = new ReplyBuffer();

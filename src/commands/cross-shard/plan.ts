@@ -11,7 +11,7 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import { changesAllShards } from "./all-shard-changes.ts";
 import { keyAccesses } from "../introspection/key-access.ts";
 import type { CommandTable } from "../table.ts";
-import type { WatchedKey } from "../transactions/execute.ts";
+import type { WatchedKey } from "../transactions/watched-keys.ts";
 import { type Conditional, conditionals, unconditional } from "./conditions.ts";
 import { arrayReply } from "./encoded-replies.ts";
 import {

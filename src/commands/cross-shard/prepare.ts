@@ -14,9 +14,10 @@ import { startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.t
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { hasChanged } from "../transactions/watched-keys.ts";
 import { foundCalls, namedKeysOf } from "./footprint.ts";
 import { type Prepare, type Prepared, preparedTexts, readPrepare } from "./messages.ts";
-import { answerTexts, denialOf, entryFacts, hasChanged, openEntry, runCalls, usedKeysIn } from "./parts.ts";
+import { answerTexts, denialOf, entryFacts, openEntry, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextWriter } from "./text-lists.ts";
 import { hasDocument, piecesOf, sizeOfKeys } from "./travelling-values.ts";
 
@@ -64,7 +65,7 @@ function outcomeOf(context: DataContext, { transactions }: Shard, prepare: Prepa
   const { id, watched } = prepare;
   const isKnown = transactions.prepared.has(id) || transactions.ended.has(id);
   if (isKnown || Math.abs(startMsOf(id) - context.keyspace.clockMs) > transactionAgeMsMax) return "stale";
-  return hasChanged(context, watched) ? "changed" : "prepared";
+  return watched.some((key) => hasChanged(context.keyspace, key)) ? "changed" : "prepared";
 }
 
 function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {

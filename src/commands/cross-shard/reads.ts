@@ -1,16 +1,16 @@
 // What a coordinator reads from a shard without a log entry. Like any command, each of these waits while its keys are locked.
 
-import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { markOf, mayHaveChanged } from "../../keyspace/key-marks.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
-import { RecentRemovals } from "../../shard-state/recent-removals.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { idAfter, idText, minStreamId } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
 import { parseId } from "../streams/ids.ts";
+import { hasChanged } from "../transactions/watched-keys.ts";
 import { always } from "../waiting/timeout.ts";
 import {
   type Opening,
@@ -20,7 +20,7 @@ import {
   requestWriter,
   type UsedKeys,
 } from "./messages.ts";
-import { answerTexts, denialOf, hasChanged, readFacts, runCalls, usedKeysIn } from "./parts.ts";
+import { answerTexts, denialOf, readFacts, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextReader, TextWriter } from "./text-lists.ts";
 
 /** The reply to the first round of a read. */
@@ -50,16 +50,17 @@ const read: DataCommand = {
   usedKeys: usedKeysIn,
   run(context, args) {
     const { keyspace, reply } = context;
-    const { shard, revision, clockMs } = keyspace;
+    const { shard, revision } = keyspace;
     const reader = new TextReader(args, 2);
     const { keys, checked, watched, calls, protocol } = readOpening(reader);
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     const refusal = reader.isValid ? denialOf(context, checked) : errors.syntax;
     if (refusal !== null) return reply.error(refusal);
-    shard.removals ??= new RecentRemovals(revision);
-    const position = [revision, Math.floor(clockMs), epochSumOf(shard, keyspace.pins, keys)].map(String);
+    const existing = keys.map(({ dbIndex, key }) => (markOf(keyspace, dbIndex, key).exists ? "1" : "0"));
+    // Builds before 0.15 have a time in the second place, and take this position for a change.
+    const position = [revision, `=${existing.join("")}`, epochSumOf(shard, keyspace.pins, keys)].map(String);
     const writer = new TextWriter().textList(position);
-    if (hasChanged(context, watched)) writer.flag(false);
+    if (watched.some((key) => hasChanged(keyspace, key))) writer.flag(false);
     else writer.flag(true).textList(runCalls(context, calls, protocol));
     answerTexts(reply, writer.texts);
   },
@@ -80,9 +81,11 @@ const validate: DataCommand = {
     const { shard } = keyspace;
     const reader = new TextReader(args, 2);
     const { keys } = readUsedKeys(reader);
-    const [revision, clockMs, epochSum] = [reader.number(), reader.number(), reader.number()];
+    const [revision, existing, epochSum] = [reader.number(), reader.text(), reader.number()];
     const isValid = reader.isValid && shard !== null && epochSumOf(shard, keyspace.pins, keys) === epochSum;
-    reply.integer(isValid && keys.every((key) => isUnchanged(keyspace, key, revision, clockMs)) ? 1 : 0);
+    const isChanged = ({ dbIndex, key }: NamedKey, at: number): boolean =>
+      mayHaveChanged(keyspace, dbIndex, key, { revision, exists: existing[at + 1] === "1" });
+    reply.integer(isValid && existing.startsWith("=") && !keys.some(isChanged) ? 1 : 0);
   },
 };
 
@@ -90,18 +93,6 @@ const validate: DataCommand = {
 function epochSumOf({ table }: Shard, pins: Pins, keys: readonly NamedKey[]): number {
   const epochs = keys.map(({ dbIndex, key }) => table.epochOf(slotOfKey(pins, dbIndex, key)) % 2 ** 32);
   return epochs.reduce((sum, epoch) => (sum + epoch) % 2 ** 52, (pins.epoch % 2 ** 12) * 2 ** 40);
-}
-
-function isUnchanged(
-  keyspace: Keyspace,
-  { dbIndex, key }: NamedKey,
-  revision: number,
-  clockMs: number,
-): boolean {
-  const stored = keyspace.db(dbIndex).peekStored(key);
-  if (stored === undefined) return keyspace.shard?.removals?.mayBeRemovedAfter(key, revision) === false;
-  const { version, expireAtMs } = stored;
-  return version <= revision && (expireAtMs <= clockMs || expireAtMs > keyspace.clockMs);
 }
 
 /** What a blocking command waits for in one shard. All keys are of the request's database. */

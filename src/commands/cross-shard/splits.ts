@@ -152,6 +152,7 @@ export const splitters: ReadonlyMap<string, Splitter> = new Map([
   ["unlink", counting],
   ["mget", listing],
   ["json.mget", (call, layout) => listing(call, layout, call.args.slice(-1))],
+  ["raft.tokens", listing],
   ["raft.versions", listing],
   ["mset", settingPairs],
   ["xread", readingStreams],

@@ -1,5 +1,6 @@
 // Values on their way between the shards of a transaction, in the encoding of slot migrations.
 
+import { guaranteesLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ArrivedKeys, pieceKeysMax, pieceOf } from "../shard-entries/key-copies.ts";
 import type { Pieces } from "./messages.ts";
@@ -37,6 +38,13 @@ export function storePieces(keyspace: Keyspace, pieces: Pieces): void {
   const keys = new ArrivedKeys();
   keys.follow(pieces);
   keys.moveTo(keyspace);
+}
+
+/** Removes a key that the home has removed. If it is missing here, the home has also created it, which is a change too. */
+export function removeTravelled(keyspace: Keyspace, { dbIndex, key }: NamedKey): void {
+  const database = keyspace.db(dbIndex);
+  if (keyspace.level >= guaranteesLevel && database.peek(key) === undefined) database.set(key, "");
+  database.remove(key);
 }
 
 /** Changes keys without notifications, invalidations or entries in change feeds. */

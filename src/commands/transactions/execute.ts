@@ -1,38 +1,22 @@
 // A transaction as the log has it: one command that holds all of its commands, and the keys that must not have changed since
-// they were watched. Every replica comes to the same decision by the keys' versions, so neither a leader nor a session has to
+// they were watched. Every replica comes to the same decision by the keys' tokens (watched-keys.ts), so neither a leader nor a session has to
 // remember anything. A transaction that only reads is a read.
 //
-//   RAFT.EXEC watches { database version key } … { database count name argument … } …
+//   RAFT.EXEC watches { database token key } … { database count name argument … } …
 //
-// A key that was not there has version 0. Only nodes send it; clients send EXEC.
+// Only nodes send it; clients send EXEC.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { sessionsLevel } from "../../base/version.ts";
-import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { isPinned } from "../../shard-state/pins.ts";
 import { denialFor } from "../acl/permission.ts";
 import { restrictedCaller } from "../acl/users.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { TransactionBudget } from "../costs/limit.ts";
-
-/** A key as it was when its client began to watch it. */
-export interface WatchedKey {
-  readonly dbIndex: number;
-  readonly key: string;
-  /** `KeyEntry.version`; 0 when there was no such key. */
-  readonly version: number;
-}
-
-/** No key ever has it. */
-const pinGuardVersion = Number.MAX_SAFE_INTEGER;
-
-/** Watched in the place of a key, it sends a transaction to the slot of a pinned database, and has it refused if that is not pinned there. */
-export function pinGuard(dbIndex: number): WatchedKey {
-  return { dbIndex, key: "", version: pinGuardVersion };
-}
+import { hasChanged, isPinGuard, type WatchedKey } from "./watched-keys.ts";
 
 /** A command within a transaction. */
 export interface InnerCall {
@@ -48,7 +32,7 @@ export function transactionArgs(
   isWrite: boolean,
 ): string[] {
   const args = [isWrite ? executeCommand.name : executeReadsCommand.name, String(watched.length)];
-  for (const { dbIndex, version, key } of watched) args.push(String(dbIndex), String(version), key);
+  for (const { dbIndex, token, key } of watched) args.push(String(dbIndex), token, key);
   appendCalls(args, calls);
   return args;
 }
@@ -99,8 +83,8 @@ function execute(context: DataContext, args: readonly string[]): void {
   const transaction = transactionOf(args);
   if (transaction === null) return reply.error(errors.syntax);
   const changed = transaction.watched.find((watched) => hasChanged(keyspace, watched));
-  if (changed?.version === pinGuardVersion) return reply.error(crossShardErrors.pinsChanged);
-  if (changed !== undefined) return reply.nilArray();
+  if (changed !== undefined)
+    return isPinGuard(changed) ? reply.error(crossShardErrors.pinsChanged) : reply.nilArray();
   reply.array(transaction.calls.length);
   const budget = new TransactionBudget(context);
   for (const call of transaction.calls) {
@@ -122,11 +106,6 @@ function execute(context: DataContext, args: readonly string[]): void {
   }
 }
 
-function hasChanged(keyspace: Keyspace, { dbIndex, key, version }: WatchedKey): boolean {
-  if (version === pinGuardVersion) return !isPinned(keyspace.pins, dbIndex);
-  return (keyspace.db(dbIndex).peek(key)?.version ?? 0) !== version;
-}
-
 interface Transaction {
   readonly watched: readonly WatchedKey[];
   readonly calls: readonly InnerCall[];
@@ -140,10 +119,9 @@ export function transactionOf(args: readonly string[]): Transaction | null {
   let at = 2;
   for (let count = 0; count < watchCount; count++) {
     const dbIndex = countAt(args, at, databaseCount - 1);
-    const version = countAt(args, at + 1, Number.MAX_SAFE_INTEGER);
     const key = args[at + 2];
-    if (dbIndex === null || version === null || key === undefined) return null;
-    watched.push({ dbIndex, version, key });
+    if (dbIndex === null || key === undefined) return null;
+    watched.push({ dbIndex, token: args[at + 1]!, key });
     at += 3;
   }
   const calls = callsIn(args, at);

@@ -1,13 +1,14 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH as the connection sees them. Commands are queued here, by the node that the client is
-// connected to; EXEC hands them on as one command, WATCH asks for the versions of keys. So a transaction works through any node
+// connected to; EXEC hands them on as one command, WATCH asks for the tokens of keys. So a transaction works through any node
 // and goes on after a change of leader.
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand, Forwarded, LocalCommand } from "../command.ts";
+import type { Command, Forwarded, LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { elementsOf } from "../../resp/reply-elements.ts";
 import { keyRange } from "../key-specs.ts";
+import { tokenArgs, tokenCommands, tokensIn } from "./watched-keys.ts";
 
 const facts = {
   scope: "local",
@@ -96,11 +97,11 @@ const watch: LocalCommand = {
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
-  forward({ client }, args): Forwarded | null {
+  forward({ client, cluster }, args): Forwarded | null {
     if (client.transaction.isOpen) return null;
     const keys = args.slice(1);
     return {
-      args: [versionsCommand.name, ...keys],
+      args: tokenArgs(cluster.keyspace, client.dbIndex, keys),
       answer: (context, encoded) => answerWatch(context, keys, encoded),
     };
   },
@@ -110,19 +111,10 @@ const watch: LocalCommand = {
 };
 
 function answerWatch({ client }: LocalContext, keys: readonly string[], encoded: Uint8Array): void {
-  const versions = Buffer.from(encoded)
-    .toString("latin1")
-    .split("\r\n")
-    .slice(1, keys.length + 1);
-  const watched = versions.map((version, at) => ({
-    dbIndex: client.dbIndex,
-    key: keys[at] ?? "",
-    version: parseSafeInteger(version.slice(1)),
-  }));
-  // An error, as it is.
-  if (watched.length < keys.length || watched.some(({ version }) => version === null))
-    return client.pass(encoded);
-  client.transaction.watch(watched.map((key) => ({ ...key, version: key.version ?? 0 })));
+  const { dbIndex } = client;
+  const tokens = tokensIn(byteStringOf(encoded));
+  if (tokens === null) return client.pass(encoded);
+  client.transaction.watch(keys.map((key, at) => ({ dbIndex, key, token: tokens[at]! })));
   client.reply.ok();
 }
 
@@ -140,30 +132,11 @@ const unwatch: LocalCommand = {
   },
 };
 
-/** What WATCH asks of the leader. It is no `readonly` command, as its answer has to be current also after READONLY. */
-export const versionsCommand: DataCommand = {
-  name: "raft.versions",
-  scope: "data",
-  summary: "Returns for each key the number of its last change, 0 if there is none.",
-  since: "0.1.0",
-  group: "raft",
-  complexity: "O(1) for every key.",
-  arity: -2,
-  flags: ["noscript", "no_multi"],
-  internal: true,
-  keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
-  run({ db, reply }, args) {
-    reply.array(args.length - 1);
-    for (let at = 1; at < args.length; at++) reply.integer(db.peek(args[at] ?? "")?.version ?? 0);
-  },
-};
-
 export const transactionCommands: readonly Command[] = [
   discard,
   exec,
   multi,
   unwatch,
-  versionsCommand,
+  ...tokenCommands,
   watch,
 ];

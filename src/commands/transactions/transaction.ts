@@ -5,7 +5,8 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/keyspace.ts";
 import type { RunnableCommand } from "../command.ts";
 import type { PlacedCommand } from "../context.ts";
-import { type InnerCall, transactionArgs, type WatchedKey } from "./execute.ts";
+import { type InnerCall, transactionArgs } from "./execute.ts";
+import type { WatchedKey } from "./watched-keys.ts";
 
 /** A queued command. */
 export interface QueuedCommand extends InnerCall {
@@ -68,7 +69,7 @@ export class Transaction {
     return queued.every(({ command }) => command.scope === "data");
   }
 
-  /** A key watched twice keeps the version of the first time. */
+  /** A key watched twice keeps the token of the first time. */
   watch(keys: readonly WatchedKey[]): void {
     for (const watched of keys) {
       const id = `${watched.dbIndex} ${watched.key}`;

@@ -139,6 +139,7 @@ export class Coordinator {
       counts: this.counts,
       time: this.#time,
       locking: this.#locking,
+      keyspace: () => this.#options.member.replica.stateMachine.keyspace,
       layout: () => this.#layout(),
       shards: () => this.#shards(),
       scripts: this.scripts,

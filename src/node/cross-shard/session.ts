@@ -4,6 +4,7 @@ import { callback, type Task } from "../../archive/task.ts";
 import { textsIn } from "../../commands/cross-shard/encoded-replies.ts";
 import type { Layout } from "../../commands/cross-shard/splits.ts";
 import { TextReader } from "../../commands/cross-shard/text-lists.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { SlotRange } from "../../shard-state/slots.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
@@ -16,6 +17,8 @@ export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands"
   readonly calls: ShardCalls;
   readonly requester: Requester;
   readonly counts: CrossShardCounts;
+  /** As this node has applied it. */
+  keyspace(): Keyspace;
   /** As this node knows it now. */
   layout(): Layout;
   /** All shards that this node knows, its own first, and the slots that have an owner. */

@@ -5,13 +5,13 @@ import type { Task } from "../../archive/task.ts";
 import {
   elementsIn,
   errorReply,
-  integerIn,
   isErrorReply,
   isNilReply,
   textsIn,
 } from "../../commands/cross-shard/encoded-replies.ts";
 import { type FoundCall, foundCalls } from "../../commands/cross-shard/footprint.ts";
 import { readSortOptions } from "../../commands/keys/sort-options.ts";
+import { tokenArgs, tokensIn } from "../../commands/transactions/watched-keys.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { patienceEndOf, type Session } from "./session.ts";
 import { onlyReplyIn, runTransaction } from "./transaction.ts";
@@ -24,15 +24,15 @@ export function* runSort(session: Session, call: FoundCall): Task<string> {
   const patterns = [options.by, ...options.get].filter((pattern) => pattern?.kind === "key");
   const key = args[1]!;
   const reads = foundCalls(session.commands, [
-    { dbIndex, args: ["raft.versions", key] },
+    { dbIndex, args: tokenArgs(session.keyspace(), dbIndex, [key]) },
     { dbIndex, args: ["sort_ro", key, "by", "nosort"] },
   ]);
   for (const untilMs = patienceEndOf(session); session.clock.monotonicMs() < untilMs;) {
     const found = yield* runTransaction(session, { watched: [], calls: reads }, [call]);
     if (isErrorReply(found)) return found;
-    const [versions = "", elements = ""] = elementsIn(found);
+    const [tokens = "", elements = ""] = elementsIn(found);
     if (isErrorReply(elements)) return elements;
-    const watched = [{ dbIndex, key, version: integerIn(elementsIn(versions)[0]!) }];
+    const watched = [{ dbIndex, key, token: tokensIn(tokens)?.[0] ?? "" }];
     const patternKeys = textsIn(elements).flatMap((element) =>
       patterns.map(({ before, after }) => ({ dbIndex, key: before + element + after })),
     );

@@ -11,7 +11,8 @@ import {
   planOf,
 } from "../../commands/cross-shard/plan.ts";
 import { keysOf } from "../../commands/keys-of.ts";
-import { type InnerCall, pinGuard, transactionArgs } from "../../commands/transactions/execute.ts";
+import { type InnerCall, transactionArgs } from "../../commands/transactions/execute.ts";
+import { pinGuard } from "../../commands/transactions/watched-keys.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";

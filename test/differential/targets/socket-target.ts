@@ -39,11 +39,16 @@ export class SocketTarget implements Target {
   }
 
   exchange(commands: readonly Args[]): Promise<readonly string[]> {
+    return Promise.all(this.send(commands));
+  }
+
+  /** Sends all commands in one write; a promise for each reply. */
+  send(commands: readonly Args[]): readonly Promise<string>[] {
     const replies = commands.map(
       () => new Promise<string>((resolve, reject) => this.#waiting.push({ resolve, reject })),
     );
     this.#socket.write(encodeRequests(commands));
-    return Promise.all(replies);
+    return replies;
   }
 
   close(): Promise<void> {

@@ -1,0 +1,51 @@
+// Interleaved connections against redis-server: WATCH, MULTI, pipelines, blocking commands, scripts, functions and ACL changes.
+// SEED=n repeats a run, COUNT=n sets its number of steps.
+
+import { expect } from "bun:test";
+import { firstDifference } from "../../differential/interleaved/interleaving.ts";
+import { Schedule } from "../../differential/interleaved/schedule.ts";
+import { withRedis } from "../../differential/targets/with-redis.ts";
+import { Cluster } from "../../support/cluster.ts";
+import { long, sized } from "../../support/long-tests.ts";
+import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
+
+const seed = Number(process.env["SEED"] ?? 1);
+const stepCount = Number(process.env["COUNT"] ?? sized({ quick: 150, long: 2000 }));
+const seconds = 90 + stepCount / 5;
+const password = "secret";
+const options = { flags: ["--follower-mode", "standalone"], password };
+
+withRedis(
+  `interleaved connections (SEED=${seed})`,
+  (redis) => {
+    const compare = async (nodes, { usesWatch = true, beforeStep } = {}) => {
+      const schedule = new Schedule(seed, { usesWatch });
+      const run = { nodes, redis: redis(), stepCount, password, beforeStep };
+      expect(await firstDifference(schedule, run)).toBe("");
+    };
+
+    scenario("on one node", seconds, async (place) => compare((await Cluster.form(place, 1, options)).nodes));
+
+    scenario("on followers, while the leader dies", seconds, async (place) => {
+      const [leader, ...followers] = (await Cluster.form(place, 3, options)).nodes;
+      await compare(followers, { beforeStep: (count) => count === stepCount >> 1 && leader.kill() });
+    });
+
+    scenario("on three shards, and while their slots migrate", 2 * seconds, async (place) => {
+      const shards = await StandaloneShards.form(place, [1, 2, 1], { password });
+      await compare(shards.nodes);
+      const stopMigrating = shards.keepMigrating();
+      place.atEnd(() => stopMigrating().then(String, String));
+      await compare(shards.nodes, { usesWatch: false });
+      expect(await stopMigrating()).toBeGreaterThan(0);
+    });
+
+    long(scenario)("on three shards, while a leader dies", seconds, async (place) => {
+      const shards = await StandaloneShards.form(place, [1, 3, 1], { password });
+      const [first, leader, ...others] = shards.nodes;
+      await compare([first, ...others], { beforeStep: (count) => count === stepCount >> 1 && leader.kill() });
+    });
+  },
+  { release: "redis-7.2" },
+);

@@ -1,5 +1,5 @@
 // What the node of a client has to know of a call and cannot tell from its arguments or its reply: the keys that it has read, for
-// CLIENT TRACKING, and what its user was denied, for ACL LOG. The node that runs the call fills the report, and sends it along with
+// CLIENT TRACKING, what its user was denied, for ACL LOG, and where it has published messages. The node that runs the call fills the report, and sends it along with
 // the reply if the client is connected to another node. Nothing in it may influence replicated state.
 
 import { shortened } from "../base/byte-strings.ts";
@@ -46,6 +46,8 @@ export class CallReport {
   /** Null until the call has ended, and if it has read more keys than a report holds. */
   reads: ReportedReads | null = null;
   readonly denials: ReportedDenial[] = [];
+  /** For each shard that has to relay messages of the call, the index of their entry. */
+  readonly published = new Map<string, number>();
   readonly #versions = new Map<string, ReadVersion>();
   readonly #rewritten = new Set<string>();
   #keyBytes = 0;
@@ -107,6 +109,11 @@ export function reportDenial(call: ReportedCall, { context, denial, found, args 
   if (reason === "pattern") return;
   const object = reason === "command" ? found.fullName : shortened(args[position] ?? "", objectBytesMax);
   (call.report ??= new CallReport(false)).addDenial({ kind: reason, context, object, count: 1 });
+}
+
+/** Adds to the report of `call` that it has published in the entry at `index` of that shard. */
+export function reportMessage(call: ReportedCall, shardId: string, index: number): void {
+  (call.report ??= new CallReport(false)).published.set(shardId, index);
 }
 
 function hasChanged(keyspace: Keyspace, key: string, { dbIndex, mark }: ReadVersion): boolean {

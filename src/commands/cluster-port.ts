@@ -125,8 +125,10 @@ export interface ClusterPort {
    * time if the leader does not answer. False, without a call, if there is nothing to wait for.
    */
   catchUp(done: () => void): boolean;
-  /** Sends the last `count` changes of users to the other shards; `done` and the result are as for `catchUp`. */
-  pushUsers(count: number, done: () => void): boolean;
+  /** Sends these users to the other shards. `done` is told whether all have them. False, without a call, if there is nothing to send. */
+  pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean;
+  /** Calls `done` once the other shards have the messages up to the entry at `index` of that shard; the result is as for `catchUp`. */
+  afterRelay(shardId: string, index: number, done: () => void): boolean;
   /** Options of the cluster are told to all nodes: this one is a member, and all members understand it. See settings.ts. */
   readonly sharesSettings: boolean;
   /**

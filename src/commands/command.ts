@@ -181,6 +181,10 @@ export interface DataCommand extends CommandFacts {
   routedBy?(args: readonly string[]): string | undefined;
   /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
   readonly usesAllKeys?: true;
+  /** With `usesAllKeys`: only those of the selected database. */
+  readonly usesOneDatabase?: true;
+  /** It changes users or function libraries, which all shards have in common. */
+  readonly changesDefinitions?: true;
   /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
   queriedIndex?(args: readonly string[]): string | undefined;
   /** For a call whose reply goes to the client's node, which makes the client's reply of it; null for any other. Not asked within MULTI. */

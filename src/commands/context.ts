@@ -3,6 +3,7 @@
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
 import type { ChangesPort } from "./cross-shard/changes.ts";
+import type { FoundCall } from "./cross-shard/named-keys.ts";
 import type { DatabaseFigures } from "./cross-shard/other-shards.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
@@ -58,6 +59,11 @@ export interface DataContext {
    * transactions and scripts, which ask for permissions themselves.
    */
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void;
+  /**
+   * Runs a command of a pipeline's part like one of its own, at this shard's time: with its own limits, and blocked clients are served
+   * after it. A message that it publishes is not relayed, because every shard has that command. It must not wait.
+   */
+  executeSeparately(call: FoundCall & { readonly caller: Caller }, reply: Reply): void;
   /** What `run` executes has the time and the caller of `scope`. */
   within<Result>(scope: PartScope, run: () => Result): Result;
   /** That scope while `within` runs; else null. */

@@ -28,7 +28,13 @@ import { denialFor } from "./acl/permission.ts";
 import { defaultUserName } from "./acl/user.ts";
 import { restrictedUser, usersOf } from "./acl/users.ts";
 import { refusalOfCalls } from "./call-refusal.ts";
-import { type CallReport, type DeniedCall, type ReportedCall, reportDenial } from "./call-report.ts";
+import {
+  type CallReport,
+  type DeniedCall,
+  type ReportedCall,
+  reportDenial,
+  reportMessage,
+} from "./call-report.ts";
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
@@ -40,6 +46,7 @@ import { FeedWriter } from "./feeds/writer.ts";
 import { unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
+import { refusalOfAllKeys } from "./scripting/all-keys.ts";
 import { runWatched } from "./shard-entries/departure-watcher.ts";
 import { refusalByShard, refusalOfInnerCall, type SlottedCall } from "./shard-entries/ownership.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
@@ -108,6 +115,10 @@ export class Execution implements DataContext {
   /** A client gets the reply of the running command through this node. */
   #isHeard = false;
   part: PartScope | null = null;
+  /** The running command, not counting those within it. */
+  #call: Call | null = null;
+  /** It is one of a pipeline's part. */
+  #isSeparate = false;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
@@ -298,6 +309,18 @@ export class Execution implements DataContext {
     this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
   }
 
+  executeSeparately(call: Call, reply: Reply): void {
+    const outerReply = this.reply;
+    const outer = this.#call!;
+    this.#isSeparate = true;
+    if (this.#isRead) this.read(call, reply, { nowMs: this.nowMs, user: this.#reader });
+    else this.run(call, reply);
+    this.#isSeparate = false;
+    this.#begin(outer, outerReply);
+    // The commands have answered for their own memory.
+    this.#memory.begin();
+  }
+
   within<Result>(scope: PartScope, run: () => Result): Result {
     const { atMs, caller } = scope;
     const outer = { nowMs: this.nowMs, caller: this.caller };
@@ -320,7 +343,11 @@ export class Execution implements DataContext {
   }
 
   publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
-    return this.#events.published(channel, message, isSharded, isRelayed);
+    const { level, shard } = this.keyspace;
+    const staysHere = isRelayed || this.#isSeparate;
+    if (shard !== null && this.#isHeard && !isSharded && !staysHere && level >= guaranteesLevel)
+      reportMessage(this.#call!, shard.id, this.#index);
+    return this.#events.published(channel, message, isSharded, staysHere);
   }
 
   settingsChanged(): void {
@@ -362,6 +389,7 @@ export class Execution implements DataContext {
     this.#readsReport?.endReads(this.keyspace);
     this.#readsReport = null;
     this.#reported = null;
+    this.#call = null;
   }
 
   #performWithinLimit(call: Call): void {
@@ -435,7 +463,11 @@ export class Execution implements DataContext {
     const asLogged = this.keyspace.level >= crossShardLevel ? command.beforeLogging?.(args) : undefined;
     const call = { command, args: asLogged ?? args, dbIndex: this.dbIndex };
     const refusalOf = this.part?.refusalOf ?? null;
-    return refusalOf === null ? refusalOfInnerCall(this.keyspace, call) : refusalOf(call);
+    if (refusalOf !== null) return refusalOf(call);
+    const needsAll = this.#isOfScript && this.caller.seesOneServer === true;
+    return (
+      (needsAll ? refusalOfAllKeys(this.keyspace, call) : null) ?? refusalOfInnerCall(this.keyspace, call)
+    );
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */
@@ -486,6 +518,7 @@ export class Execution implements DataContext {
 
   #begin(call: Call, reply: Reply): void {
     const { command, dbIndex, caller, report } = call;
+    this.#call = call;
     this.#isHeard = reply !== noReply && reply.isUnheard !== true;
     const hasHeardCalls = command.runsOthers === true && this.#isHeard;
     this.keyspace.observer?.commandBegins(command, reply);

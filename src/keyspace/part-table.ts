@@ -7,6 +7,7 @@ import { searchKinds } from "./definitions.ts";
 import { readFeeds, writeFeeds } from "./feeds/feeds-part.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
+import { readLastMessages, writeLastMessages } from "./messages-part.ts";
 import { readPins, writePins } from "./pins-part.ts";
 import { RemovedKeys } from "./removed-keys.ts";
 import { readStreamPosition, writeStreamPosition } from "./replication/replication-stream.ts";
@@ -142,6 +143,12 @@ export const stateParts: readonly StatePart[] = [
     write: writeStagings,
     read: readStagings,
     digest: digestStagings,
+  },
+  {
+    kind: "last-messages",
+    isPresent: ({ shard }) => (shard?.lastMessages.size ?? 0) > 0,
+    write: writeLastMessages,
+    read: readLastMessages,
   },
   {
     kind: "removed-keys",

@@ -48,6 +48,8 @@ export interface Caller {
    * does otherwise since that level goes by this as well.
    */
   readonly mayRunLong: boolean;
+  /** To the client, all shards are one server. Only for a command that runs others, and in the log from feature level 15 on. */
+  readonly seesOneServer?: boolean;
 }
 
 /**

@@ -282,12 +282,13 @@ export class ClusterMember {
 
   /** The error reply to a write that must not enter the log of this leader; null for others. */
   writeRefusal(request: Request): string | null {
+    return this.limitRefusal(request) ?? this.sharding.admit(request);
+  }
+
+  /** The part of `writeRefusal` that does not depend on shards. */
+  limitRefusal(request: Request): string | null {
     const { keyspace } = this.replica.stateMachine;
-    return (
-      this.#limits.refusalOf(request) ??
-      this.stoppedScripts.refusalOf(request, keyspace) ??
-      this.sharding.admit(request)
-    );
+    return this.#limits.refusalOf(request) ?? this.stoppedScripts.refusalOf(request, keyspace);
   }
 
   /** The feature level at which the cluster runs. */

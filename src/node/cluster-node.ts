@@ -33,7 +33,7 @@ import { askAs, writeAs } from "./requests/own-call.ts";
 import { executeOn } from "./own-data.ts";
 import { gossipOfMember } from "./shard-coordination/shard-gossip.ts";
 import type { RemoteShardProxy } from "./shard-coordination/remote-shard-proxy.ts";
-import { pushDefinitions } from "./shard-coordination/definition-push.ts";
+import { pushUsers } from "./shard-coordination/definition-push.ts";
 import { isForOwnSlot, slotRefusal } from "./shard-coordination/slot-admission.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
@@ -188,6 +188,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
   /** Only when `disposition` is `serve`. The error reply to a write that must not enter the log; null for others. */
   writeRefusal(request: Request): string | null {
     return this.#present().writeRefusal(request);
+  }
+
+  /** As `writeRefusal`, for a write that is only queued: where its slots are is decided when it runs. */
+  limitRefusal(request: Request): string | null {
+    return this.#present().limitRefusal(request);
   }
 
   /** The error reply to a command for another shard; null for others. */
@@ -408,9 +413,14 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member !== null && this.#present().catchUp.wait(done);
   }
 
-  pushUsers(count: number, done: () => void): boolean {
+  pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean {
     const { keyspace } = this;
-    return keyspace !== null && pushDefinitions(this.#options, keyspace, count, done);
+    return keyspace !== null && pushUsers(this.#options, keyspace, names, done);
+  }
+
+  afterRelay(shardId: string, index: number, done: () => void): boolean {
+    this.crossShard?.messages.afterRelay(shardId, index, done);
+    return this.crossShard !== null;
   }
 
   get sharesSettings(): boolean {

@@ -1,7 +1,7 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
-import { crossShardLevel, redis8Level, sessionsLevel, sharedSettingsLevel } from "../base/version.ts";
+import { crossShardLevel, sessionsLevel, sharedSettingsLevel } from "../base/version.ts";
 import { usersOf } from "../commands/acl/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
@@ -44,7 +44,7 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
     state: member.replica.stateMachine,
     term: () => (member.level >= sessionsLevel ? member.raft.currentTerm : 0),
     send: (to, request) => member.transport.sendProxyRequest(to, request),
-    sendsReports: () => member.level >= redis8Level,
+    levelOf: () => member.level,
     closeClient: (to, clientId) => member.transport.sendProxyClientClosed(to, clientId),
     waiting: member.blocked,
     unheard: member.unheard,

@@ -9,7 +9,8 @@
 //   response  u8 kind, f64 requestId, u32 + bytes: of the reply (kind 0), of what waits (kind 3), of a report (kind 4); none for
 //             the other kinds
 //
-// The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10).
+// The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10),
+// plus 8 for a client that sees all shards as one server (from feature level 15).
 // Numbers are little-endian; "u16 + user" is a length and that many bytes. Strings are byte strings (one char per byte,
 // below 256), written as those bytes: UTF-8 would double every byte from 128 on.
 
@@ -30,6 +31,8 @@ export interface ProxyRequest {
   readonly protocol: 2 | 3;
   /** CLIENT NO-TOUCH is on. */
   readonly noTouch: boolean;
+  /** As `Caller.seesOneServer`. */
+  readonly seesOneServer?: true | undefined;
   /** What the sender wants to be told before the reply (commands/call-report.ts); nothing when left out. */
   readonly report?: "denials" | "reads" | undefined;
   /** The name of the user whose permissions count; a byte string below 65,536 bytes. */
@@ -65,6 +68,7 @@ const clientClosedKind = 1;
 const termRequestKind = 2;
 const responseKinds = ["reply", "notExecuted", "unknownOutcome", "waits", "report"] as const;
 const reportKinds = [undefined, "denials", "reads"] as const;
+const oneServerFlag = 8;
 const userBytesMax = 0xffff;
 const lengthMax = 0xffff_ffff;
 
@@ -102,7 +106,11 @@ export class ProxyBatch {
     this.#double(request.clientId);
     this.#uint16(request.dbIndex);
     this.#uint8(request.protocol);
-    this.#uint8((request.noTouch ? 1 : 0) + 2 * reportKinds.indexOf(request.report));
+    this.#uint8(
+      (request.noTouch ? 1 : 0) +
+        2 * reportKinds.indexOf(request.report) +
+        (request.seesOneServer === true ? oneServerFlag : 0),
+    );
     this.#uint16(request.user.length);
     this.#bytesOf(request.user);
     this.#uint32(request.args.length);
@@ -237,13 +245,26 @@ function readRequest(reader: BodyReader, term: Term): ProxyRequest {
   const protocol = readProtocol(reader);
   const flags = readFlags(reader);
   const noTouch = (flags & 1) === 1;
-  const report = reportKinds[flags >>> 1];
+  const report = reportKinds[(flags & ~oneServerFlag) >>> 1];
+  const seesOneServer = (flags & oneServerFlag) === 0 ? undefined : true;
   const user = reader.text(reader.uint16());
   const argCount = reader.uint32();
   if (argCount === 0) reader.fail("a request without a command");
   const args: string[] = [];
   while (args.length < argCount && reader.error === null) args.push(reader.text(reader.uint32()));
-  return { kind: "request", requestId, clientId, dbIndex, protocol, noTouch, report, user, args, term };
+  return {
+    kind: "request",
+    requestId,
+    clientId,
+    dbIndex,
+    protocol,
+    noTouch,
+    seesOneServer,
+    report,
+    user,
+    args,
+    term,
+  };
 }
 
 function readTerm(reader: BodyReader): Term {
@@ -254,7 +275,7 @@ function readTerm(reader: BodyReader): Term {
 
 function readFlags(reader: BodyReader): number {
   const flag = reader.uint8();
-  if (flag >= 2 * reportKinds.length) reader.fail(`flag ${flag} is unknown`);
+  if ((flag & ~oneServerFlag) >= 2 * reportKinds.length) reader.fail(`flag ${flag} is unknown`);
   return flag;
 }
 

@@ -16,6 +16,12 @@ export const crossShardErrors = {
   shardSilent: "TRYAGAIN The command was not executed: a shard did not answer in time",
   notOnAllShards:
     "TIMEOUT A shard did not answer, so the command may have reached only some shards: repeat it",
+  usersNotEverywhere:
+    "TIMEOUT The users were changed, but a shard did not answer: it uses the old rules until it receives the change",
+  earlierCommandFailed:
+    "TRYAGAIN The command was not executed: an earlier command of its pipeline has failed",
+  /** No client gets it: the commands are sent one by one instead. */
+  repliesTooLarge: "ERR the replies of the pipeline may be too large for one transaction",
   backupBegins: "TRYAGAIN The command was not executed: a backup is about to begin",
   pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",
   pinsWhileShardsChange:
@@ -32,9 +38,11 @@ export const crossShardErrors = {
     `ERR a command on several shards may have ${megabytes} MB of arguments at most`,
   valuesTooLarge: (megabytes: number): string =>
     `ERR the command would send more than ${megabytes} MB of values between shards: ${waysOut}`,
-  /** Scripts can store these two, so they are the same on every node. They begin as in Redis Cluster. */
+  /** Scripts can store the rest, so they are the same on every node. The first two begin as in Redis Cluster. */
   keyOfOtherShard: (key: string): string =>
     `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is on another shard. Declare it as a key of the script, ${waysOut}`,
   keyNotDeclared: (key: string): string =>
     `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared in this database, and the declared keys are on several shards. Declare it as a key of the script, ${waysOut}`,
+  scriptUsesAllKeys: (name: string): string =>
+    `ERR Script attempted to use all keys with '${name}', but they are on several shards. Send that command outside the script, or use a pinned database`,
 } as const;

@@ -2,8 +2,10 @@
 // refuses because one standalone Redis would not answer so.
 
 import type { RunnableCommand } from "../commands/command.ts";
+import { usesAllShards } from "../commands/cross-shard/all-shard-changes.ts";
 import type { ReplicaHandshake } from "../commands/server/redis-replicas.ts";
 import { sharedOption } from "../commands/server/settings.ts";
+import type { SlottedCall } from "../commands/shard-entries/ownership.ts";
 import type { FoundCommand, LookupError } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import type { OptionValue } from "../config/options.ts";
@@ -66,9 +68,24 @@ export class ClientRouting {
     return mode === "auto" ? !followsRedirects : mode !== "redirect";
   }
 
+  /** Whether the client takes the cluster for one Redis, however many shards it has. */
+  seesOneServer(client: Client): boolean {
+    return this.isStandalone && !client.followsRedirects;
+  }
+
   /** Whether the client's commands may use the keys of several slots and shards. */
   spansShards(client: Client): boolean {
-    return this.isStandalone && !client.followsRedirects && this.#node.crossShard !== null;
+    return this.seesOneServer(client) && this.#node.crossShard !== null;
+  }
+
+  /** Whether the coordinator of cross-shard commands runs the call. */
+  isCoordinated(client: Client, call: SlottedCall): boolean {
+    const { command } = call;
+    const isForAll = command.changesDefinitions === true && this.forwards(client) && !client.followsRedirects;
+    return (
+      (isForAll || usesAllShards(command) || this.spansShards(client)) &&
+      this.#node.crossShard?.spans(call) === true
+    );
   }
 
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */

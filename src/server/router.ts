@@ -6,8 +6,8 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
-import { usesAllShards } from "../commands/cross-shard/all-shard-changes.ts";
 import type { Forwarded, RunnableCommand } from "../commands/command.ts";
+import { publishCommand } from "../commands/pubsub/publishing.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
 import type { CommandTable, FoundCommand } from "../commands/table.ts";
@@ -18,6 +18,7 @@ import type { ClusterNode } from "../node/cluster-node.ts";
 import { obstacleTo, slotHandover, submit } from "../node/requests/leader-admission.ts";
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
+import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { searchErrors } from "../resp/search-errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
@@ -152,7 +153,7 @@ export class Router {
       if (disposition === "serve" && !isElsewhere) {
         // EXEC waits for the end of a slot's handover, and then goes to the new owner.
         const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
-        const refusal = foreign ?? (isWrite ? this.#node.writeRefusal(request) : null);
+        const refusal = foreign ?? (isWrite ? this.#node.limitRefusal(request) : null);
         if (refusal !== null) return isIdle && this.#refuse(client, args, refusal);
       }
     }
@@ -195,8 +196,14 @@ export class Router {
     const { command, isWrite } = request;
     const disposition = this.#routing.dispositionFor(client);
     const here = pendingHere(client);
-    if (command.runsOthers === true) request.caller = callerOf(client.user, request);
+    if (command.runsOthers === true)
+      request.caller = callerOf(client.user, request, this.#routing.seesOneServer(client));
     client.inbox.tracking?.prepare(request);
+    if (isWrite && client.connection.followsFailure && this.#routing.spansShards(client))
+      return (
+        pendingCount(client) === 0 &&
+        this.#refuse(client, sentArgs(requester, request), crossShardErrors.earlierCommandFailed)
+      );
     const isOwn = node.isForOwnSlot(request);
     const mayUseQueues = (!isOwn || this.#queues.size > 0) && node.remoteShards !== null;
     const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
@@ -267,9 +274,8 @@ export class Router {
 
   /** With several shards: the command is sent to another one, or to several. */
   #isForOtherShards(client: Client, request: Request): boolean {
-    if (usesAllShards(request.command)) return this.#node.crossShard !== null;
+    if (this.#routing.isCoordinated(client, request)) return true;
     if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
-    if (this.#routing.spansShards(client) && this.#node.crossShard?.spans(request) === true) return true;
     return this.#node.remoteShards?.wayFor(request) != null;
   }
 
@@ -293,7 +299,7 @@ export class Router {
     const { keyspace } = this.#node;
     if (keyspace === null || !callsNoWritesScript(request, keyspace)) return null;
     const read = new Request(requester, command, args, dbIndex, false);
-    read.caller = callerOf(client.user, read);
+    read.caller = callerOf(client.user, read, this.#routing.seesOneServer(client));
     read.report = request.report;
     return read;
   }
@@ -302,7 +308,8 @@ export class Router {
   #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
     const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
-      if (!this.#isForOtherShards(client, request)) return null;
+      const isRelayed = request.command === publishCommand && this.#routing.spansShards(client);
+      if (!isRelayed && !this.#isForOtherShards(client, request)) return null;
       if (pendingCount(client) > 0) return false;
     } else if (this.#isCrossSlot(client, request)) return false;
     const queues = known ?? this.#newQueues(client);
@@ -317,9 +324,11 @@ export class Router {
   #newQueues(client: Client): ShardQueues {
     const queues = new ShardQueues(client, {
       node: this.#node,
-      monotonicMs: () => this.#clock.monotonicMs(),
+      clock: this.#clock,
       patienceMs: () => this.#config.get("leader-wait-timeout"),
       spansShards: () => this.#routing.spansShards(client),
+      keepsOrder: () => this.#routing.seesOneServer(client),
+      isCoordinated: (call) => this.#routing.isCoordinated(client, call),
       hidesRedirects: () => this.#routing.isStandalone,
       stalled: (stalled, soon) => {
         this.#stalledQueues.add(stalled);
@@ -436,7 +445,7 @@ export class Router {
   #retryStalled(): void {
     for (const queues of [...this.#stalledQueues]) {
       queues.retry();
-      if (!queues.isStalled || queues.client.isClosed) this.#stalledQueues.delete(queues);
+      if (!queues.isStalled || queues.isClosed) this.#stalledQueues.delete(queues);
     }
   }
 }

@@ -29,6 +29,13 @@ export function levelOfShard({ level, settings, shard }: KnownLevels, id?: Shard
   return id === undefined || id === shard?.id ? level : Number(settings.get(levelSettingOf(id)) ?? 0);
 }
 
+/** The lowest of those levels. O(shards). */
+export function levelOfAllShards(known: KnownLevels): number {
+  let lowest = known.level;
+  for (const id of known.shard?.remoteShards.keys() ?? []) lowest = Math.min(lowest, levelOfShard(known, id));
+  return lowest;
+}
+
 /** Whether another shard is known to store JSON documents. One that does not would halt on the entry that brings it one. */
 export function takesDocuments(settings: ReadonlyMap<string, string>, id: ShardId): boolean {
   return Number(settings.get(levelSettingOf(id))) >= documentsLevel;

@@ -37,6 +37,8 @@ export class Shard {
   readonly departures = new Map<string, Departure>();
   readonly arrivals = new Map<string, Arrival>();
   readonly transactions = new Transactions();
+  /** For each other shard, the position in its log of the last message that was delivered here. */
+  readonly lastMessages = new Map<ShardId, { readonly index: number; readonly ordinal: number }>();
   /** The newest last. Of this node alone, from its start on. */
   readonly past: PastMove[] = [];
   /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */
@@ -73,6 +75,12 @@ export class Shard {
   standingOf(slot: number): SlotStanding {
     if (!this.table.isOwn(slot)) return "elsewhere";
     return this.#departing.size > 0 && this.#departing.get(slot)?.stage === "fenced" ? "fenced" : "served";
+  }
+
+  /** No other shard can have keys. */
+  get servesAllSlots(): boolean {
+    if ([...this.departures.values()].some(({ stage }) => stage === "fenced")) return false;
+    return this.table.runs().every(({ owner }) => owner === this.id);
   }
 
   /** It has joined others and has no slots, never had any, and none are on their way to it. */

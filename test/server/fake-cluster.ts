@@ -201,6 +201,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     );
   }
 
+  afterRelay(): boolean {
+    return false;
+  }
+
   pushUsers(): boolean {
     return false;
   }

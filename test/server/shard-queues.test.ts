@@ -27,6 +27,7 @@ class World {
     const client = {
       protocol: 2,
       context: {},
+      inbox: { subscriber: {} },
       isClosed: false,
       pendingProxied: 0,
       began: () => undefined,
@@ -52,7 +53,9 @@ class World {
     Object.defineProperty(remoteShards, "revision", { get: () => this.revision });
     this.queues = new ShardQueues(client, {
       node: { remoteShards, pins: noPins } as ClusterNode,
-      monotonicMs: () => this.nowMs,
+      clock: { monotonicMs: () => this.nowMs, endOfTurn: () => undefined },
+      keepsOrder: () => false,
+      isCoordinated: () => false,
       patienceMs: () => 1000,
       spansShards: () => false,
       hidesRedirects: () => false,

@@ -5,10 +5,12 @@
 // ones would refuse what it has taken.
 
 import type { CommandTable } from "../table.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
 import { documentsLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Invocation } from "../call-refusal.ts";
-import type { DataCommand } from "../command.ts";
+import type { DataCommand, Forwarded } from "../command.ts";
+import { isErrorReply } from "../cross-shard/encoded-replies.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "./password.ts";
 import { defaultUserName, userNameProblem } from "./user.ts";
@@ -35,7 +37,9 @@ const setUser: DataCommand = {
   effects: "none",
   isAwaitedHere: true,
   level: sessionsLevel,
+  changesDefinitions: true,
   beforeLogging: withHashedPasswords,
+  finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2, 3)),
   run({ reply, keyspace, commands }, args) {
     const { definitions } = keyspace;
     const name = args[2] as string;
@@ -88,6 +92,8 @@ const delUser: DataCommand = {
   effects: "none",
   isAwaitedHere: true,
   level: sessionsLevel,
+  changesDefinitions: true,
+  finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2)),
   run({ reply, keyspace }, args) {
     const names = args.slice(2);
     if (names.includes(defaultUserName)) return reply.error(errors.defaultUserStays);
@@ -97,10 +103,23 @@ const delUser: DataCommand = {
   },
 };
 
-/** How many users a call may change; 0 for other commands than these. */
-export function usersChangedBy({ command, args }: Invocation): number {
-  if (command === setUser) return 1;
-  return command === delUser ? args.length - 2 : 0;
+/** The client gets its reply when all shards have the users with these `names`. */
+function answeredWhenPushed(args: readonly string[], names: readonly string[]): Forwarded {
+  return {
+    args,
+    answer({ client, cluster }, encoded) {
+      const own = Uint8Array.from(encoded);
+      const isWaiting =
+        !isErrorReply(byteStringOf(own)) &&
+        cluster.pushUsers(names, (isEverywhere) =>
+          later!.answer((reply) =>
+            isEverywhere ? client.pass(own) : reply.error(crossShardErrors.usersNotEverywhere),
+          ),
+        );
+      const later = isWaiting ? client.answerLater() : null;
+      if (!isWaiting) client.pass(own);
+    },
+  };
 }
 
 export const userDefinitionCommands: readonly DataCommand[] = [delUser, setUser];

@@ -1,6 +1,7 @@
 // The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the log of its home, RAFT.FINISH in
 // that of a participant. Each may come twice or late, and then only answers again.
 
+import { guaranteesLevel } from "../../base/version.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -10,7 +11,6 @@ import type { Shard } from "../../shard-state/shard.ts";
 import type { Decision, PreparedPart } from "../../shard-state/transactions.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import type { InnerCall } from "../transactions/execute.ts";
 import { foundCalls } from "./footprint.ts";
 import { type Changes, Gathering, hasPatternKeys } from "./gathering.ts";
 import {
@@ -19,10 +19,13 @@ import {
   endingTexts,
   type Outcome,
   outcomeTexts,
+  type PartCalls,
   readCommit,
   readEnding,
+  readPartCalls,
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, runCalls } from "./parts.ts";
+import { runSeparately } from "./pipelines.ts";
 import { TextReader } from "./text-lists.ts";
 import { removeTravelled, storePieces, travelMegabytesMax, unobserved } from "./travelling-values.ts";
 
@@ -85,6 +88,8 @@ function decide(
 ): readonly string[] | string {
   const { id, endings, gathered } = message;
   const own = endings.get(shard.id)!;
+  // Separate commands, and the blocked clients that they serve, must find the keys unlocked.
+  if (storedPartOf(part, context.keyspace.level).isPipeline) shard.transactions.end(id, true, context.keyspace.clockMs);
   const { replies, changes } =
     gathered.length === 0
       ? { replies: runPart(context, part, own), changes: noChanges }
@@ -146,22 +151,26 @@ const forget: DataCommand = {
 
 export const decisionCommands: readonly DataCommand[] = [commit, resolve, finish, forget];
 
-interface StoredPart {
+interface StoredPart extends PartCalls {
   readonly caller: Caller;
-  readonly protocol: 2 | 3;
-  readonly calls: readonly InnerCall[];
 }
 
-function storedPartOf({ texts }: PreparedPart): StoredPart {
+function storedPartOf({ texts }: PreparedPart, level: number): StoredPart {
   const reader = new TextReader(texts);
-  const caller = { user: reader.text(), noMemory: reader.flag(), mayRunLong: true };
-  return { caller, protocol: reader.protocol(), calls: reader.calls() };
+  const caller = {
+    user: reader.text(),
+    noMemory: reader.flag(),
+    mayRunLong: true,
+    seesOneServer: level >= guaranteesLevel,
+  };
+  return { caller, ...readPartCalls(reader) };
 }
 
 /** Runs a committed part as of the transaction's time. Returns the replies of its calls. */
 export function runPart(context: DataContext, part: PreparedPart, ending: Ending): readonly string[] {
   const { keyspace } = context;
-  const { caller, protocol, calls } = storedPartOf(part);
+  const { caller, protocol, isPipeline, calls } = storedPartOf(part, keyspace.level);
+  if (isPipeline) return runSeparately(context, calls, protocol, caller);
   const found = foundCalls(context.commands, calls);
   const scope = { atMs: ending.atMs, caller, refusalOf: null, hasPatternKeys: hasPatternKeys(part, found) };
   return context.within(scope, () => {
@@ -186,7 +195,7 @@ function runGathered(
   { atMs }: Ending,
   { gathered }: Commit,
 ): { readonly replies: readonly string[]; readonly changes: ReadonlyMap<string, Changes> | null } {
-  const { caller, protocol, calls } = storedPartOf(part);
+  const { caller, protocol, calls } = storedPartOf(part, context.keyspace.level);
   const found = foundCalls(context.commands, calls);
   const gathering = new Gathering(context.keyspace, gathered, part, found);
   const scope = { atMs, caller, refusalOf: gathering.refusalOf, hasPatternKeys: hasPatternKeys(part, found) };

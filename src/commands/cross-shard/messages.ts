@@ -30,7 +30,27 @@ export interface Opening extends UsedKeys {
   readonly checked: readonly InnerCall[];
   readonly watched: readonly WatchedKey[];
   readonly protocol: 2 | 3;
+  /** The calls are separate commands of pipelines (pipelines.ts), whose permissions this shard checks. From feature level 15 on. */
+  readonly isPipeline: boolean;
   readonly calls: readonly InnerCall[];
+}
+
+/** How a shard runs its calls. */
+export type PartCalls = Pick<Opening, "calls" | "isPipeline" | "protocol">;
+
+/** The protocol is written as 4 or 5 for a pipeline. */
+export function writePartCalls(writer: TextWriter, { calls, isPipeline, protocol }: PartCalls): TextWriter {
+  return writer.number(isPipeline ? protocol + 2 : protocol).calls(calls);
+}
+
+/** The inverse of `writePartCalls`. */
+export function readPartCalls(reader: TextReader): PartCalls {
+  const form = reader.number();
+  return {
+    protocol: form === 3 || form === 5 ? 3 : 2,
+    isPipeline: form === 4 || form === 5,
+    calls: reader.calls(),
+  };
 }
 
 export interface Prepare extends Opening {
@@ -117,7 +137,7 @@ export function readUsedKeys(reader: TextReader): UsedKeys {
 export function openingWriter(name: string, clockMs: number, opening: Opening): TextWriter {
   const writer = requestWriter(name, clockMs, opening).calls(opening.checked);
   writer.list(opening.watched, ({ dbIndex, key, token }) => writer.number(dbIndex).text(key).text(token));
-  return writer.number(opening.protocol).calls(opening.calls);
+  return writePartCalls(writer, opening);
 }
 
 /** Reads what `openingWriter` wrote after the clock. */
@@ -125,7 +145,7 @@ export function readOpening(reader: TextReader): Opening {
   const { isWhole, keys } = readUsedKeys(reader);
   const checked = reader.calls();
   const watched = reader.list(() => ({ ...reader.key(), token: reader.text() }));
-  return { isWhole, keys, checked, watched, protocol: reader.protocol(), calls: reader.calls() };
+  return { isWhole, keys, checked, watched, ...readPartCalls(reader) };
 }
 
 /** The id is the last argument. */

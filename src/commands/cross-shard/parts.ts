@@ -2,6 +2,7 @@
 
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { crossShardLevel } from "../../base/version.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -11,7 +12,8 @@ import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { TransactionBudget } from "../costs/limit.ts";
 import type { InnerCall } from "../transactions/execute.ts";
-import { readUsedKeys, type UsedKeys } from "./messages.ts";
+import { type Opening, readUsedKeys, type UsedKeys } from "./messages.ts";
+import { mayReplyTooMuch } from "./pipelines.ts";
 import { TextReader } from "./text-lists.ts";
 
 export const readFacts = {
@@ -55,6 +57,16 @@ export function openEntry({ keyspace }: DataContext, args: readonly string[]): T
 export function answerTexts(reply: Reply, texts: readonly string[]): void {
   reply.array(texts.length);
   for (const text of texts) reply.bulk(text);
+}
+
+/** The error reply if the caller may not run one of the client's commands, or a pipeline's replies may be too large; else null. */
+export function refusalOfOpening(
+  context: DataContext,
+  { calls, checked, isPipeline }: Opening,
+): string | null {
+  if (!isPipeline) return denialOf(context, checked);
+  if (mayReplyTooMuch(context.keyspace, context.commands, calls)) return crossShardErrors.repliesTooLarge;
+  return denialOf(context, calls);
 }
 
 /** The error reply if the caller may not run one of the calls; else null. */

@@ -55,6 +55,8 @@ export interface Plan extends Conditional {
   readonly isClusterWide: boolean;
   /** For a gathered transaction, whose steps are all the home's; else null. */
   readonly gathering: GatheringPlan | null;
+  /** As `Opening.isPipeline`. */
+  readonly isPipeline?: boolean;
 }
 
 export interface GatheringPlan {
@@ -93,7 +95,9 @@ export function planOf(
   if (divided === null) return gatheringPlan(transaction, layout, shares, wantedHome);
   for (const step of divided.steps) {
     const share = shareOf(shares, step.shardId);
-    share.isWhole ||= foundCalls(commands, [step]).some(usesAnyKey);
+    share.isWhole ||= foundCalls(commands, [step]).some(
+      (call) => usesAnyKey(call) || call.command.changesDefinitions === true,
+    );
   }
   const sorted = sortedShares(shares);
   return { ...divided, shares: sorted, home: sorted.keys().next().value!, isClusterWide, gathering: null };
@@ -105,13 +109,14 @@ export function pinnedDatabaseOf({ calls, watched }: CrossShardTransaction, pins
     (call) => call.command.usesAllKeys === true || clusterWideSplitterOf(call) !== undefined,
   );
   const dbIndex = onAllKeys[0]?.dbIndex ?? 0;
-  if (!isPinned(pins, dbIndex) || !onAllKeys.every(({ command }) => onOneDatabase.has(command.name)))
+  if (
+    !isPinned(pins, dbIndex) ||
+    !onAllKeys.every(({ command }) => command.usesOneDatabase === true && command.name !== "scan")
+  )
     return null;
   const used = [...calls, ...calls.flatMap(namedKeysOf), ...watched];
   return used.every((each) => each.dbIndex === dbIndex) ? dbIndex : null;
 }
-
-const onOneDatabase: ReadonlySet<string> = new Set(["dbsize", "flushdb", "keys", "randomkey"]);
 
 function refusalBySize(calls: readonly FoundCall[], keyCount: number): string | null {
   if (keyCount > transactionKeysMax) return crossShardErrors.tooManyKeys(transactionKeysMax);
@@ -122,13 +127,15 @@ function refusalBySize(calls: readonly FoundCall[], keyCount: number): string | 
     : null;
 }
 
-function shareOf(shares: Map<ShardId, Share>, shardId: ShardId): Share {
+/** The share of that shard, which is added if it is new. */
+export function shareOf(shares: Map<ShardId, Share>, shardId: ShardId): Share {
   const share = shares.get(shardId) ?? { keys: new Map(), isWhole: false, watched: [] };
   shares.set(shardId, share);
   return share;
 }
 
-function sortedShares(shares: ReadonlyMap<ShardId, Share>): ReadonlyMap<ShardId, Share> {
+/** In the order in which all coordinators lock shards. */
+export function sortedShares(shares: ReadonlyMap<ShardId, Share>): ReadonlyMap<ShardId, Share> {
   return new Map([...shares].sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 

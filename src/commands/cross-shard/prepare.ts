@@ -16,8 +16,8 @@ import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { hasChanged } from "../transactions/watched-keys.ts";
 import { foundCalls, namedKeysOf } from "./footprint.ts";
-import { type Prepare, type Prepared, preparedTexts, readPrepare } from "./messages.ts";
-import { answerTexts, denialOf, entryFacts, openEntry, runCalls, usedKeysIn } from "./parts.ts";
+import { type Prepare, type Prepared, preparedTexts, readPrepare, writePartCalls } from "./messages.ts";
+import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextWriter } from "./text-lists.ts";
 import { hasDocument, piecesOf, sizeOfKeys } from "./travelling-values.ts";
 
@@ -54,7 +54,7 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   const mayGetDocuments = prepare.home === shard.id || takesDocuments(keyspace.settings, prepare.home);
   if (!mayGetDocuments && hasDocument(keyspace, prepare.sent)) return crossShardErrors.documentsRefused;
   const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);
-  return denialOf(context, prepare.checked) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
+  return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
 }
 
 function fencedSlotOf({ departures }: Shard): number | null {
@@ -72,13 +72,15 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const { keyspace, caller, commands } = context;
   const { id, home, isWhole, keys, sent, overwritten } = prepare;
   const probes = runCalls(context, prepare.probes, 2);
-  const part = new TextWriter().text(caller.user).flag(caller.noMemory).number(prepare.protocol);
-  const { texts } = part.calls(prepare.calls);
+  const part = new TextWriter().text(caller.user).flag(caller.noMemory);
+  const { texts } = writePartCalls(part, prepare);
   // Locks go by name. One more on a name in the slot of a pinned database makes a migration of that slot wait.
   const pinned = new Set(
     keys.map(({ dbIndex }) => dbIndex).filter((dbIndex) => isPinned(keyspace.pins, dbIndex)),
   );
   const names = [...keys.map(({ key }) => key), ...Array.from(pinned, pinName)];
+  // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
+  if (prepare.isPipeline && names.length === 0) names.push("");
   shard.transactions.prepare(id, { home, isWhole, keys: names, texts });
   if (context.reply === noReply) return nothingFound;
   const probed = foundCalls(commands, prepare.probes).flatMap(namedKeysOf);

@@ -20,7 +20,8 @@ import {
   requestWriter,
   type UsedKeys,
 } from "./messages.ts";
-import { answerTexts, denialOf, readFacts, runCalls, usedKeysIn } from "./parts.ts";
+import { answerTexts, readFacts, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
+import { runSeparately } from "./pipelines.ts";
 import { type NamedKey, TextReader, TextWriter } from "./text-lists.ts";
 
 /** The reply to the first round of a read. */
@@ -52,16 +53,17 @@ const read: DataCommand = {
     const { keyspace, reply } = context;
     const { shard, revision } = keyspace;
     const reader = new TextReader(args, 2);
-    const { keys, checked, watched, calls, protocol } = readOpening(reader);
+    const opening = readOpening(reader);
+    const { keys, watched, calls, isPipeline, protocol } = opening;
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    const refusal = reader.isValid ? denialOf(context, checked) : errors.syntax;
+    const refusal = reader.isValid ? refusalOfOpening(context, opening) : errors.syntax;
     if (refusal !== null) return reply.error(refusal);
     const existing = keys.map(({ dbIndex, key }) => (markOf(keyspace, dbIndex, key).exists ? "1" : "0"));
     // Builds before 0.15 have a time in the second place, and take this position for a change.
     const position = [revision, `=${existing.join("")}`, epochSumOf(shard, keyspace.pins, keys)].map(String);
     const writer = new TextWriter().textList(position);
     if (watched.some((key) => hasChanged(keyspace, key))) writer.flag(false);
-    else writer.flag(true).textList(runCalls(context, calls, protocol));
+    else writer.flag(true).textList((isPipeline ? runSeparately : runCalls)(context, calls, protocol));
     answerTexts(reply, writer.texts);
   },
 };

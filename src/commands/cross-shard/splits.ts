@@ -167,8 +167,15 @@ export function mergeScriptExists(replies: readonly string[]): string {
   return replies.find(isErrorReply) ?? arrayReply(merged);
 }
 
+/** The coordinator's own shard takes part even without slots. The reply is that of the home, which has the lowest id and runs first. */
+const changingDefinitions: Splitter = ({ args, dbIndex }, { own, owners }) => ({
+  steps: [...new Set([own, ...owners])].sort().map((shardId) => ({ shardId, dbIndex, args })),
+  merge: ([reply]) => reply!,
+});
+
 /** For a command without keys that covers all shards; undefined for others. */
 export function clusterWideSplitterOf({ command, args }: Invocation): Splitter | undefined {
+  if (command.changesDefinitions === true) return changingDefinitions;
   const isOfScript = command.group === "scripting" && args[0]!.toLowerCase() === "script";
   return clusterWideSplitters.get(isOfScript ? `script|${command.name}` : command.name);
 }

@@ -79,10 +79,6 @@ export class TextReader {
     return this.number(1) === 1;
   }
 
-  protocol(): 2 | 3 {
-    return this.number() === 3 ? 3 : 2;
-  }
-
   list<Item>(read: () => Item): Item[] {
     const items: Item[] = [];
     for (let left = this.number(); left > 0 && this.isValid; left--) items.push(read());

@@ -54,6 +54,7 @@ const flushall = {
 const flushdb = {
   name: "flushdb",
   usesAllKeys: true,
+  usesOneDatabase: true,
   scope: "data",
   summary: "Deletes all keys of the selected database.",
   since: "1.0.0",

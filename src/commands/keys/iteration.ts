@@ -16,6 +16,7 @@ import { plain } from "../costs/work.ts";
 const keys = {
   name: "keys",
   usesAllKeys: true,
+  usesOneDatabase: true,
   scope: "data",
   summary: "Returns the names of all keys that match a pattern, in the order of their creation.",
   since: "1.0.0",
@@ -42,6 +43,7 @@ const keys = {
 const scan = {
   name: "scan",
   usesAllKeys: true,
+  usesOneDatabase: true,
   scope: "data",
   summary: "Walks over all keys step by step, from the newest to the oldest.",
   since: "2.8.0",
@@ -81,6 +83,7 @@ const scan = {
 const randomkey = {
   name: "randomkey",
   usesAllKeys: true,
+  usesOneDatabase: true,
   scope: "data",
   summary: "Returns the name of a key drawn at random.",
   since: "1.0.0",
@@ -104,6 +107,7 @@ const randomkey = {
 const dbsize = {
   name: "dbsize",
   usesAllKeys: true,
+  usesOneDatabase: true,
   scope: "data",
   summary: "Returns how many keys the selected database holds.",
   since: "1.0.0",

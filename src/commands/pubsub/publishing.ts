@@ -10,7 +10,7 @@ import { publishesMessage } from "../costs/values.ts";
 
 const message: ArgumentSpec = { name: "message", type: "string" };
 
-const publish = {
+export const publishCommand: DataCommand = {
   name: "publish",
   scope: "data",
   level: sessionsLevel,
@@ -30,7 +30,7 @@ const publish = {
   run(context, args) {
     send(context, args, false);
   },
-} as const satisfies DataCommand;
+};
 
 const spublish = {
   name: "spublish",
@@ -72,4 +72,4 @@ function send(
   else if (reply !== noReply) reply.integer(keyspace.subscribers.receiverCount(channel, isSharded));
 }
 
-export const publishingCommands: readonly Command[] = [publish, spublish];
+export const publishingCommands: readonly Command[] = [publishCommand, spublish];

@@ -6,7 +6,13 @@
 // Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, documentsLevel, effectsLevel, sharedDefinitionsLevel } from "../../base/version.ts";
+import {
+  crossShardLevel,
+  documentsLevel,
+  effectsLevel,
+  guaranteesLevel,
+  sharedDefinitionsLevel,
+} from "../../base/version.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
 import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -62,11 +68,11 @@ export const defineCommand: DataCommand = {
       if (editions === null) return reply.error(shardErrors.notListening);
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);
-      // The lock may be that of a change of indexes, whose part has yet to run here.
-      const changesIndex = told.some(
-        (each) => isSearchKind(each.kind) && editions.isNewer(each.kind, each.name, each),
-      );
-      if (changesIndex && keyspace.shard.transactions.locks.isWhole)
+      // The lock may be that of the transaction which made the change, and whose part has yet to run here.
+      const mayBePrepared = (each: ToldDefinition): boolean =>
+        (isSearchKind(each.kind) || (keyspace.level >= guaranteesLevel && each.kind !== "feed")) &&
+        editions.isNewer(each.kind, each.name, each);
+      if (keyspace.shard.transactions.locks.isWhole && told.some(mayBePrepared))
         return reply.error(crossShardErrors.keysLocked);
       const revision = keyspace.definitions.revision("library");
       for (const definition of told) {
@@ -118,16 +124,27 @@ export function changesAfter(
   let size = 0;
   for (const edition of editions?.after(revision) ?? []) {
     if (size >= entryBytes) return { words, revision: reached };
-    const { kind, name, atMs, shardId } = edition;
-    const text = definitions.get(kind, name);
-    words.push(kind, name, String(atMs), shardId, text === undefined ? "0" : "1", text ?? "");
+    const row = definitionWords({ definitions, editions }, edition.kind, edition.name);
+    words.push(...row);
     reached = edition.revision;
-    size += name.length + (text?.length ?? 0);
+    size += edition.name.length + row.at(-1)!.length;
   }
   return { words, revision: newest };
 }
 
 const entryBytes = 1024 * 1024;
+
+/** The arguments behind `hear` for one definition; none if it has never existed. */
+export function definitionWords(
+  { definitions, editions }: Pick<Keyspace, "definitions" | "editions">,
+  kind: SharedKind,
+  name: string,
+): readonly string[] {
+  const edition = editions?.of(kind, name);
+  const text = definitions.get(kind, name);
+  if (edition === undefined) return [];
+  return [kind, name, String(edition.atMs), edition.shardId, text === undefined ? "0" : "1", text ?? ""];
+}
 
 /** The same for all changes, in one list. */
 export function allDefinitionWords(keyspace: Keyspace): readonly string[] {

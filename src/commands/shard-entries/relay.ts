@@ -13,7 +13,7 @@ import { defineCommand, hasNewDefinitions } from "./definition-entries.ts";
 import { isTargetWord, moveCommand } from "./move-entries.ts";
 import { giveBackCommand } from "../waiting/give-back.ts";
 import { gossipOf, shardCommand } from "./shard-entries.ts";
-import { spreadCommand } from "./spreading.ts";
+import { messagesCommand, spreadCommand } from "./spreading.ts";
 import { shardedClusterCommand } from "./sharded-cluster-entries.ts";
 import { isKnownBar, takeoverCommand } from "./takeover-entries.ts";
 import { isOverruled } from "../../shard-state/takeover.ts";
@@ -85,7 +85,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
     );
   // Whoever is asked to move a slot of another shard has that begin, or give up.
   if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
-  if (name === takeoverCommand.name) return true;
+  if (name === takeoverCommand.name || name === messagesCommand.name) return true;
   // What was taken here before the slot went.
   if (name === spreadCommand.name || name === giveBackCommand.name) return true;
   if (name === shardedClusterCommand.name) return word === "part" || word === "leave";

@@ -36,6 +36,7 @@ export function openingOf({ session, plan, checked }: Attempt, shardId: ShardId)
     checked: shardId === plan.home ? checked : [],
     watched,
     protocol: session.requester.reply.protocol,
+    isPipeline: plan.isPipeline === true,
     calls: stepsOf(plan.steps, shardId),
   };
 }

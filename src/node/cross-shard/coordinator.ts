@@ -3,12 +3,14 @@
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { usesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
-import { readsIndirectly } from "../../commands/call-report.ts";
+import { guaranteesLevel } from "../../base/version.ts";
+import { readsIndirectly, type ReportedCall } from "../../commands/call-report.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
 import { forgetArgs } from "../../commands/cross-shard/messages.ts";
 import { pinnedDatabaseOf } from "../../commands/cross-shard/plan.ts";
 import { clusterWideSplitterOf, type Layout } from "../../commands/cross-shard/splits.ts";
+import type { NamedKey } from "../../commands/cross-shard/text-lists.ts";
 import {
   slotOfCall,
   slotsOfCall,
@@ -21,11 +23,14 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasHiddenKeys } from "../../commands/keys-of.ts";
 import { isPinned, type Pins } from "../../shard-state/pins.ts";
+import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import type { ClusterMemberOptions } from "../member-options.ts";
 import type { Request, Requester } from "../requests/request.ts";
 import { allKeysReaders } from "./all-keys.ts";
+import { MessageWaits } from "./message-waits.ts";
+import { PipelineBatches } from "./pipeline-batches.ts";
 import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
@@ -39,7 +44,7 @@ export interface CoordinatorOptions extends Pick<
   ClusterMemberOptions,
   "clock" | "commands" | "config" | "random"
 > {
-  readonly member: Pick<ClusterMember, "replica" | "sharding">;
+  readonly member: Pick<ClusterMember, "catchUp" | "replica" | "sharding">;
   readonly calls: ShardCalls;
 }
 
@@ -59,6 +64,8 @@ export class Coordinator {
     const { definitions, shard } = this.#options.member.replica.stateMachine.keyspace;
     return { id: shard?.id ?? "", definitions };
   });
+  readonly pipelines = new PipelineBatches((requester) => this.#sessionOf(requester, {}));
+  readonly messages: MessageWaits;
   readonly #options: CoordinatorOptions;
   /** A requester has one command here at a time. */
   readonly #open = new Map<Requester, Blocking>();
@@ -69,10 +76,26 @@ export class Coordinator {
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
+    this.messages = new MessageWaits(options);
   }
 
   get openCount(): number {
-    return this.#open.size;
+    return this.#open.size + this.pipelines.openCount;
+  }
+
+  /** Whether all shards are known to run the commands of pipelines in transactions. */
+  get takesPipelines(): boolean {
+    return levelOfAllShards(this.#options.member.replica.stateMachine.keyspace) >= guaranteesLevel;
+  }
+
+  /** The one shard that has all these keys, or all shards if there are no keys. Null if they are on several, or a slot has no owner. */
+  shardsOf(keys: readonly NamedKey[]): readonly ShardId[] | null {
+    if (keys.length === 0) return this.#shards().ids;
+    const { proxy } = this.#options.member.sharding;
+    const [first, ...others] = keys.map(({ dbIndex, key }) =>
+      proxy.shardOfSlot(slotOfKey(proxy.pins, dbIndex, key)),
+    );
+    return first === "" || others.some((other) => other !== first) ? null : [first!];
   }
 
   /** Whether a call needs several shards, as far as this node knows. */
@@ -82,15 +105,14 @@ export class Coordinator {
     if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
     if (usesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
-    if (call.command.group === "scripting" && (isScriptCommand(call) || this.#lacksScript(call))) return true;
+    if (call.command.group === "scripting") {
+      if (call.command.changesDefinitions === true || isScriptCommand(call) || this.#lacksScript(call))
+        return true;
+    }
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
     if (calls.some(({ command }) => command.usesAllKeys === true && command.name !== "swapdb")) return true;
-    for (const inner of calls)
-      if (
-        inner.command.group === "scripting" &&
-        (clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner))
-      )
-        return true;
+    if (calls.some((inner) => clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner)))
+      return true;
     if (slotOfCall(commands, call, pins) !== "several") return false;
     const [first, ...others] = slotsOfCall(commands, call, pins).map((slot) =>
       member.sharding.proxy.shardOfSlot(slot),
@@ -133,9 +155,21 @@ export class Coordinator {
 
   *#answer(request: Request, blocking: Blocking, timing: Timing): Task<void> {
     const { requester } = request;
-    const session: Session = {
+    const session = this.#sessionOf(requester, request);
+    const reply = isTransaction(request)
+      ? yield* execute(session, request)
+      : yield* runOne(session, request, blocking);
+    this.#open.delete(requester);
+    this.counts.commands++;
+    this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
+    requester.answeredByLeader(request, bytesOf(reply));
+  }
+
+  #sessionOf(requester: Requester, reported: ReportedCall): Session {
+    return {
       ...this.#options,
       requester,
+      reported,
       counts: this.counts,
       time: this.#time,
       locking: this.#locking,
@@ -145,13 +179,6 @@ export class Coordinator {
       scripts: this.scripts,
       finished: (home, id, clockMs) => this.#forgetSoon(home, id, clockMs),
     };
-    const reply = isTransaction(request)
-      ? yield* execute(session, request)
-      : yield* runOne(session, request, blocking);
-    this.#open.delete(requester);
-    this.counts.commands++;
-    this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
-    requester.answeredByLeader(request, bytesOf(reply));
   }
 
   #layout(): Layout {

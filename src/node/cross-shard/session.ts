@@ -1,6 +1,7 @@
 // What the steps of one client's cross-shard command share: who asks, and the ways to the shards.
 
 import { callback, type Task } from "../../archive/task.ts";
+import type { ReportedCall } from "../../commands/call-report.ts";
 import { textsIn } from "../../commands/cross-shard/encoded-replies.ts";
 import type { Layout } from "../../commands/cross-shard/splits.ts";
 import { TextReader } from "../../commands/cross-shard/text-lists.ts";
@@ -16,6 +17,8 @@ import type { CrossShardCounts } from "./status.ts";
 export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands" | "config" | "random"> {
   readonly calls: ShardCalls;
   readonly requester: Requester;
+  /** The client's command. */
+  readonly reported: ReportedCall;
   readonly counts: CrossShardCounts;
   /** As this node has applied it. */
   keyspace(): Keyspace;
@@ -35,14 +38,14 @@ export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands"
 const electionsAwaited = 2;
 
 /** Sends a call as the session's client. */
-export function ask({ calls, requester }: Session, call: ShardCall): Task<ShardReply> {
+export function ask({ calls, reported, requester }: Session, call: ShardCall): Task<ShardReply> {
   const { user, noTouch } = requester;
-  return callback((done) => calls.ask({ user, noTouch, ...call }, done));
+  return callback((done) => calls.ask({ user, noTouch, reported, ...call }, done));
 }
 
 /** Sends the calls at once; their replies in the same order. */
 export function askAll(
-  { calls, requester }: Session,
+  { calls, reported, requester }: Session,
   all: readonly ShardCall[],
 ): Task<readonly ShardReply[]> {
   const { user, noTouch } = requester;
@@ -51,7 +54,7 @@ export function askAll(
     let openCount = all.length;
     if (openCount === 0) done(replies);
     for (const [at, call] of all.entries())
-      calls.ask({ user, noTouch, ...call }, (reply) => {
+      calls.ask({ user, noTouch, reported, ...call }, (reply) => {
         replies[at] = reply;
         if (--openCount === 0) done(replies);
       });

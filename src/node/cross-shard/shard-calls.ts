@@ -4,6 +4,7 @@
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Timer } from "../../base/clock.ts";
 import { assert } from "../../base/assert.ts";
+import { type ReportedCall, reportMessage } from "../../commands/call-report.ts";
 import { slotsOfCall } from "../../commands/shard-entries/ownership.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
@@ -28,6 +29,8 @@ export interface ShardCall {
   readonly noTouch?: boolean;
   /** It may be executed twice, so it is also sent again when its outcome is unknown. */
   readonly isRepeatable?: boolean;
+  /** The client's command, whose report gets the messages that this call publishes. */
+  readonly reported?: ReportedCall;
 }
 
 /** The encoded reply as a byte string. Null if the time is up or the keys are another shard's by now, and nothing was executed. */
@@ -68,6 +71,7 @@ export class ShardCalls {
     const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0 };
     client.user = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
+    client.reported = call.reported ?? null;
     client.reply.protocol = call.protocol ?? 2;
     client.heard = (request, reply) => this.#heard(open, request, reply);
     this.#send(open);
@@ -93,7 +97,7 @@ export class ShardCalls {
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
     const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
-    if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request);
+    if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request, true);
     const { proxy } = member.sharding;
     const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
       (slot) => proxy.shardOfSlot(slot) !== shardId,
@@ -207,18 +211,26 @@ class CallClient implements Requester {
   pendingWrites = 0;
   batchNumber = 0;
   pendingProxied = 0;
+  reported: ReportedCall | null = null;
   /** `executed` is the request if it has run here. `reply` is null if it came back. */
   heard: (executed: Request | null, reply: string | null) => void = () => undefined;
 
   answered(request: Request): void {
+    this.#takeReport(request);
     this.heard(request, byteStringOf(this.reply.takeAll()));
   }
 
-  answeredByLeader(_request: Request, encoded: Uint8Array): void {
+  answeredByLeader(request: Request, encoded: Uint8Array): void {
+    this.#takeReport(request);
     this.heard(null, byteStringOf(encoded));
   }
 
   takeBack(): void {
     this.heard(null, null);
+  }
+
+  #takeReport({ report }: Request): void {
+    if (report === null || this.reported === null) return;
+    for (const [shardId, index] of report.published) reportMessage(this.reported, shardId, index);
   }
 }

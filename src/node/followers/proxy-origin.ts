@@ -8,6 +8,7 @@
 //     one of its own, and none of a term can come any more once an entry of a later term has been applied;
 //   · where the log cannot tell, the outcome of a write is unknown, and the answer says so.
 
+import { guaranteesLevel, redis8Level } from "../../base/version.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
@@ -39,8 +40,8 @@ export interface ProxyOriginOptions {
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
   /** False when the request surely was not and will not be sent. */
   readonly send: (to: NodeId, request: ProxyRequest) => boolean;
-  /** Whether node `to` understands a request for a report. */
-  readonly sendsReports: (to: NodeId) => boolean;
+  /** The feature level whose requests node `to` understands. */
+  readonly levelOf: (to: NodeId) => number;
   /** Tells the leader that a client number is used no more. */
   readonly closeClient: (to: NodeId, clientId: number) => void;
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
@@ -138,6 +139,9 @@ export class ProxyOrigin implements PassedWrites {
       dbIndex: request.dbIndex,
       protocol: requester.reply.protocol,
       noTouch: requester.noTouch,
+      seesOneServer:
+        (request.caller.seesOneServer === true && this.#options.levelOf(leader) >= guaranteesLevel) ||
+        undefined,
       report: this.#reportWanted(request, leader),
       user: requester.user,
       args: request.args,
@@ -180,7 +184,7 @@ export class ProxyOrigin implements PassedWrites {
   }
 
   #reportWanted({ report }: Request, leader: NodeId): ProxyRequest["report"] {
-    if (!this.#options.sendsReports(leader)) return undefined;
+    if (this.#options.levelOf(leader) < redis8Level) return undefined;
     return report?.wantsReads === true ? "reads" : "denials";
   }
 

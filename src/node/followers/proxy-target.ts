@@ -317,7 +317,8 @@ class ProxiedClient implements Requester {
     const request = new Request(this, found.command, item.args, item.dbIndex, found.isWrite);
     this.#takesReports = item.report !== undefined;
     if (item.report === "reads") request.report = new CallReport(true);
-    if (found.command.runsOthers === true) request.caller = callerOf(item.user, request);
+    if (found.command.runsOthers === true)
+      request.caller = callerOf(item.user, request, item.seesOneServer === true);
     // Admission copies the user into the log entry.
     this.user = item.user;
     const obstacle = denied?.text ?? obstacleTo(this.#options, request);

@@ -1,8 +1,9 @@
 // A call's report (commands/call-report.ts) on its way to the node of the client: a RESP array of the words
 //
-//   denials { kind context object count } …   current rewritten   key …
+//   { "published" shard index } …   denials { kind context object count } …   current rewritten   key …
 //
-// where `denials`, `current` and `rewritten` are counts, and the last two are missing when the reads are unknown.
+// where `denials`, `current` and `rewritten` are counts, and the last two are missing when the reads are unknown. Builds before 0.15
+// take a report with the first part for none.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { CallReport } from "../../commands/call-report.ts";
@@ -11,11 +12,13 @@ import { encodeRequest } from "../../resp/request-encoder.ts";
 
 const kinds = ["command", "key", "channel"] as const;
 const contexts = ["toplevel", "multi", "lua"] as const;
+const publishedWord = "published";
 const wordsPerDenial = 4;
 
 /** The bytes of a `report` response. */
-export function encodeReport({ denials, reads }: CallReport): Uint8Array {
+export function encodeReport({ denials, published, reads }: CallReport): Uint8Array {
   const words = [
+    ...[...published].flatMap(([shardId, index]) => [publishedWord, shardId, String(index)]),
     String(denials.length),
     ...denials.flatMap(({ kind, context, object, count }) => [kind, context, object, String(count)]),
   ];
@@ -32,9 +35,10 @@ export function decodeReport(bytes: Uint8Array): CallReport | null {
   if (value?.kind !== "array") return null;
   const words = value.items.map((item) => (item.kind === "bulk" ? item.text : ""));
   const countAt = (at: number): number => parseSafeInteger(words[at] ?? "") ?? -1;
+  const report = new CallReport(false);
+  for (; words[0] === publishedWord; words.splice(0, 3)) report.published.set(words[1] ?? "", countAt(2));
   const readsAt = 1 + countAt(0) * wordsPerDenial;
   if (readsAt < 1 || readsAt > words.length) return null;
-  const report = new CallReport(false);
   for (let at = 1; at < readsAt; at += wordsPerDenial) {
     const kind = kinds.find((each) => each === words[at]);
     const context = contexts.find((each) => each === words[at + 1]);

@@ -3,7 +3,7 @@
 //   u8  format version (1)
 //   then one item after another:
 //   u8  kind: 1 = command, + 1 with a caller, + 2 with an origin   u8 database   u32 argument count
-//   the caller: u8 1 if memory was short, + 2 if its scripts may run long   u16 length, name of the user
+//   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server   u16 length, name of the user
 //   the origin: u32 node   u32 u32 number of the request, high half first
 //   per argument: u32 length, bytes                                  (all integers little endian)
 //
@@ -25,6 +25,7 @@ const withCaller = 1;
 const withOrigin = 2;
 const hadNoMemory = 1;
 const mightRunLong = 2;
+const sawOneServer = 4;
 const itemHeaderBytes = 6;
 const callerHeaderBytes = 3;
 const originBytes = 12;
@@ -183,9 +184,16 @@ function itemBytesOf({ args, caller, origin = null, value }: LoggedCall): number
 }
 
 /** Returns where the next field goes. */
-function writeCaller(buffer: Buffer, { user, noMemory, mayRunLong }: Caller, at: number): number {
+function writeCaller(
+  buffer: Buffer,
+  { user, noMemory, mayRunLong, seesOneServer }: Caller,
+  at: number,
+): number {
   assert(user.length <= userBytesMax, "a user whose name fits into an entry");
-  buffer[at] = (noMemory ? hadNoMemory : 0) + (mayRunLong ? mightRunLong : 0);
+  buffer[at] =
+    (noMemory ? hadNoMemory : 0) +
+    (mayRunLong ? mightRunLong : 0) +
+    (seesOneServer === true ? sawOneServer : 0);
   buffer[at + 1] = user.length;
   buffer[at + 2] = user.length >>> 8;
   buffer.latin1Write(user, at + callerHeaderBytes, user.length);
@@ -371,11 +379,12 @@ const wordBytesMax = 64;
 /** The caller in `[at, end)`. */
 function readCaller(body: Uint8Array, at: number, end: number): Caller {
   const flags = body[at] as number;
-  return {
+  const caller = {
     user: byteStringOf(body, at + callerHeaderBytes, end),
     noMemory: (flags & hadNoMemory) !== 0,
     mayRunLong: (flags & mightRunLong) !== 0,
   };
+  return (flags & sawOneServer) === 0 ? caller : { ...caller, seesOneServer: true };
 }
 
 // Buffer's method works on any Uint8Array; calling it so saves wrapping each body (70 ns).

@@ -3,6 +3,7 @@
 // that would be refused anyway. Below that level it is the only one.
 
 import {
+  guaranteesLevel,
   redis8Level,
   replicatedLimitsLevel,
   sessionsLevel,
@@ -29,8 +30,8 @@ export interface Admission {
 }
 
 /** The caller of a command that runs others, before it is admitted. What no log keeps may take what this build allows. */
-export function callerOf(user: string, { isWrite }: Request): Caller {
-  return { user, noMemory: false, mayRunLong: !isWrite };
+export function callerOf(user: string, { isWrite }: Request, seesOneServer: boolean): Caller {
+  return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
 }
 
 /**
@@ -50,6 +51,8 @@ export function refusalOfWrite(
   if (level >= sessionsLevel && command.waits?.(args) === true) request.caller = { ...request.caller };
   const goesByLevel = command.runsOthers === true || command.goesByLevel === true;
   if (level >= sharedSettingsLevel && goesByLevel) request.caller = { ...request.caller, mayRunLong: true };
+  if (level < guaranteesLevel && request.caller.seesOneServer === true)
+    request.caller = { ...request.caller, seesOneServer: false };
   if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
   const isCheckedLater = level >= replicatedLimitsLevel && !keyspace.isFull;
   // The client's earlier writes may yet free memory.

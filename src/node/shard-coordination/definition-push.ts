@@ -1,35 +1,48 @@
-// Sends a change of users to all other shards before the client that made it gets its reply, so that it counts on every node by then. The
-// leader sends it as well until all shards have it (definition-gossip.ts); a change that arrives twice has no effect.
+// Sends changed users to all other shards before the client that changed them gets its reply, so that they count on every node by then.
+// The leader sends them as well until all shards have them (definition-gossip.ts); a change that arrives twice has no effect.
 
-import { changesAfter, defineCommand } from "../../commands/shard-entries/definition-entries.ts";
+import { defineCommand, definitionWords } from "../../commands/shard-entries/definition-entries.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
+const retryMs = 50;
+
 /**
- * Sends the last `count` changes that `keyspace` has applied. Calls `done` once all shards have committed them, or after half an election
- * timeout. False, without a call, if there is no other shard.
+ * Sends the users as `keyspace` has them. `done` is told whether all shards have committed them within `leader-wait-timeout`. False,
+ * without a call, if there is nothing to send.
  */
-export function pushDefinitions(
+export function pushUsers(
   options: RemoteShardCallOptions,
   keyspace: Keyspace,
-  count: number,
-  done: () => void,
+  names: readonly string[],
+  done: (isEverywhere: boolean) => void,
 ): boolean {
-  const { shard, editions } = keyspace;
-  if (shard === null || editions === null || shard.remoteShards.size === 0) return false;
-  const { words } = changesAfter(keyspace, editions.revision - count);
-  if (words.length === 0) return false;
-  let openCount = shard.remoteShards.size;
-  const timer = options.clock.after(options.config.get("election-timeout") / 2, () => {
-    openCount = Infinity;
-    done();
-  });
-  for (const [id, { nodes }] of shard.remoteShards) {
-    callRemoteShard(options, { shard: id, nodes, args: [defineCommand.name, "hear", ...words] }, () => {
-      if (--openCount > 0) return;
-      timer.cancel();
-      done();
-    });
-  }
+  const { clock, config } = options;
+  const { shard } = keyspace;
+  const words = names.flatMap((name) => definitionWords(keyspace, "user", name));
+  if (shard === null || shard.remoteShards.size === 0 || words.length === 0) return false;
+  const args = [defineCommand.name, "hear", ...words];
+  const open = new Set(shard.remoteShards.keys());
+  const timer = clock.after(
+    Math.max(config.get("leader-wait-timeout"), config.get("election-timeout")),
+    () => {
+      open.clear();
+      done(false);
+    },
+  );
+  const send = (id: string): void => {
+    if (!open.has(id)) return;
+    callRemoteShard(
+      options,
+      { shard: id, nodes: shard.remoteShards.get(id)?.nodes ?? [], args },
+      (answer) => {
+        if (answer === null && shard.remoteShards.has(id)) return void clock.after(retryMs, () => send(id));
+        if (!open.delete(id) || open.size > 0) return;
+        timer.cancel();
+        done(true);
+      },
+    );
+  };
+  for (const id of open) send(id);
   return true;
 }

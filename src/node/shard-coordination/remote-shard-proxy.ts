@@ -5,7 +5,6 @@
 // Where a slot is this node knows from its own log, as old as that may be. Whoever is asked in vain says where to go (MOVED), and that counts until the log
 // tells something new.
 
-import { redis8Level } from "../../base/version.ts";
 import { slotOfCall, slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
@@ -107,7 +106,7 @@ export class RemoteShardProxy {
       term: () => 0,
       positionFor: (request, to) => this.#lost.positionFor(request, to),
       send: (to, request) => this.links.send(to, request),
-      sendsReports: (to) => this.links.levelOf(to) >= redis8Level,
+      levelOf: (to) => this.links.levelOf(to),
       closeClient: (to, clientId) => this.links.closeClient(to, clientId),
       unheard: options.unheard,
     });

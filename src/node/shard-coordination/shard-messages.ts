@@ -1,58 +1,197 @@
-// Has messages that clients publish on this shard reach the subscribers of all others, in their order, and never twice. The leader
-// tells the others once it has handed a message on itself: those that are on their way when it dies are lost to them.
+// Relays the messages that clients publish on this shard to all other shards, in their order and never twice. The leader sends them.
+// From feature level 15 on they are numbered and every replica keeps the newest, so the next leader sends those again and none is lost.
 
-import { spreadCommand } from "../../commands/shard-entries/spreading.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { guaranteesLevel } from "../../base/version.ts";
+import { messagesCommand, relayedCommand, spreadCommand } from "../../commands/shard-entries/spreading.ts";
+import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
+import type { Request } from "../requests/request.ts";
+import { IdleLines } from "./idle-lines.ts";
 import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
 export interface ShardMessagesOptions extends RemoteShardCallOptions {
   readonly member: Pick<ClusterMember, "raft" | "replica">;
+  /** Offers all commands that are held again. */
+  readonly offerHeld: () => void;
 }
 
-/** Messages that one entry of another shard takes. */
-const messagesAtOnce = 1000;
-/** With more that wait for a shard, the oldest are dropped: nobody gets there who would read them. */
-const waitingMax = 20_000;
+interface Message {
+  readonly index: number;
+  readonly ordinal: number;
+  readonly channel: string;
+  readonly text: string;
+  readonly targets: readonly ShardId[];
+  readonly isNumbered: boolean;
+}
+
+/** What a leader has yet to send to one shard. */
+interface Outbox {
+  readonly messages: MessageQueue;
+  /** When the call under way began, on the monotonic clock; null while none is. */
+  calledMs: number | null;
+  /** The last call has failed. */
+  isSilent: boolean;
+}
+
+/** Of one entry of another shard. */
+const entryLimits = { count: 1000, bytes: 1024 * 1024 } as const;
+/** With more that wait for a shard, the oldest are dropped. */
+const outboxLimits = { count: 20_000, bytes: 64 * 1024 * 1024 } as const;
+/** What every replica keeps for the next leader. */
+const recentLimits = { count: 10_000, bytes: 4 * 1024 * 1024 } as const;
+const retryMs = 50;
 
 export class ShardMessages {
   readonly #options: ShardMessagesOptions;
-  /** Channel and message, one after the other. */
-  readonly #waiting = new Map<ShardId, string[]>();
-  readonly #busy = new Set<ShardId>();
+  readonly #lines = new IdleLines();
+  readonly #recent = new MessageQueue(recentLimits);
+  #outboxes = new Map<ShardId, Outbox>();
+  /** The term for which this node has filled the outboxes; 0 while it does not lead. */
+  #term = 0;
+  #last = { index: 0, ordinal: 0 };
+  #isHolding = false;
 
   constructor(options: ShardMessagesOptions) {
     this.#options = options;
   }
 
+  stop(): void {
+    this.#outboxes = new Map();
+    this.#lines.close();
+  }
+
+  /** To be called when entries have been applied, and now and then. */
+  look(): void {
+    this.#followLeadership();
+    if (!this.#isHolding) return;
+    this.#isHolding = false;
+    this.#options.offerHeld();
+  }
+
   /** A client has published a message, in the entry that is being applied. */
-  published(channel: string, message: string): void {
+  published(channel: string, text: string): void {
+    const { appliedIndex: index, keyspace } = this.#options.member.replica.stateMachine;
+    if (keyspace.shard === null) return;
+    this.#followLeadership();
+    this.#last = { index, ordinal: index === this.#last.index ? this.#last.ordinal + 1 : 1 };
+    const isNumbered = levelOfAllShards(keyspace) >= guaranteesLevel;
+    const message = {
+      ...this.#last,
+      channel,
+      text,
+      targets: [...keyspace.shard.remoteShards.keys()],
+      isNumbered,
+    };
+    if (isNumbered) this.#recent.push(message);
+    if (this.#term !== 0) this.#post(message);
+  }
+
+  /** Whether the request is a RAFT.RELAYED that has to wait. It does not wait for a shard that has stopped answering. */
+  holds({ command, args }: Request): boolean {
+    if (command !== relayedCommand) return false;
+    const { clock, config } = this.#options;
+    const index = parseSafeInteger(args[1]!) ?? 0;
+    const silentBeforeMs = clock.monotonicMs() - config.get("election-timeout");
+    this.#followLeadership();
+    const isAwaited = ({ messages, calledMs, isSilent }: Outbox): boolean =>
+      !isSilent && (calledMs ?? Infinity) > silentBeforeMs && (messages.all[0]?.index ?? Infinity) <= index;
+    const isHeld = this.#term === 0 || [...this.#outboxes.values()].some(isAwaited);
+    this.#isHolding ||= isHeld;
+    return isHeld;
+  }
+
+  /** A leader begins once it has applied the entries of earlier terms. */
+  #followLeadership(): void {
     const { raft, replica } = this.#options.member;
-    const { keyspace, appliedTerm } = replica.stateMachine;
-    // What an earlier leader has written it has spread as well.
-    if (keyspace.shard === null || raft.role !== "leader" || appliedTerm !== raft.currentTerm) return;
-    for (const id of keyspace.shard.remoteShards.keys()) {
-      const waiting = this.#waiting.get(id) ?? [];
-      this.#waiting.set(id, waiting);
-      waiting.push(channel, message);
-      if (waiting.length > 2 * waitingMax) waiting.splice(0, 2 * messagesAtOnce);
-      if (!this.#busy.has(id)) this.#sendLater(id);
+    const isLeading = raft.role === "leader" && replica.stateMachine.appliedTerm === raft.currentTerm;
+    const term = isLeading ? raft.currentTerm : 0;
+    if (term === this.#term) return;
+    this.#term = term;
+    // A former leader's calls go on: unnumbered messages have no other way, and numbered ones are delivered once.
+    if (isLeading) for (const message of this.#recent.all) this.#post(message);
+  }
+
+  #post(message: Message): void {
+    for (const id of message.targets) {
+      let outbox = this.#outboxes.get(id);
+      if (outbox === undefined) {
+        outbox = { messages: new MessageQueue(outboxLimits), calledMs: null, isSilent: false };
+        this.#outboxes.set(id, outbox);
+        this.#options.clock.endOfTurn(() => this.#send(id));
+      }
+      outbox.messages.push(message);
     }
   }
 
-  #sendLater(id: ShardId): void {
-    this.#busy.add(id);
-    this.#options.clock.endOfTurn(() => this.#send(id));
-  }
-
   #send(id: ShardId): void {
-    const texts = this.#waiting.get(id)?.splice(0, 2 * messagesAtOnce) ?? [];
-    const nodes = this.#options.member.replica.stateMachine.keyspace.shard?.remoteShards.get(id)?.nodes ?? [];
-    const call = { shard: id, nodes, args: [spreadCommand.name, ...texts], isOnce: true };
-    callRemoteShard(this.#options, call, () => {
-      if ((this.#waiting.get(id)?.length ?? 0) > 0) return this.#sendLater(id);
-      this.#waiting.delete(id);
-      this.#busy.delete(id);
+    const { clock, member } = this.#options;
+    const { shard } = member.replica.stateMachine.keyspace;
+    const outbox = this.#outboxes.get(id);
+    const nodes = shard?.remoteShards.get(id)?.nodes;
+    if (outbox === undefined || outbox.messages.all.length === 0 || shard === null || nodes === undefined)
+      return void this.#outboxes.delete(id);
+    const sent = outbox.messages.oldest(entryLimits);
+    const { isNumbered } = sent[0]!;
+    const args = isNumbered
+      ? [messagesCommand.name, shard.id, ...sent.flatMap(numberedWords)]
+      : [spreadCommand.name, ...sent.flatMap(({ channel, text }) => [channel, text])];
+    outbox.calledMs = clock.monotonicMs();
+    const options = { ...this.#options, lines: this.#lines };
+    callRemoteShard(options, { shard: id, nodes, args, isOnce: !isNumbered }, (answer) => {
+      outbox.calledMs = null;
+      outbox.isSilent = answer === null;
+      if (answer !== null || !isNumbered) outbox.messages.remove(sent);
+      if (outbox.isSilent) clock.after(retryMs, () => this.#send(id));
+      else this.#send(id);
+      this.look();
     });
   }
+}
+
+function numberedWords({ index, ordinal, channel, text }: Message): readonly string[] {
+  return [String(index), String(ordinal), channel, text];
+}
+
+interface Limits {
+  readonly count: number;
+  readonly bytes: number;
+}
+
+/** Drops its oldest messages beyond its limits, but never the newest. */
+class MessageQueue {
+  readonly all: Message[] = [];
+  readonly #limits: Limits;
+  #bytes = 0;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+  }
+
+  push(message: Message): void {
+    this.all.push(message);
+    this.#bytes += bytesOf(message);
+    while (this.all.length > 1 && (this.all.length > this.#limits.count || this.#bytes > this.#limits.bytes))
+      this.#bytes -= bytesOf(this.all.shift()!);
+  }
+
+  /** The oldest and those behind it that are sent in the same form, within `limits`. The queue is not empty. */
+  oldest(limits: Limits): readonly Message[] {
+    let bytes = 0;
+    const end = this.all.findIndex((message, at) => {
+      bytes += bytesOf(message);
+      return at === limits.count || bytes > limits.bytes || message.isNumbered !== this.all[0]!.isNumbered;
+    });
+    return this.all.slice(0, end < 0 ? undefined : Math.max(1, end));
+  }
+
+  /** Removes those of `oldest` that have not been dropped meanwhile. */
+  remove(sent: readonly Message[]): void {
+    for (const message of sent) if (this.all[0] === message) this.#bytes -= bytesOf(this.all.shift()!);
+  }
+}
+
+function bytesOf({ channel, text }: Message): number {
+  return channel.length + text.length;
 }

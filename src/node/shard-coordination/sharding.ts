@@ -98,14 +98,15 @@ export class Sharding {
     this.all = new AllShards({ ...options, calls, shard: () => member.replica.stateMachine.keyspace.shard });
     this.coordinator = new Coordinator({ ...options, calls });
     this.#resolver = new Resolver({ ...options, calls });
+    const offerHeld = (): void => {
+      member.proxyTarget.standingChanged();
+      calls.retry();
+      events.changed();
+    };
     this.locks = new LockQueue({
       ...options,
       transactions: () => member.replica.stateMachine.keyspace.shard?.transactions ?? null,
-      offerHeld: () => {
-        member.proxyTarget.standingChanged();
-        calls.retry();
-        events.changed();
-      },
+      offerHeld,
     });
     this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
     this.#moves = new ShardMoves({
@@ -116,7 +117,7 @@ export class Sharding {
     this.#abandoned = new AbandonedMoves(options);
     this.lostShards = new LostShardWatch(options);
     this.#gossip = new ShardGossiper(options);
-    this.#messages = new ShardMessages(options);
+    this.#messages = new ShardMessages({ ...options, offerHeld });
     this.#siblings = new SiblingShards({ ...options, siblings: options.siblings ?? null });
   }
 
@@ -134,6 +135,7 @@ export class Sharding {
     this.#moves.stop();
     this.#siblings.stop();
     this.calls.stop();
+    this.#messages.stop();
     this.all.hangUp();
     this.proxy.stop();
   }
@@ -147,6 +149,7 @@ export class Sharding {
     this.definitions.look();
     this.proxy.look();
     this.locks.look();
+    this.#messages.look();
     this.#resolver.look();
   }
 
@@ -176,7 +179,7 @@ export class Sharding {
   /** Whether a command has to wait: until another shard has decided whose its slot is, or for the locks of a cross-shard transaction. */
   holds(request: Request): boolean {
     const { commands } = this.#options;
-    if (this.#options.member.indexing.holds(request)) return true;
+    if (this.#options.member.indexing.holds(request) || this.#messages.holds(request)) return true;
     const isPrepare = request.command === prepareCommand;
     if (request.command === quiesceCommand)
       this.#quietUntilMs = this.#options.clock.monotonicMs() + pauseMsOf(request.args);

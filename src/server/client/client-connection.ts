@@ -42,6 +42,9 @@ export class ClientConnection {
   /** Set by the server while the connection is on one of its lists. */
   flushScheduled = false;
   processScheduled = false;
+  /** How many commands have failed because the cluster was unavailable. */
+  failureCount = 0;
+  #failedUpToBytes = -1;
   readonly #host: ClientHost;
   readonly #socket: ClientSocket;
   readonly #parser: RequestParser;
@@ -74,6 +77,15 @@ export class ClientConnection {
       host.dispatcher.valuePlaceOf,
     );
     this.#hold = new InputHold(socket);
+    out.unavailable = () => {
+      this.failureCount++;
+      this.#failedUpToBytes = this.#parser.usedBytes + this.#parser.bufferedBytes;
+    };
+  }
+
+  /** The command at hand had arrived when an earlier one failed because the cluster was unavailable. */
+  get followsFailure(): boolean {
+    return this.#parser.usedBytes <= this.#failedUpToBytes;
   }
 
   /** Nothing of it is left to be looked at behind the command at hand. */

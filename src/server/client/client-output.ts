@@ -25,6 +25,8 @@ export class ClientOutput {
   readonly #limit: OutputLimit;
   /** Where replies go now. */
   reply: Reply = this.#buffer;
+  /** Called when an error says that the cluster could not execute a command, or does not know whether it has. */
+  unavailable = (): void => undefined;
   #mode: ReplyMode = "on";
   #errorsCounted = 0;
   #peakBytes = 0;
@@ -93,7 +95,7 @@ export class ClientOutput {
   appendEncoded(encoded: Uint8Array): boolean {
     this.appendPart(encoded);
     if (encoded[0] !== errorMark) return false;
-    this.#statistics.commands.countError(codeOf(encoded));
+    this.#countError(codeOf(encoded));
     return true;
   }
 
@@ -116,7 +118,7 @@ export class ClientOutput {
     const count = this.#buffer.errorCount;
     if (count === this.#errorsCounted) return false;
     this.#errorsCounted = count;
-    this.#statistics.commands.countError(this.#buffer.lastError);
+    this.#countError(this.#buffer.lastError);
     return true;
   }
 
@@ -143,6 +145,11 @@ export class ClientOutput {
     this.reply = noReply;
   }
 
+  #countError(text: string): void {
+    this.#statistics.commands.countError(text);
+    if (isUnavailable(text)) this.unavailable();
+  }
+
   readonly #write = (chunk: Uint8Array): number => {
     const taken = this.#socket.write(chunk);
     if (taken > 0) this.#statistics.netOutputBytes += taken;
@@ -152,6 +159,10 @@ export class ClientOutput {
 
 const errorMark = 0x2d;
 const errorCodeBytesMax = 32;
+
+function isUnavailable(error: string): boolean {
+  return /^(CLUSTERDOWN|LOADING|MISCONF|THROTTLED|TIMEOUT|TRYAGAIN)\b/.test(error);
+}
 
 /** The code of an encoded error reply. */
 function codeOf(encoded: Uint8Array): string {

@@ -1,7 +1,6 @@
 // What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
 // may hold in a cache, what others send. Also what such a client may still send itself.
 
-import { usersChangedBy } from "../../commands/acl/definition.ts";
 import type { InboxPort, TrackingWish } from "../../commands/context.ts";
 import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
 import type { CommandTable } from "../../commands/table.ts";
@@ -16,6 +15,7 @@ import type { Messaging } from "../messaging/messaging.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
+import { shardsFor } from "../../commands/cross-shard/other-shards.ts";
 
 /** What asks for each kind of channels. */
 const subscribing = [
@@ -31,6 +31,7 @@ export class Inbox implements InboxPort, TrackingClient {
   isMonitor = false;
   /** It has changed its subscriptions or users, and the other nodes do not know yet: its replies and most of its commands wait. */
   awaitsReport = false;
+  #afterReports: (() => void) | null = null;
   #reportsAwaited = 0;
   readonly #client: Client;
   #held: PushMessage[] = [];
@@ -129,6 +130,9 @@ export class Inbox implements InboxPort, TrackingClient {
     const isWaiting = begin(() => {
       this.awaitsReport = --this.#reportsAwaited > 0;
       if (this.awaitsReport) return;
+      const then = this.#afterReports;
+      this.#afterReports = null;
+      then?.();
       this.#client.connection.messageWritten();
       this.#client.connection.resume();
     });
@@ -159,12 +163,17 @@ export class Inbox implements InboxPort, TrackingClient {
   answered(request: Request, isFromHere: boolean): void {
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
-    if (request.report !== null) this.#client.access.noteReported(request.report.denials);
-    if (request.command.isAwaitedHere === true) this.#confirmWhenPushed(usersChangedBy(request));
+    if (request.report === null) return;
+    this.#client.access.noteReported(request.report.denials);
+    const { context } = this.#client;
+    for (const [shardId, index] of request.report.published)
+      if (shardsFor(context) !== null)
+        this.#awaitOthers((done) => context.cluster.afterRelay(shardId, index, done));
   }
 
-  #confirmWhenPushed(userCount: number): void {
-    this.#awaitOthers((done) => this.#client.context.cluster.pushUsers(userCount, done));
+  /** Calls `then` when `awaitsReport` has ended, before the client's next command. */
+  afterReports(then: () => void): void {
+    this.#afterReports = then;
   }
 
   /** Another node has run the client's transaction: those who watch are to see of it what is known here. */

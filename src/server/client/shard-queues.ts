@@ -1,9 +1,11 @@
 // Commands of one client that are for several shards. Each shard has a queue, which stands for the client there and keeps the order of what
-// goes to it. The queues run in parallel, and the answers leave in the order of the commands:
+// goes to it. The answers leave in the order of the commands:
 //
 //   SET a ─► queue of this shard  ─► +OK ┐
 //   GET b ─► queue of another one ─► "x" ┼─► in order ─► client
 //   GET c ─► queue of this shard  ─► nil ┘
+//
+// The queues run in parallel, unless the client sees all shards as one server: ordered-sender.ts then decides when each command is sent.
 //
 // A command that comes back unexecuted, or with MOVED, goes anew when nothing else of the client is under way, before anything newer. Should
 // a later one on its slot have been executed all the same, it is over with that answer. While answers are open, nothing goes by other owners
@@ -11,7 +13,8 @@
 //
 // A command for several shards goes to the node's coordinator, and is alone: it waits for all before it, and all after it wait for it.
 
-import { usesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
+import { bytesOf } from "../../base/byte-strings.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../node/cross-shard/scripts.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
@@ -20,47 +23,30 @@ import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../node/shard-coordination/remote-shard-proxy.ts";
 import { CallReport } from "../../commands/call-report.ts";
 import { slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { Client } from "./client.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
+import { OrderedSender } from "./ordered-sender.ts";
+import { type Asker, type Place, placeOf } from "./shard-place.ts";
 
 export interface ShardQueuesOptions {
   readonly node: ClusterNode;
-  readonly monotonicMs: () => number;
+  readonly clock: Pick<Clock, "endOfTurn" | "monotonicMs">;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
   readonly patienceMs: () => number;
   /** The client's commands may use the keys of several shards. */
   readonly spansShards: () => boolean;
+  /** The client's commands take effect in their order, also on different shards. */
+  readonly keepsOrder: () => boolean;
+  /** The coordinator runs the call. */
+  readonly isCoordinated: (call: SlottedCall) => boolean;
   /** The client must not get MOVED: `follower-mode standalone`. */
   readonly hidesRedirects: () => boolean;
   /** Commands have to go anew: `retry` is to be called, at the end of the turn if it is `soon`, and then now and then. */
   readonly stalled: (queues: ShardQueues, soon: boolean) => void;
-}
-
-/** The client, or what stands for it while one command takes the place of another. */
-type Asker = Client | ForwardedCall;
-
-/** One command of the client, until its answer has its turn. */
-interface Place {
-  readonly asker: Asker;
-  readonly request: Request;
-  /** What the shard is asked, which may be the same in other words. */
-  call: SlottedCall;
-  /** As its shard has it; null while it has to go anew. */
-  sent: Request | null;
-  answer: Uint8Array | null;
-  /** What it was answered with when it had to go anew; null when it came back without a word, and all behind it too. */
-  refusal: Uint8Array | null;
-  /** The answer is that of this node. */
-  isFromHere: boolean;
-  /** How often its answer was to ask elsewhere, or otherwise. */
-  detours: number;
-  /** This node has caught up with its leader, to look for a script that the other shard lacks. */
-  hasCaughtUp: boolean;
-  /** When it came back first; 0 for never. */
-  returnedMs: number;
 }
 
 /** The name of the queue that leads to the coordinator. */
@@ -68,8 +54,12 @@ const allShards = "*";
 const detoursMax = 5;
 /** Their answers, however large, pile up while an earlier one is open. */
 const placesMax = 256;
+/** Commands that wait to be sent have none, and a transaction's are limited. */
+const orderedPlacesMax = 2048;
 const onTheWayMark = `-${shardErrors.slotOnTheWay(0).split("0")[0]}`;
 const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
+const notServed = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
+const earlierCommandFailed = Buffer.from(`-${crossShardErrors.earlierCommandFailed}\r\n`);
 /** Begins an encoded error. */
 const errorMark = 0x2d;
 
@@ -87,10 +77,32 @@ export class ShardQueues {
   #returnedCount = 0;
   /** Of the slots' owners, by which the open commands have gone. */
   #revision = 0;
+  readonly #sender: OrderedSender;
+  /** The open commands go through the sender. */
+  #isOrdered = false;
+  #lastQueue: ShardQueue | null = null;
+  #isAdvancing = false;
+  #isScheduled = false;
+  #awaitsMessages = false;
+  /** The client has gone; what it has sent before is still sent on. */
+  #isClosing = false;
+  isClosed = false;
 
   constructor(client: Client, options: ShardQueuesOptions) {
     this.client = client;
     this.#options = options;
+    this.#sender = new OrderedSender({
+      client,
+      node: options.node,
+      clock: options.clock,
+      isBusy: () => this.#placeOf.size > 0,
+      send: (place) => this.#maySend && this.#send(place),
+      answered: (places, replies) => {
+        for (const [at, place] of places.entries()) place.answer = bytesOf(replies[at]!);
+        this.#deliver();
+      },
+      handedBack: () => this.#advanceSoon(),
+    });
   }
 
   /** Answers are open. */
@@ -105,34 +117,108 @@ export class ShardQueues {
   /** Takes a command; false when it may not go yet. */
   take(asker: Asker, request: Request): boolean {
     const revision = this.#options.node.remoteShards?.revision ?? 0;
-    if (!this.isActive) this.#revision = revision;
-    if (this.#revision !== revision || this.isStalled || this.#places.length >= placesMax) return false;
+    if (!this.isActive) {
+      this.#revision = revision;
+      this.#isOrdered = this.#options.keepsOrder();
+    }
+    if (this.isStalled || this.#places.length >= (this.#isOrdered ? orderedPlacesMax : placesMax))
+      return false;
     const place = placeOf(asker, request);
-    if (!this.#send(place)) return false;
+    if (this.#isOrdered) this.#sender.unsent.push(place);
+    else if (this.#revision !== revision || !this.#send(place)) return false;
     this.#places.push(place);
     proxiedBegan(this.client);
     asker.began(request);
-    this.#deliver();
+    if (!this.#isOrdered) this.#deliver();
+    else if (this.client.connection.hasSentAll) this.#advance();
+    // The commands behind it decide how it is sent.
+    else this.#advanceSoon();
     return true;
   }
 
   /** Sends anew what has come back, as far as that is possible, and gives up what has waited for too long. */
   retry(): void {
-    if (!this.isStalled || this.#placeOf.size > 0 || this.client.isClosed) return;
+    if (!this.isStalled || this.#placeOf.size > 0 || this.isClosed) return;
+    if (this.#isOrdered) return this.#retryInOrder();
     this.#revision = this.#options.node.remoteShards?.revision ?? 0;
-    const dueMs = this.#options.monotonicMs() - this.#options.patienceMs();
     for (const place of this.#places) {
-      if (place.sent !== null || place.answer !== null) continue;
+      if (!place.isReturned) continue;
+      place.isReturned = false;
       if (place.refusal !== null && this.#isOvertaken(place)) place.answer = place.refusal;
       else if (!this.#send(place)) {
+        place.isReturned = !this.#hasWaitedTooLong(place);
         // What is behind it would wait as long again.
-        if (place.returnedMs > dueMs) break;
-        place.answer = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
+        if (place.isReturned) break;
+        place.answer = notServed;
       }
       this.#returnedCount--;
-      if (place.sent === null && place.answer === null) break;
+      if (place.isReturned) break;
     }
     this.#deliver();
+  }
+
+  /** A command keeps its error if a later write has been executed. Later reads are repeated after it. */
+  #retryInOrder(): void {
+    const places = this.#places;
+    const lastWrite = places.findLastIndex(({ answer, request }) => answer !== null && request.isWrite);
+    const unsent: Place[] = [];
+    for (const [at, place] of places.entries()) {
+      if (place.isReturned && at < lastWrite) place.answer = place.refusal ?? notServed;
+      else if (place.answer === null || (unsent.length > 0 && at > lastWrite)) {
+        place.answer = place.sent = null;
+        unsent.push(place);
+      }
+      place.isReturned = false;
+    }
+    this.#returnedCount = 0;
+    this.#sender.unsent = unsent;
+    this.#deliver();
+    this.#advance();
+  }
+
+  #hasWaitedTooLong({ returnedMs }: Place): boolean {
+    return this.#options.clock.monotonicMs() - returnedMs >= this.#options.patienceMs();
+  }
+
+  /** Nothing is sent behind a command that has come back, a reply that has yet to leave, or messages that have yet to be relayed. */
+  get #maySend(): boolean {
+    return !this.isStalled && this.#places[0]?.answer == null && !this.client.inbox.awaitsReport;
+  }
+
+  #advanceSoon(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.clock.endOfTurn(() => {
+      this.#isScheduled = false;
+      this.#advance();
+    });
+  }
+
+  #advance(): void {
+    if (this.#isAdvancing || this.isClosed) return;
+    if (this.client.inbox.awaitsReport) return this.client.inbox.afterReports(() => this.#advance());
+    if (!this.#maySend) return;
+    this.#isAdvancing = true;
+    const stuck = this.#sender.advance();
+    this.#isAdvancing = false;
+    if (stuck !== null && this.#maySend) this.#giveUpOrWait(stuck);
+    else if (this.#isClosing && this.#sender.isIdle) this.#close();
+  }
+
+  /** `place` is the oldest unsent command, and no shard takes it now. */
+  #giveUpOrWait(place: Place): void {
+    if (place.returnedMs === 0 || !this.#hasWaitedTooLong(place)) return this.#comeBack(place, false);
+    this.#sender.unsent.shift();
+    // What is behind it would wait as long again.
+    for (const later of this.#sender.unsent) later.returnedMs ||= place.returnedMs;
+    place.answer = notServed;
+    this.#deliver();
+  }
+
+  /** A command has failed for want of a shard or a leader: the writes that wait behind it must not take effect without it. */
+  #failUnsentWrites(): void {
+    for (const place of this.#sender.unsent) if (place.request.isWrite) place.answer = earlierCommandFailed;
+    this.#sender.unsent = this.#sender.unsent.filter(({ answer }) => answer === null);
   }
 
   /** As `ClusterNode.unblock`, for what the client waits for. */
@@ -148,7 +234,19 @@ export class ShardQueues {
 
   /** The client has gone. What another shard takes for it until that hears of this goes back there. */
   close(): void {
+    this.#isClosing = true;
+    const { unsent } = this.#sender;
+    // A command that may block is the last one.
+    if (unsent.at(-1)?.call.command.waits?.(unsent.at(-1)!.call.args) === true) {
+      unsent.pop();
+      this.#places.pop();
+    }
+    if (this.#sender.isIdle) this.#close();
+  }
+
+  #close(): void {
     const { node } = this.#options;
+    this.isClosed = true;
     const taking = new Set<Requester>();
     for (const { command, requester } of this.#placeOf.keys())
       if (command.giveBack !== undefined) taking.add(requester);
@@ -167,7 +265,7 @@ export class ShardQueues {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
     const { remoteShards } = this.#options.node;
-    if (this.client.isClosed) {
+    if (this.isClosed) {
       this.#placeOf.delete(sent);
       if (this.#queues.get("") === sent.requester) return;
       remoteShards?.giveBack(sent, encoded);
@@ -180,7 +278,10 @@ export class ShardQueues {
     if (moved === null && instead === null && (isLast || !isOnTheWay(encoded))) {
       this.#placeOf.delete(sent);
       // One whose turn it is leaves before the bytes are used for something else.
-      place.answer = this.#places[0] === place ? encoded : new Uint8Array(encoded);
+      place.answer =
+        this.#places[0] === place && !this.client.inbox.subscriber.isActive
+          ? encoded
+          : new Uint8Array(encoded);
       place.isFromHere = this.#queues.get("") === sent.requester;
       return this.#deliver();
     }
@@ -202,7 +303,7 @@ export class ShardQueues {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
     // The client had gone before the command began to wait, when there was nothing to unblock yet.
-    if (this.client.isClosed && this.#queues.get("") !== sent.requester)
+    if (this.isClosed && this.#queues.get("") !== sent.requester)
       this.#options.node.remoteShards?.unblock(sent.requester, "timeout", () => undefined);
     else this.client.waits(place.request);
   }
@@ -231,9 +332,9 @@ export class ShardQueues {
 
   /** The other shard has found another slot for the command: this node has yet to apply a change of the pins, and there is time for that. */
   #awaitsPins({ call, returnedMs }: Place, slot: number): boolean {
-    const { monotonicMs, node, patienceMs } = this.#options;
+    const { clock, node, patienceMs } = this.#options;
     if (slotsOfCall(this.client.context.commands, call, node.pins).includes(slot)) return false;
-    return returnedMs === 0 || monotonicMs() - returnedMs < patienceMs();
+    return returnedMs === 0 || clock.monotonicMs() - returnedMs < patienceMs();
   }
 
   /** A later command on the same slot has been executed. */
@@ -258,7 +359,8 @@ export class ShardQueues {
     // One that has waited asks for the rest of its time.
     if (sent !== null && call.command.waits?.(sent.args) === true) place.call = { ...call, args: sent.args };
     place.sent = null;
-    place.returnedMs ||= this.#options.monotonicMs();
+    place.isReturned = true;
+    place.returnedMs ||= this.#options.clock.monotonicMs();
     this.#returnedCount++;
     this.#options.stalled(this, isWhereKnown);
   }
@@ -268,13 +370,17 @@ export class ShardQueues {
     const { remoteShards } = node;
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
-    const coordinator =
-      (this.#options.spansShards() || usesAllShards(command)) && node.crossShard?.spans(place.call) === true
-        ? node.crossShard
-        : null;
+    const coordinator = this.#options.isCoordinated(place.call) ? node.crossShard : null;
     if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;
     const way = coordinator === null ? (remoteShards?.wayFor(place.call) ?? null) : null;
     const queue = this.#queueTo(coordinator === null ? (way?.shardId ?? "") : allShards);
+    if (
+      this.#isOrdered &&
+      this.#placeOf.size > 0 &&
+      (queue !== this.#lastQueue || this.#placeOf.size >= placesMax)
+    )
+      return false;
+    this.#lastQueue = queue;
     const sent = new Request(queue, command, args, dbIndex, isWrite);
     sent.caller = caller;
     if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
@@ -325,7 +431,9 @@ export class ShardQueues {
 
   /** Hands on the answers whose turn it is. */
   #deliver(): void {
-    while (this.#places[0]?.answer != null) {
+    const { connection } = this.client;
+    while (this.#places[0]?.answer != null && !this.#waitsForMessages(this.#places[0])) {
+      const failureCount = this.#isOrdered ? connection.failureCount : 0;
       const { asker, request, sent, answer, isFromHere } = this.#places.shift() as Place;
       const isHidden =
         answer![0] === errorMark && this.#options.hidesRedirects() && movedTo(answer!) !== null;
@@ -340,15 +448,25 @@ export class ShardQueues {
         if (encoded[0] === errorMark) asker.account.failed(request);
         asker.answered(request);
       }
+      if (this.#isOrdered && connection.failureCount > failureCount) this.#failUnsentWrites();
     }
+    if (this.#isOrdered && (this.#sender.unsent.length > 0 || this.#isClosing)) this.#advanceSoon();
   }
-}
 
-function placeOf(asker: Asker, request: Request): Place {
-  const { command, args, dbIndex, slot, slotPins } = request;
-  const call = { command, args, dbIndex, slot, slotPins };
-  const answers = { answer: null, refusal: null, isFromHere: false };
-  return { asker, request, call, sent: null, ...answers, detours: 0, hasCaughtUp: false, returnedMs: 0 };
+  /** A subscriber must not see a write on another shard before a message that was published earlier. True if the answer has to wait. */
+  #waitsForMessages({ hasMessages, isFromHere }: Place): boolean {
+    const { crossShard } = this.#options.node;
+    if (this.#awaitsMessages) return true;
+    if (!this.#isOrdered || hasMessages || isFromHere || crossShard === null) return false;
+    if (!this.client.inbox.subscriber.isActive) return false;
+    this.#awaitsMessages = true;
+    for (const place of this.#places) place.hasMessages = place.answer !== null;
+    crossShard.messages.afterDelivery(() => {
+      this.#awaitsMessages = false;
+      this.#deliver();
+    });
+    return true;
+  }
 }
 
 /** Stands for the client in one shard. */
@@ -378,7 +496,7 @@ class ShardQueue implements Requester {
   }
 
   get isClosed(): boolean {
-    return this.#queues.client.isClosed;
+    return this.#queues.isClosed;
   }
 
   hasGone(): boolean {

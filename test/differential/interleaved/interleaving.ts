@@ -13,6 +13,7 @@ import {
 } from "./schedule.ts";
 
 const shownSteps = 12;
+const replyMsMax = 30_000;
 const refusedOnShards = /^-ERR Script attempted to use all keys/;
 
 /**
@@ -43,14 +44,14 @@ export async function firstDifference(schedule, { nodes, redis, stepCount, passw
       await Promise.all(open.map((each) => each.real));
       if (blocked.size > 0) open.push(...(await takeServed(blocked, theirs)));
       for (const each of open) {
-        const difference = differenceOf(each.command, await each.own, await each.real);
+        const difference = differenceOf(each.command, await replyOrSilence(each.own), await each.real);
         if (difference !== "") return difference;
       }
       if (blocked.has(connection)) await ours.awaitBlocked(blocked.size);
     }
     const last = ["EXISTS", ...allKeys];
     const [[own], [real]] = await Promise.all(
-      [ours, theirs].map(({ clients }) => clients[0].exchange([last])),
+      [ours, theirs].map(({ observers }) => observers[0].exchange([last])),
     );
     return differenceOf(last, own, real);
   } finally {
@@ -61,6 +62,12 @@ export async function firstDifference(schedule, { nodes, redis, stepCount, passw
 /** One write, and a promise for each reply. A reply that never comes is null. */
 function send(client, commands) {
   return client.send(commands).map((reply) => reply.catch(() => null));
+}
+
+async function replyOrSilence(reply) {
+  let timer;
+  const silence = new Promise((resolve) => (timer = setTimeout(resolve, replyMsMax, "no reply")));
+  return Promise.race([reply, silence]).finally(() => clearTimeout(timer));
 }
 
 /** Removes the commands that do not block on Redis from `blocked`, and returns them. */

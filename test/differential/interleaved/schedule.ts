@@ -8,8 +8,8 @@ export const connectionCount = 4;
 export const restrictedConnection = 3;
 export const restrictedUser = ["app", "app-secret"];
 
-// Each pair has keys on different shards when three shards share the slots evenly.
-const strings = ["s:a", "s:b", "s:c"];
+// Each list has keys on different shards when three shards share the slots evenly.
+const strings = ["s:a", "s:c", "s:d"];
 const lists = ["l:a", "l:b"];
 const sortedSets = ["z:a", "z:b"];
 export const allKeys = [...strings, ...lists, ...sortedSets];

@@ -6,6 +6,7 @@ import type { Reply } from "../../../src/resp/reply.ts";
 import type { Request } from "../../../src/node/requests/request.ts";
 import type { ProxyRequest, ProxyResponse } from "../../../src/peer/proxy-codec.ts";
 import { RecordingRequester } from "../recording-requester.ts";
+import { featureLevel } from "../../../src/base/version.ts";
 
 const leader = 7;
 
@@ -56,7 +57,7 @@ class Origin {
       return isSent;
     },
     closeClient: (_to, clientId) => void this.closed.push(clientId),
-    sendsReports: () => true,
+    levelOf: () => featureLevel,
     node: 3,
     firstId: 1000,
     term: () => this.term,

@@ -4,7 +4,13 @@ import { checkListAppend } from "./list-append.ts";
 /** `read` has what each list was seen to hold; `times` are those of the call and of the return. */
 function transaction(element, read, appended, [calledAt, returnedAt] = [0, 100]) {
   const output = returnedAt === Infinity ? null : Object.values(read);
-  return { client: 0, input: { element, read: Object.keys(read), appended }, output, calledAt, returnedAt };
+  return {
+    client: Number(element),
+    input: { element, read: Object.keys(read), appended },
+    output,
+    calledAt,
+    returnedAt,
+  };
 }
 
 const verdictOf = (...operations) => checkListAppend(operations).kind;
@@ -47,4 +53,23 @@ test.each([
   ],
 ])("%s is a violation", (_name, history) => {
   expect(verdictOf(...history)).toBe("violation");
+});
+
+test.each([
+  [
+    "writes",
+    [transaction("1", {}, ["x"]), transaction("2", {}, ["y"])],
+    [transaction("3", { x: [], y: ["2"] }, [])],
+  ],
+  [
+    "reads",
+    [transaction("1", { y: ["3"] }, []), transaction("2", { x: [] }, [])],
+    [transaction("3", {}, ["x", "y"])],
+  ],
+  ["a write and a read", [transaction("1", {}, ["x"]), transaction("2", { x: [] }, [])], []],
+])("%s out of order are a violation only if one connection has sent them", (_name, pipeline, others) => {
+  expect(verdictOf(...pipeline, ...others)).toBe("linearizable");
+  expect(verdictOf(...pipeline.map((each) => Object.assign(each, { client: 0 })), ...others)).toBe(
+    "violation",
+  );
 });

@@ -1,6 +1,6 @@
 // Whether transactions that read lists and append unique elements to them are strictly serializable (Kingsbury and Alvaro, "Elle", 2020).
 // The longest read of a list tells the order of its appends. That gives the dependencies between the transactions, and with the edges of
-// real time they must form no cycle.
+// real time and of each connection's order they must form no cycle.
 
 import type { Operation } from "./history.ts";
 import type { CheckResult } from "./linearizability.ts";
@@ -20,10 +20,12 @@ class Anomaly extends Error {}
 /** Nodes are the positions of the operations; those beyond them are moments. */
 type Graph = Map<number, Map<number, string>>;
 
+/** `operations` are in the order of their calls. A client uses a new connection only when nothing is open on its old one. */
 export function checkListAppend(operations: readonly AppendOperation[]): CheckResult {
   try {
     const graph = dependencies(operations);
     addRealTime(graph, operations);
+    addConnectionOrder(graph, operations);
     const cycle = cycleIn(graph);
     if (cycle !== null) throw new Anomaly(explained(cycle, graph, operations));
     return { kind: "linearizable" };
@@ -107,6 +109,16 @@ function addRealTime(graph: Graph, operations: readonly AppendOperation[]): void
       addEdge(graph, moment, ++moment, "");
       addEdge(graph, at, moment, "returned before the call of");
     }
+  }
+}
+
+/** An operation that was answered precedes all that its client sent later, also if those were under way at the same time. */
+function addConnectionOrder(graph: Graph, operations: readonly AppendOperation[]): void {
+  const lastAnswered = new Map<number, number>();
+  for (const [at, { client, output }] of operations.entries()) {
+    const before = lastAnswered.get(client);
+    if (before !== undefined) addEdge(graph, before, at, "was sent on the same connection before");
+    if (output !== null) lastAnswered.set(client, at);
   }
 }
 

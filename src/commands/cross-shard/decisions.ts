@@ -89,7 +89,8 @@ function decide(
   const { id, endings, gathered } = message;
   const own = endings.get(shard.id)!;
   // Separate commands, and the blocked clients that they serve, must find the keys unlocked.
-  if (storedPartOf(part, context.keyspace.level).isPipeline) shard.transactions.end(id, true, context.keyspace.clockMs);
+  if (storedPartOf(part, context.keyspace.level).isPipeline)
+    shard.transactions.end(id, true, context.keyspace.clockMs);
   const { replies, changes } =
     gathered.length === 0
       ? { replies: runPart(context, part, own), changes: noChanges }

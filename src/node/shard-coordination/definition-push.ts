@@ -5,7 +5,7 @@ import { defineCommand, definitionWords } from "../../commands/shard-entries/def
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
-const retryMs = 50;
+const retryMs = 250;
 
 /**
  * Sends the users as `keyspace` has them. `done` is told whether all shards have committed them within `leader-wait-timeout`. False,
@@ -30,19 +30,20 @@ export function pushUsers(
       done(false);
     },
   );
-  const send = (id: string): void => {
-    if (!open.has(id)) return;
-    callRemoteShard(
-      options,
-      { shard: id, nodes: shard.remoteShards.get(id)?.nodes ?? [], args },
-      (answer) => {
-        if (answer === null && shard.remoteShards.has(id)) return void clock.after(retryMs, () => send(id));
-        if (!open.delete(id) || open.size > 0) return;
+  // A node that hangs must not use up the time, so each round begins with another node and does not wait for the round before.
+  const send = (round: number): void => {
+    for (const id of open) {
+      const nodes = shard.remoteShards.get(id)?.nodes ?? [];
+      const first = round % Math.max(1, nodes.length);
+      const call = { shard: id, nodes: [...nodes.slice(first), ...nodes.slice(0, first)], args };
+      callRemoteShard(options, call, (answer) => {
+        if ((answer === null && shard.remoteShards.has(id)) || !open.delete(id) || open.size > 0) return;
         timer.cancel();
         done(true);
-      },
-    );
+      });
+    }
+    if (open.size > 0) clock.after(retryMs, () => send(round + 1));
   };
-  for (const id of open) send(id);
+  send(0);
   return true;
 }

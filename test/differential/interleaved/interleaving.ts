@@ -17,16 +17,17 @@ const replyMsMax = 30_000;
 const refusedOnShards = /^-ERR Script attempted to use all keys/;
 
 /**
- * Connection `n` goes to `nodes[n % nodes.length]`. Returns the first difference with the steps before it, or "". `beforeStep` may make a
- * fault, as long as the connections stay open.
+ * Connection `n` goes to `nodes[n % nodes.length]`. Returns the first difference with the steps before it, or "". `fault` is called once
+ * in the second half, while nothing blocks; the connections must stay open.
  */
-export async function firstDifference(schedule, { nodes, redis, stepCount, password, beforeStep }) {
+export async function firstDifference(schedule, { nodes, redis, stepCount, password, fault }) {
   const addresses = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const ours = await connectAll("vlot", addresses, password);
   const theirs = await connectAll("redis", [{ path: redis.socketPath }]);
   /** The open replies of both servers, by connection. */
   const blocked = new Map();
   const history = [];
+  let hasFault = fault === undefined;
   const differenceOf = (command, own, real) => {
     if (own === real || (command[1] === countingScript && refusedOnShards.test(own))) return "";
     const replies = `vlot  ${JSON.stringify(own)}\nredis ${JSON.stringify(real)}`;
@@ -34,7 +35,10 @@ export async function firstDifference(schedule, { nodes, redis, stepCount, passw
   };
   try {
     for (let count = 0; count < stepCount; count++) {
-      await beforeStep?.(count);
+      if (!hasFault && 2 * count >= stepCount && blocked.size === 0) {
+        hasFault = true;
+        await fault();
+      }
       const free = [...Array(connectionCount).keys()].filter((connection) => !blocked.has(connection));
       const { connection, commands } = schedule.next(free);
       history.push(`${connection}: ${commands.map((args) => args.join(" ")).join(" | ")}`);
@@ -49,6 +53,7 @@ export async function firstDifference(schedule, { nodes, redis, stepCount, passw
       }
       if (blocked.has(connection)) await ours.awaitBlocked(blocked.size);
     }
+    if (!hasFault) return "the fault was never made";
     const last = ["EXISTS", ...allKeys];
     const [[own], [real]] = await Promise.all(
       [ours, theirs].map(({ observers }) => observers[0].exchange([last])),

@@ -29,15 +29,15 @@ export const setupCommands = [
 
 export class Schedule {
   #random;
-  #usesWatch;
+  #isMigrating;
   #serial = 0;
   /** The keys that each connection watches. */
   #watched = Array.from({ length: connectionCount }, () => []);
 
-  /** Without `usesWatch` for a cluster whose slots migrate, where EXEC may fail although no key has changed. */
-  constructor(seed, { usesWatch = true } = {}) {
+  /** While slots migrate there is no WATCH, which fails then, and nothing blocks, because a blocked client starts over on the new shard. */
+  constructor(seed, { isMigrating = false } = {}) {
     this.#random = new SeededRandom(seed);
-    this.#usesWatch = usesWatch;
+    this.#isMigrating = isMigrating;
   }
 
   /** A step of one of the `free` connections. A command that may block is the last of its step, and never blocks the last free one. */
@@ -47,9 +47,12 @@ export class Schedule {
     const kinds = [
       [6, () => this.#some(5, () => this.#command())],
       [3, () => this.#transient()],
-      [this.#usesWatch ? 4 : 0, () => this.#watch(connection)],
+      [this.#isMigrating ? 0 : 4, () => this.#watch(connection)],
       [this.#watched[connection].length > 0 ? 8 : 3, () => this.#transaction(connection)],
-      [free.length > 2 ? 2 : 0, () => [...this.#some(2, () => this.#command()), this.#blocking()]],
+      [
+        free.length > 2 && !this.#isMigrating ? 2 : 0,
+        () => [...this.#some(2, () => this.#command()), this.#blocking()],
+      ],
       [mayAdminister ? 2 : 0, () => this.#libraryChange()],
       [mayAdminister ? 1 : 0, () => this.#scriptChange()],
       [mayAdminister ? 1 : 0, () => [this.#ruleChange()]],

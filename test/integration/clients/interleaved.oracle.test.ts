@@ -19,9 +19,9 @@ const options = { flags: ["--follower-mode", "standalone"], password };
 withRedis(
   `interleaved connections (SEED=${seed})`,
   (redis) => {
-    const compare = async (nodes, { usesWatch = true, beforeStep } = {}) => {
-      const schedule = new Schedule(seed, { usesWatch });
-      const run = { nodes, redis: redis(), stepCount, password, beforeStep };
+    const compare = async (nodes, { isMigrating = false, fault } = {}) => {
+      const schedule = new Schedule(seed, { isMigrating });
+      const run = { nodes, redis: redis(), stepCount, password, fault };
       expect(await firstDifference(schedule, run)).toBe("");
     };
 
@@ -29,7 +29,7 @@ withRedis(
 
     scenario("on followers, while the leader dies", seconds, async (place) => {
       const [leader, ...followers] = (await Cluster.form(place, 3, options)).nodes;
-      await compare(followers, { beforeStep: (count) => count === stepCount >> 1 && leader.kill() });
+      await compare(followers, { fault: () => leader.kill() });
     });
 
     scenario("on three shards, and while their slots migrate", 2 * seconds, async (place) => {
@@ -37,14 +37,14 @@ withRedis(
       await compare(shards.nodes);
       const stopMigrating = shards.keepMigrating();
       place.atEnd(() => stopMigrating().then(String, String));
-      await compare(shards.nodes, { usesWatch: false });
+      await compare(shards.nodes, { isMigrating: true });
       expect(await stopMigrating()).toBeGreaterThan(0);
     });
 
     long(scenario)("on three shards, while a leader dies", seconds, async (place) => {
       const shards = await StandaloneShards.form(place, [1, 3, 1], { password });
       const [first, leader, ...others] = shards.nodes;
-      await compare([first, ...others], { beforeStep: (count) => count === stepCount >> 1 && leader.kill() });
+      await compare([first, ...others], { fault: () => leader.kill() });
     });
   },
   { release: "redis-7.2" },

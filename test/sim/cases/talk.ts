@@ -21,6 +21,12 @@ export class Talk {
     return this.#client.pushes.splice(0).map(textOf);
   }
 
+  /** In RESP3, where the confirmation is a push message. */
+  subscribe(channel: string): void {
+    this.#client.send(["SUBSCRIBE", channel], null);
+    this.#world.runUntil("the confirmation", () => this.takePushes().length > 0);
+  }
+
   /** Sends a pipeline without waiting for the replies. */
   send(...lines: readonly string[]): void {
     for (const line of lines)

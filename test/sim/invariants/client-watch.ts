@@ -174,6 +174,7 @@ export class ClientWatch implements ClientTap {
     if (found.kind !== "command" || found.command.scope !== "data") return false;
     return (
       usesAllShards(found.command) ||
+      found.command.changesDefinitions === true ||
       slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins) === "several"
     );
   }

@@ -13,6 +13,8 @@ import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";
 import { Violation } from "./violation.ts";
+import { readPrepare } from "../../../src/commands/cross-shard/messages.ts";
+import { TextReader } from "../../../src/commands/cross-shard/text-lists.ts";
 
 /** Keys for which every place is compared; with twice as many, every second one. */
 const keysPerComparison = 32;
@@ -36,6 +38,7 @@ export class ReferenceState {
   #loadFirst: (() => LoadedState) | null = null;
   readonly #skips: Skip[] = [];
   readonly #committed = new Map<string, number>();
+  readonly #pipelined = new Map<string, readonly (readonly string[])[]>();
   readonly #claimed = new Map<string, number>();
   /** How many states and snapshots were compared. */
   comparisons = 0;
@@ -160,9 +163,28 @@ export class ReferenceState {
 
   #count(body: Uint8Array): void {
     forEachCommand(body, (_dbIndex, args) => {
-      const text = textOf(args);
-      this.#committed.set(text, (this.#committed.get(text) ?? 0) + 1);
+      for (const each of [args, ...this.#pipelinedCallsIn(args)]) {
+        const text = textOf(each);
+        this.#committed.set(text, (this.#committed.get(text) ?? 0) + 1);
+      }
     });
+  }
+
+  /** The clients' commands that a COMMIT or FINISH runs, as the part of a pipeline. */
+  #pipelinedCallsIn(args: readonly string[]): readonly (readonly string[])[] {
+    const [name, , id = "", isCommitted] = args;
+    if (name === "raft.prepare") {
+      const prepare = readPrepare(new TextReader(args, 2));
+      if (prepare.isPipeline)
+        this.#pipelined.set(
+          prepare.id,
+          prepare.calls.map((call) => call.args),
+        );
+    }
+    if (name !== "raft.commit" && (name !== "raft.finish" || isCommitted !== "1")) return [];
+    const calls = this.#pipelined.get(id) ?? [];
+    this.#pipelined.delete(id);
+    return calls;
   }
 
   #digestIfDue(): void {

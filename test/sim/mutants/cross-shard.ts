@@ -47,4 +47,14 @@ export const crossShard: readonly Mutant[] = [
     find: "if (openings.length > 1) {",
     replace: "if (openings.length < 0) {",
   }),
+  mutant("shards-in-parallel", "a connection's commands for different shards run at the same time", {
+    file: "server/client/shard-queues.ts",
+    find: "this.#isOrdered = this.#options.keepsOrder();",
+    replace: "this.#isOrdered = false;",
+  }),
+  mutant("watch-misses-removal", "WATCH of a missing key does not notice that it was created and removed", {
+    file: "keyspace/key-marks.ts",
+    find: " || removedKeys.mayHaveExistedAfter(dbIndex, key, revision)",
+    replace: "",
+  }),
 ];

@@ -55,12 +55,13 @@ export class VirtualClient {
     return this.#waiting.length;
   }
 
-  send(args: readonly string[], answer: Answer): void {
+  /** `answer` is null for a command that is answered by push messages only. */
+  send(args: readonly string[], answer: Answer | null): void {
     if (this.#isOver) {
-      answer(null);
+      answer?.(null);
       return;
     }
-    this.#waiting.push(answer);
+    if (answer !== null) this.#waiting.push(answer);
     this.#append(encodeRequest(args));
     this.#send();
   }

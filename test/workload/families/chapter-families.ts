@@ -5,6 +5,7 @@ import type { Random } from "../../../src/base/random.ts";
 import type { LoadFamily } from "../family.ts";
 import type { WallTimes } from "../wall-times.ts";
 import { anyTypes } from "./any-types.ts";
+import { appendedLists } from "./appended-lists.ts";
 import { counters } from "./counters.ts";
 import { groups } from "./groups.ts";
 import { lists } from "./lists.ts";
@@ -38,6 +39,10 @@ export function familiesOf(
     volatileKeys(objects, named("volatile"), { random, wallTimes }),
     transactions(objects, (object) => allKeys(named("transaction")(object)), random),
     queues(queueKinds[random.below(queueKinds.length)] as QueueKind, queuesOfChapter, named("queue"), random),
+    appendedLists(
+      [0, 1, 2].map((at) => `${named("appended")(0)}:${at}`),
+      random,
+    ),
   ];
   // Its commands have keys of any slots.
   if (tags.length === 0) families.push(anyTypes(random.below(2 ** 32)));

@@ -34,7 +34,9 @@ export function transactions(
     read: (object) => mget(keysOf(object)),
     plan(object, value) {
       const keys = someKeys(object);
-      switch (random.below(4)) {
+      switch (random.below(5)) {
+        case 4:
+          return writing(["DEL", keys[0]!], { kind: "delete", key: keys[0]! }, "number");
         case 0:
           return byScript(["EVAL", exchange], keys, value);
         case 1:
@@ -50,7 +52,10 @@ export function transactions(
         yield [unjudged("MULTI"), unjudged("MGET", ...keys), ...writes, stepOf(execution(keys, value, null))];
         return;
       }
-      const [, read] = yield [unjudged("WATCH", ...keys), stepOf(mget(keys))];
+      // In between, a missing key can be created, and be deleted again after it was read.
+      const isApart = random.below(2) === 0;
+      if (isApart) yield [unjudged("WATCH", ...keys)];
+      const read = (yield [...(isApart ? [] : [unjudged("WATCH", ...keys)]), stepOf(mget(keys))]).at(-1);
       const seen = read === undefined ? null : answerOf(read);
       if (seen !== null) yield [unjudged("MULTI"), ...writes, stepOf(execution(keys, value, seen))];
     },

@@ -1,0 +1,193 @@
+// On several shards, the commands of one connection take effect in their order, and messages count as writes.
+
+import { expect, test } from "bun:test";
+import { StandaloneWorld } from "../shards/standalone-world.ts";
+
+const notServed = "-CLUSTERDOWN Hash slot not served";
+const earlierFailed = "-TRYAGAIN The command was not executed: an earlier command of its pipeline has failed";
+const set = "EVAL \"return redis.call('SET', KEYS[1], 1)\" 1";
+const codes = (replies) => replies.map((reply) => reply.split(" ")[0]);
+const script = (key, text) => `EVAL "return redis.call('PUBLISH', 'news', '${text}')" 1 ${key}`;
+
+/** Runs until the replies have come, and fails if the owner of `later` ever has it while that of `earlier` would not serve it. */
+function expectOrder(world, talk, [earlierAt, earlier], [laterAt, later]) {
+  const has = (machine, key) => world.keyspaceOf(machine).db(0).peek(key) !== undefined;
+  const isLocked = () => world.keyspaceOf(earlierAt).shard.transactions.locks.has(earlier);
+  world.whole.runUntil("the later write", () => has(laterAt, later));
+  expect(has(earlierAt, earlier) || isLocked()).toBe(true);
+  return talk.ask();
+}
+
+test("a later write waits for an earlier one on a slow shard, alone, after a script, and in a long pipeline", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const talk = world.connect("an1", "PING");
+  const pipelines = [
+    ["SET {b}1 v", "LPUSH {c}1 id"],
+    [`${set} {b}2`, "LPUSH {c}2 id"],
+    ["SET {b}3 v", "LPUSH {a}3 id"],
+    ["SET {c}4 v", "SET {b}4 v", "SET {a}x v", "LPUSH {c}y id", "LPUSH {a}4 id"],
+  ];
+  for (const [at, pipeline] of pipelines.entries()) {
+    const later = pipeline.at(-1).split(" ")[1];
+    world.whole.network.cut("an1", "bn1");
+    talk.send(...pipeline);
+    world.whole.time.after(200, () => world.whole.network.heal());
+    const replies = expectOrder(world, talk, ["bn1", `{b}${at + 1}`], [`${later[1]}n1`, later]);
+    expect(replies.filter((reply) => reply.startsWith("-"))).toEqual([]);
+  }
+});
+
+test("pipelines of several connections share transactions, and reply as Redis does", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const waiter = world.connect("bn1");
+  waiter.send("BLPOP {b}queue 0");
+  const talks = Array.from({ length: 8 }, () => world.connect("an1", "SET {b}warm 1", "SET {c}warm 1"));
+  const before = world.commitsOf("an1");
+  for (const [at, talk] of talks.entries())
+    talk.send(
+      `SET {b}${at} v`,
+      `INCR {c}${at}`,
+      `INCR {b}${at}`,
+      "MULTI",
+      `INCR {a}${at}`,
+      `GET {a}${at}`,
+      "EXEC",
+      "RPUSH {b}queue x",
+      "DEL {b}queue",
+    );
+  const replies = talks.map((talk) => talk.ask());
+  const notAnInteger = "-ERR value is not an integer or out of range";
+  for (const each of replies)
+    expect(each.slice(0, -1)).toEqual(["OK", "1", notAnInteger, "OK", "QUEUED", "QUEUED", "[1, 1]", "1"]);
+  // The blocked client is served between two commands, so one DEL finds nothing.
+  expect(waiter.ask()).toEqual(["[{b}queue, x]"]);
+  expect(replies.filter((each) => each.at(-1) === "0")).toHaveLength(1);
+  expect(world.commitsOf("an1") - before).toBeWithin(1, talks.length);
+});
+
+test("a command that is refused for memory, permissions or size fails alone", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const talk = world.connect("an1", "SETRANGE {b}large 9000000 x", "ACL SETUSER app on nopass ~*1 +@all");
+  const before = world.commitsOf("an1");
+  const lengths = talk.ask("SET {c}1 v", "STRLEN {b}large", "SET {c}1 v", "STRLEN {b}large");
+  expect(lengths).toEqual(["OK", "9000001", "OK", "9000001"]);
+  expect(world.commitsOf("an1")).toBe(before);
+  world.connect("bn1", "RAFT.CONFIG SET maxmemory 1mb");
+  world.whole.run(300);
+  expect(codes(talk.ask("SET {c}1 v", "SET {b}1 v", "SET {a}1 v", "DEL {b}large"))).toEqual([
+    "OK",
+    "-OOM",
+    "OK",
+    "1",
+  ]);
+  const restricted = world.connect("an1", "AUTH app any");
+  expect(codes(restricted.ask("SET {c}1 v", "SET {b}2 v", "SET {a}1 v", "GET {c}1"))).toEqual([
+    "OK",
+    "-NOPERM",
+    "OK",
+    "v",
+  ]);
+});
+
+test("writes behind one that found no shard are not executed, and the next pipeline is", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const talk = world.connect("an1", "SET {c}k old");
+  world.whole.machine("bn1").kill();
+  world.whole.run(100);
+  const replies = talk.ask("SET {b}payload v", "LPUSH {c}queue id", "GET {c}k", "PING", "LPUSH {a}queue id");
+  expect(replies).toEqual([notServed, earlierFailed, "old", "PONG", earlierFailed]);
+  expect(talk.ask("LPUSH {c}queue id", "LPUSH {a}queue id")).toEqual(["1", "1"]);
+});
+
+test("the commands of a client that has gone are still executed", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const client = world.whole.connect("an1");
+  for (const key of ["{b}1", "{c}1"])
+    client.send(["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", key], () => undefined);
+  world.whole.runUntil("the first", () => world.keyspaceOf("bn1").db(0).size === 1);
+  client.close();
+  world.whole.run(200);
+  expect(world.connect("cn1").ask("GET {c}1")).toEqual(["1"]);
+});
+
+test("a shard at the previous feature level keeps the order without transactions", () => {
+  const world = new StandaloneWorld([1, 1, 1], { levels: [undefined, 14] });
+  const talk = world.connect("an1", "PING");
+  world.whole.network.cut("an1", "bn1");
+  talk.send("SET {c}0 v", "SET {b}1 v", "SET {a}1 v", "SET {c}1 v");
+  world.whole.time.after(200, () => world.whole.network.heal());
+  expect(expectOrder(world, talk, ["bn1", "{b}1"], ["cn1", "{c}1"])).toEqual(["OK", "OK", "OK", "OK"]);
+  expect(world.commitsOf("an1")).toBe(0);
+});
+
+const textsOf = (talk) => talk.takePushes().map((push) => /(\w+)\]$/.exec(push)[1]);
+
+function subscriberAt(world, machine) {
+  const subscriber = world.connect(machine, "HELLO 3");
+  subscriber.subscribe("news");
+  return subscriber;
+}
+
+test("a connection's messages arrive in order, wherever they are published", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const subscribers = ["an1", "bn1", "cn1"].map((machine) => subscriberAt(world, machine));
+  world.whole.network.cut("bn1", "cn1");
+  world.whole.time.after(200, () => world.whole.network.heal());
+  world
+    .connect("an1")
+    .ask(
+      ...[script("{b}k", "1"), "PUBLISH news 2", script("{c}k", "3")],
+      ...["MULTI", "SET {b}k v", "SET {c}k v", "PUBLISH news 4", "EXEC"],
+      ...["SET {b}k v", "PUBLISH news 5", "SET {c}k v", "PUBLISH news 6", "SET {b}k v", script("{b}k", "7")],
+    );
+  world.whole.run(100);
+  for (const subscriber of subscribers) expect(textsOf(subscriber).join("")).toBe("1234567");
+});
+
+test("a subscriber that sees a write has the messages from before it", () => {
+  const world = new StandaloneWorld([1, 1, 3]);
+  const follower = world.shards[2].machines.find((machine) => machine !== world.shards[2].leader).name;
+  const subscriber = subscriberAt(world, follower);
+  const publisher = world.connect("an1", "SET {b}k 0", "SET {c}k 0");
+  subscriber.ask("GET {a}k", "GET {b}k");
+  const pipelines = [
+    ["PUBLISH news 1", "SET {a}k 1"],
+    ["SET {b}x v", "PUBLISH news 2", "SET {c}x v", "SET {a}k 2"],
+  ];
+  for (const [at, pipeline] of pipelines.entries()) {
+    world.whole.network.cut(world.shards[2].leader.name, follower);
+    world.whole.time.after(100, () => world.whole.network.heal());
+    publisher.send(...pipeline);
+    while (subscriber.ask("GET {a}k")[0] !== String(at + 1));
+    expect(textsOf(subscriber)).toEqual([String(at + 1)]);
+    publisher.ask();
+  }
+});
+
+test("the next leader relays what a dead one has not, and nothing twice", () => {
+  const world = new StandaloneWorld([3, 1]);
+  const [source] = world.shards;
+  const { leader } = source;
+  const subscriber = subscriberAt(world, "bn1");
+  const publisher = world.connect(
+    source.machines.find((machine) => machine !== leader).name,
+    "PUBLISH news 1",
+  );
+  world.whole.network.cut(leader.name, "bn1");
+  publisher.send("PUBLISH news 2");
+  world.whole.run(50);
+  leader.kill();
+  expect(publisher.ask("PUBLISH news 3")).toEqual(["0", "0"]);
+  world.whole.network.heal();
+  world.whole.run(100);
+  expect(textsOf(subscriber)).toEqual(["1", "2", "3"]);
+});
+
+test("PUBLISH does not wait for a shard that is down", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const publisher = world.connect("an1", "PING");
+  world.whole.machine("bn1").kill();
+  const startMs = world.whole.time.nowMs;
+  for (let count = 0; count < 20; count++) expect(publisher.ask("PUBLISH news text")).toEqual(["0"]);
+  expect(world.whole.time.nowMs - startMs).toBeLessThan(1000);
+});

@@ -50,6 +50,7 @@ import { refusalOfAllKeys } from "./scripting/all-keys.ts";
 import { runWatched } from "./shard-entries/departure-watcher.ts";
 import { refusalByShard, refusalOfInnerCall, type SlottedCall } from "./shard-entries/ownership.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
+import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable, FoundCommand } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
 
@@ -63,9 +64,6 @@ export interface Call extends SlottedCall, ReportedCall, CallWithValue {
 export const nobody: Caller = { user: "", noMemory: false, mayRunLong: false };
 
 const ownLink = {};
-
-/** Below feature level 9, a command's seed and waiter id are `index * commandsPerEntryMax + ordinal`. */
-export const commandsPerEntryMax = 0x10_0000;
 
 /** One object for all commands, filled anew for each. Its random numbers are seeded only when a command asks for them. */
 export class Execution implements DataContext {
@@ -598,14 +596,4 @@ export interface ReadOptions {
   readonly noTouch?: boolean;
   /** Whose permissions count if the read has to wait; the default user's when left out. */
   readonly user?: string;
-}
-
-/** Whether the command that becomes the shared waiter `waiterId` comes after `keyspace`, the state at `appliedIndex`. */
-export function isFutureWaiter(
-  waiterId: number,
-  { level, waiters }: Keyspace,
-  appliedIndex: number,
-): boolean {
-  if (level >= countedWaitersLevel) return waiterId > countedIdsFrom + waiters.issuedCount;
-  return Math.floor(waiterId / commandsPerEntryMax) > appliedIndex;
 }

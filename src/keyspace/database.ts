@@ -497,11 +497,7 @@ export class Database {
     [this.#frozen, other.#frozen] = [other.#frozen, this.#frozen];
     this.#markUsed();
     other.#markUsed();
-    this.#timeline.revision += 1;
-    for (const { index } of [this, other])
-      this.#timeline.removedKeys?.swapped(index, this.#timeline.revision);
-    this.#timeline.noteAll(this.index);
-    this.#timeline.noteAll(other.index);
+    this.#timeline.noteSwap(this.index, other.index);
   }
 
   #slots(pins = this.#timeline.pins): SlotIndex {

@@ -5,7 +5,7 @@ import type { PartReader, PartSteps, PartWriter } from "./collections/collection
 import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/stream-settings.ts";
 import { searchKinds } from "./definitions.ts";
 import { readFeeds, writeFeeds } from "./feeds/feeds-part.ts";
-import type { Keyspace } from "./keyspace.ts";
+import { databaseCount, type Keyspace } from "./keyspace.ts";
 import { areSameLimits, defaultLimits } from "./limits.ts";
 import { readLastMessages, writeLastMessages } from "./messages-part.ts";
 import { readPins, writePins } from "./pins-part.ts";
@@ -155,7 +155,6 @@ export const stateParts: readonly StatePart[] = [
     freezes: true,
     isPresent: ({ removedKeys }) => removedKeys?.isReplicated === true,
     write: ({ removedKeys }, writer) => removedKeys!.write(writer),
-    read: (reader, keyspace) =>
-      (keyspace.removedKeys = new RemovedKeys(keyspace.databases.length, 0, true)).read(reader),
+    read: (reader, keyspace) => (keyspace.removedKeys = new RemovedKeys(databaseCount, 0, true)).read(reader),
   },
 ];

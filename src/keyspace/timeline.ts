@@ -124,6 +124,15 @@ export class Timeline {
     this.observer?.keyChanged("changed", dbIndex, key, event);
   }
 
+  /** Takes the revision for a swap of two databases, and notes it. */
+  noteSwap(one: number, other: number): void {
+    this.revision += 1;
+    for (const dbIndex of [one, other]) {
+      this.removedKeys?.swapped(dbIndex, this.revision);
+      this.noteAll(dbIndex);
+    }
+  }
+
   /** As {@link note} for all keys of a database. */
   noteAll(dbIndex: number): void {
     if (dbIndex === 0) this.indexListener?.allChanged();

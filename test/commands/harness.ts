@@ -76,7 +76,7 @@ export class CommandHarness {
 /** A harness whose database 0 has keys of these names, each holding "v". */
 export function harnessWith(...names: readonly string[]): CommandHarness {
   const harness = new CommandHarness();
-  harness.keyspace.beginEntry(harness.nowMs);
+  harness.run("DBSIZE");
   for (const name of names) harness.keyspace.db(0).set(name, "v");
   return harness;
 }

@@ -2,7 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { pinGuard, transactionArgs } from "../../src/commands/transactions/execute.ts";
+import { transactionArgs } from "../../src/commands/transactions/execute.ts";
+import { pinGuard } from "../../src/commands/transactions/watched-keys.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
 import { crossShardErrors } from "../../src/resp/cross-shard-errors.ts";

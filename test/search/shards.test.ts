@@ -27,13 +27,15 @@ test("a part covers the wanted slots that the shard serves, and has states or fi
   expect(part("FT.SEARCH i * LIMIT 1 2")).toHaveLength(head.length + 3);
 });
 
-test("gossip about an index waits while the shard is locked as a whole, and gossip about users does not", () => {
+test("gossip waits while the shard is locked as a whole; below feature level 15 only that about indexes does", () => {
   const node = shardNode();
   const { locks } = node.keyspace.shard.transactions;
   const hear = (kind, name) =>
     node.ask(["RAFT.DEFINE", "hear", kind, name, String(node.nowMs + 1), "b", "0", ""]);
   node.ask(["RAFT.DEFINE", "begin"]);
   locks.add({ keys: [], isWhole: true });
+  expect(hear("user", "u")).toStartWith("-TRYAGAIN");
+  node.keyspace.level = 14;
   expect([hear("user", "u"), hear("index", "i")]).toEqual(["OK", expect.stringMatching(/^-TRYAGAIN/)]);
   expect(node.keyspace.definitions.count("index")).toBe(1);
   locks.delete({ keys: [], isWhole: true });

@@ -48,6 +48,7 @@ class World {
       },
       insteadOf: () => null,
       redirected: () => true,
+      forget: () => undefined,
       unblock: () => this.sent.push("unblock"),
     };
     Object.defineProperty(remoteShards, "revision", { get: () => this.revision });
@@ -158,7 +159,7 @@ describe("ShardQueues", () => {
 test("a command that begins to wait on another shard after its client has gone is unblocked", () => {
   const world = new World();
   world.ask("b1");
-  Object.assign(world.queues.client, { isClosed: true });
+  world.queues.close();
   world.waits("b b1");
   expect(world.sent).toEqual(["b b1", "unblock"]);
 });

@@ -3,12 +3,13 @@
 // the same state bit for bit. It knows no clients: whoever wants a reply says where it goes.
 
 import { assert } from "../../base/assert.ts";
-import { type Call, Execution, isFutureWaiter, type ReadOptions } from "../../commands/execution.ts";
+import { type Call, Execution, type ReadOptions } from "../../commands/execution.ts";
 import { type ExecutionEvents, noEvents } from "../../commands/execution-events.ts";
 import type { Invocation } from "../../commands/call-refusal.ts";
 import { isLocked } from "../../commands/cross-shard/footprint.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
+import { isFutureWaiter } from "../../commands/waiting/waiter-ids.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";

@@ -7,7 +7,7 @@
 // that a later one could be answered first.
 
 import { recordHeaderBytes } from "../../storage/log/record.ts";
-import { commandsPerEntryMax } from "../../commands/execution.ts";
+import { commandsPerEntryMax } from "../../commands/waiting/waiter-ids.ts";
 import { BatchBuilder } from "./batch.ts";
 import type { Request, Requester } from "./request.ts";
 import { readBegan, readsBecameWrites, writeBegan } from "./pending-work.ts";

@@ -168,7 +168,5 @@ test("other shards have a change of users when it is acknowledged, and what a no
   whole.run(500);
   expect(second.ask("GET k")).toEqual([`-MOVED ${keySlot("k")} 203.0.113.1:6379`]);
   for (const machine of two.machines) machine.cutPower();
-  const startMs = whole.time.nowMs;
-  expect(second.ask("ACL SETUSER v")).toEqual(["OK"]);
-  expect(whole.time.nowMs - startMs).toBeLessThan(200);
+  expect(second.ask("ACL SETUSER v")[0]).toStartWith("-TIMEOUT The users were changed");
 });

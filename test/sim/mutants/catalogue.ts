@@ -339,9 +339,9 @@ const sessions: readonly Mutant[] = [
     summary: "a transaction is done although a key that it watches has changed",
     edits: [
       {
-        file: "commands/transactions/execute.ts",
-        find: "(keyspace.db(dbIndex).peek(key)?.version ?? 0) !== version",
-        replace: "(keyspace.db(dbIndex).peek(key)?.version ?? 0) < version",
+        file: "keyspace/key-marks.ts",
+        find: " || live.version > revision",
+        replace: "",
       },
     ],
   },

@@ -39,6 +39,8 @@ export class Shard {
   readonly transactions = new Transactions();
   /** For each other shard, the position in its log of the last message that was delivered here. */
   readonly lastMessages = new Map<ShardId, { readonly index: number; readonly ordinal: number }>();
+  /** How often another shard has dropped messages that it had yet to relay here. Of this node alone. */
+  messageGapCount = 0;
   /** The newest last. Of this node alone, from its start on. */
   readonly past: PastMove[] = [];
   /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */

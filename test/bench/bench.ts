@@ -20,6 +20,7 @@ import { ownSlot } from "./parts/own-slot.ts";
 import { failover, restart } from "./parts/recovery.ts";
 import { redisReplica } from "./parts/redis-replica.ts";
 import { replicated } from "./parts/replicated.ts";
+import { shardPipelines } from "./parts/shard-pipelines.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
 
 const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>> = {
@@ -36,6 +37,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   "large-moves": largeMoves,
   shards: fourShards,
   "cross-shard": crossShard,
+  "shard-pipelines": shardPipelines,
   "own-slot": ownSlot,
   indexes,
   "redis-replica": redisReplica,

@@ -2,6 +2,7 @@
 // slot once while slots migrate. Keys that have migrated away and are not freed yet are left out.
 
 import { matchesGlob } from "../../base/glob.ts";
+import { guaranteesLevel } from "../../base/version.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -55,11 +56,20 @@ export const keysCommand: DataCommand = {
     for (const { first, last } of wanted) isWanted.fill(1, first, last + 1);
     const covers = (slot: number): boolean => isWanted[slot] === 1 && shard.standingOf(slot) === "served";
     const count = countInSlots(db, covers);
-    const names =
-      count === 0 ? [] : namesFor(context, args, (key) => covers(slotOfKey(keyspace.pins, dbIndex, key)));
+    const names = count === 0 ? [] : namesInSlots(context, args, covers);
     answerTexts(reply, [formatSlots(rangesOf(covers)), String(count), ...names]);
   },
 };
+
+/**
+ * Within a cross-shard transaction, while keys that have migrated away are not freed yet: the slots whose keys count here. Otherwise null,
+ * and all keys count.
+ */
+export function slotsOfPart({ keyspace, part }: DataContext): ((slot: number) => boolean) | null {
+  const { level, shard } = keyspace;
+  if (part === null || shard === null || shard.departures.size === 0 || level < guaranteesLevel) return null;
+  return (slot) => shard.table.isOwn(slot);
+}
 
 /** Takes time by the number of keys that are not covered, which is 0 unless slots migrate. */
 export function countInSlots(db: Database, covers: (slot: number) => boolean): number {
@@ -71,11 +81,13 @@ export function countInSlots(db: Database, covers: (slot: number) => boolean): n
   return count;
 }
 
-function namesFor(
-  { db, random }: DataContext,
+/** What KEYS or RANDOMKEY with these arguments finds in the slots. */
+export function namesInSlots(
+  { db, dbIndex, keyspace, random }: DataContext,
   [name = "", pattern = ""]: readonly string[],
-  covers: (key: string) => boolean,
+  coversSlot: (slot: number) => boolean,
 ): readonly string[] {
+  const covers = (key: string): boolean => coversSlot(slotOfKey(keyspace.pins, dbIndex, key));
   const names: string[] = [];
   if (name.toLowerCase() === "keys") {
     for (const { key } of db.entries())

@@ -28,6 +28,8 @@ export interface ShardsPort {
     done: (answer: ReplyValue | null) => void,
   ): void;
   hangUp(): void;
+  /** The feature level that a shard is known to have. */
+  levelOf(shardId: string): number;
 }
 
 /** One line of INFO keyspace. */

@@ -12,6 +12,8 @@ import type { DataContext } from "../context.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
 import { plain } from "../costs/work.ts";
+import { countInSlots, namesInSlots, slotsOfPart } from "../cross-shard/key-counts.ts";
+import { answerTexts } from "../cross-shard/parts.ts";
 
 const keys = {
   name: "keys",
@@ -30,6 +32,8 @@ const keys = {
   arguments: [{ name: "pattern", type: "pattern" }],
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
   run(context, args) {
+    const covers = slotsOfPart(context);
+    if (covers !== null) return answerTexts(context.reply, namesInSlots(context, args, covers));
     const pattern = args[1] ?? "";
     const names: string[] = [];
     for (const entry of context.db.entries()) {
@@ -95,8 +99,13 @@ const randomkey = {
   keySpecs: [],
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
-  run(context) {
+  run(context, args) {
     const { db, keyspace } = context;
+    const covers = slotsOfPart(context);
+    if (covers !== null) {
+      const [name] = namesInSlots(context, args, covers);
+      return name === undefined ? context.reply.nil() : context.reply.bulk(name);
+    }
     const isAllStaged = db.size > 0 && stagedCount(keyspace, db) === db.size;
     const entry = isAllStaged ? undefined : db.randomEntry(context.random);
     if (entry === undefined) context.reply.nil();
@@ -121,7 +130,9 @@ const dbsize = {
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   run(context) {
-    context.reply.integer(context.db.size - stagedCount(context.keyspace, context.db));
+    const { db, keyspace, reply } = context;
+    const covers = slotsOfPart(context);
+    reply.integer(covers === null ? db.size - stagedCount(keyspace, db) : countInSlots(db, covers));
   },
 } as const satisfies DataCommand;
 

@@ -33,8 +33,8 @@ export const spreadCommand: DataCommand = {
 };
 
 /**
- * `RAFT.MESSAGES source { index ordinal channel message } …`. The index of a message's entry at its source and its ordinal there ascend,
- * so a message that is sent again is delivered once.
+ * `RAFT.MESSAGES source index ordinal { index ordinal channel message } …`. The index of a message's entry at its source and its ordinal
+ * there ascend, so a message that is sent again is delivered once. The first position is that of the newest message that the source has dropped.
  */
 export const messagesCommand: DataCommand = {
   ...shardEntryFacts,
@@ -48,14 +48,20 @@ export const messagesCommand: DataCommand = {
     const { shard } = context.keyspace;
     if (shard === null) return context.reply.error(shardErrors.notOneOfSeveral);
     const source = args[1]!;
-    for (let at = 2; at + 3 < args.length; at += 4) {
-      const index = parseSafeInteger(args[at]!) ?? 0;
-      const ordinal = parseSafeInteger(args[at + 1]!) ?? 0;
+    /** Whether the position at `at` is new, which is then recorded. */
+    const advance = (at: number): boolean => {
+      const [index, ordinal] = [
+        parseSafeInteger(args[at] ?? "") ?? 0,
+        parseSafeInteger(args[at + 1] ?? "") ?? 0,
+      ];
       const last = shard.lastMessages.get(source) ?? { index: 0, ordinal: 0 };
-      if (index < last.index || (index === last.index && ordinal <= last.ordinal)) continue;
+      if (index < last.index || (index === last.index && ordinal <= last.ordinal)) return false;
       shard.lastMessages.set(source, { index, ordinal });
-      deliver(context, args[at + 2]!, args[at + 3]!);
-    }
+      return true;
+    };
+    if (advance(2)) shard.messageGapCount++;
+    for (let at = 4; at + 3 < args.length; at += 4)
+      if (advance(at)) deliver(context, args[at + 2]!, args[at + 3]!);
     context.reply.ok();
   },
 };

@@ -1,9 +1,8 @@
-// SCAN, DBSIZE, KEYS and RANDOMKEY over all shards, outside transactions: without locks or log entries. Each slot is read once, linearizably,
-// at whichever shard serves it then. Different slots are read at different moments.
+// SCAN, DBSIZE and RANDOMKEY over all shards, outside transactions: without locks or log entries. Each slot is read once, linearizably,
+// at whichever shard serves it then. Different slots are read at different moments, which is why KEYS is a transaction instead.
 
 import type { Task } from "../../archive/task.ts";
 import {
-  arrayReply,
   bulkReply,
   errorReply,
   integerReply,
@@ -39,7 +38,6 @@ export const allKeysReaders: ReadonlyMap<string, (session: Session, call: InnerC
   new Map([
     ["scan", scan],
     ["dbsize", merging((results) => integerReply(totalOf(results)))],
-    ["keys", merging((results) => arrayReply(results.flatMap(({ names }) => names.map(bulkReply))))],
     ["randomkey", merging(drawKey)],
   ]);
 

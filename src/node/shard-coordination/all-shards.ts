@@ -3,7 +3,7 @@
 import type { ShardsPort } from "../../commands/cross-shard/other-shards.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
-import type { Shard } from "../../shard-state/shard.ts";
+import { type KnownLevels, levelOfShard } from "../../shard-state/remote-levels.ts";
 import { credentialsOf } from "../configured.ts";
 import type { ShardCalls } from "../cross-shard/shard-calls.ts";
 import { IdleLines } from "./idle-lines.ts";
@@ -11,7 +11,7 @@ import type { RemoteShardCallOptions } from "./remote-shard-calls.ts";
 
 export interface AllShardsOptions extends RemoteShardCallOptions {
   readonly calls: ShardCalls;
-  readonly shard: () => Shard | null;
+  readonly levels: () => KnownLevels;
 }
 
 /** One for each member. */
@@ -29,7 +29,7 @@ export class AllShards implements ShardsPort {
     done: (replies: readonly (string | null)[]) => void,
   ): void {
     const { calls, clock } = this.#options;
-    const shard = this.#options.shard();
+    const { shard } = this.#options.levels();
     const ids = shard === null ? [] : [shard.id, ...shard.remoteShards.keys()];
     const replies = ids.map((): string | null => null);
     const untilMs = clock.monotonicMs() + patienceMs;
@@ -64,6 +64,10 @@ export class AllShards implements ShardsPort {
       timeoutMs,
     };
     this.#lines.call(call, (answer) => done(answer.kind === "reply" ? answer.value : null));
+  }
+
+  levelOf(shardId: string): number {
+    return levelOfShard(this.#options.levels(), shardId);
   }
 
   hangUp(): void {

@@ -17,9 +17,12 @@ export interface ShardMessagesOptions extends RemoteShardCallOptions {
   readonly offerHeld: () => void;
 }
 
-interface Message {
+interface Position {
   readonly index: number;
   readonly ordinal: number;
+}
+
+interface Message extends Position {
   readonly channel: string;
   readonly text: string;
   readonly targets: readonly ShardId[];
@@ -29,6 +32,8 @@ interface Message {
 /** What a leader has yet to send to one shard. */
 interface Outbox {
   readonly messages: MessageQueue;
+  /** The newest message that was dropped before this node could post it, when its term began. */
+  readonly droppedBefore: Position | undefined;
   /** When the call under way began, on the monotonic clock; null while none is. */
   calledMs: number | null;
   /** The last call has failed. */
@@ -38,7 +43,7 @@ interface Outbox {
 /** Of one entry of another shard. */
 const entryLimits = { count: 1000, bytes: 1024 * 1024 } as const;
 /** With more that wait for a shard, the oldest are dropped. */
-const outboxLimits = { count: 20_000, bytes: 64 * 1024 * 1024 } as const;
+const outboxLimits = { count: 500_000, bytes: 64 * 1024 * 1024 } as const;
 /** What every replica keeps for the next leader. */
 const recentLimits = { count: 10_000, bytes: 4 * 1024 * 1024 } as const;
 const retryMs = 50;
@@ -110,14 +115,19 @@ export class ShardMessages {
     if (term === this.#term) return;
     this.#term = term;
     // A former leader's calls go on: unnumbered messages have no other way, and numbered ones are delivered once.
-    if (isLeading) for (const message of this.#recent.all) this.#post(message);
+    if (isLeading) for (const message of this.#recent.all) this.#post(message, this.#recent.dropped);
   }
 
-  #post(message: Message): void {
+  #post(message: Message, dropped?: ReadonlyMap<ShardId, Position>): void {
     for (const id of message.targets) {
       let outbox = this.#outboxes.get(id);
       if (outbox === undefined) {
-        outbox = { messages: new MessageQueue(outboxLimits), calledMs: null, isSilent: false };
+        outbox = {
+          messages: new MessageQueue(outboxLimits),
+          droppedBefore: dropped?.get(id),
+          calledMs: null,
+          isSilent: false,
+        };
         this.#outboxes.set(id, outbox);
         this.#options.clock.endOfTurn(() => this.#send(id));
       }
@@ -134,8 +144,10 @@ export class ShardMessages {
       return void this.#outboxes.delete(id);
     const sent = outbox.messages.oldest(entryLimits);
     const { isNumbered } = sent[0]!;
+    const { index, ordinal } = outbox.messages.dropped.get(id) ??
+      outbox.droppedBefore ?? { index: 0, ordinal: 0 };
     const args = isNumbered
-      ? [messagesCommand.name, shard.id, ...sent.flatMap(numberedWords)]
+      ? [messagesCommand.name, shard.id, String(index), String(ordinal), ...sent.flatMap(numberedWords)]
       : [spreadCommand.name, ...sent.flatMap(({ channel, text }) => [channel, text])];
     outbox.calledMs = clock.monotonicMs();
     const options = { ...this.#options, lines: this.#lines };
@@ -162,6 +174,8 @@ interface Limits {
 /** Drops its oldest messages beyond its limits, but never the newest. */
 class MessageQueue {
   readonly all: Message[] = [];
+  /** For each shard, the newest numbered message for it that was dropped. */
+  readonly dropped = new Map<ShardId, Position>();
   readonly #limits: Limits;
   #bytes = 0;
 
@@ -172,8 +186,14 @@ class MessageQueue {
   push(message: Message): void {
     this.all.push(message);
     this.#bytes += bytesOf(message);
-    while (this.all.length > 1 && (this.all.length > this.#limits.count || this.#bytes > this.#limits.bytes))
-      this.#bytes -= bytesOf(this.all.shift()!);
+    while (
+      this.all.length > 1 &&
+      (this.all.length > this.#limits.count || this.#bytes > this.#limits.bytes)
+    ) {
+      const oldest = this.all.shift()!;
+      this.#bytes -= bytesOf(oldest);
+      if (oldest.isNumbered) for (const id of oldest.targets) this.dropped.set(id, oldest);
+    }
   }
 
   /** The oldest and those behind it that are sent in the same form, within `limits`. The queue is not empty. */

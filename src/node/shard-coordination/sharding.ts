@@ -95,7 +95,7 @@ export class Sharding {
     });
     const calls = new ShardCalls(options);
     this.calls = calls;
-    this.all = new AllShards({ ...options, calls, shard: () => member.replica.stateMachine.keyspace.shard });
+    this.all = new AllShards({ ...options, calls, levels: () => member.replica.stateMachine.keyspace });
     this.coordinator = new Coordinator({ ...options, calls });
     this.#resolver = new Resolver({ ...options, calls });
     const offerHeld = (): void => {

@@ -11,6 +11,8 @@ export interface ChangeBufferOptions {
   /** Differs from that of any other process. */
   readonly runId: string;
   readonly revision: () => number;
+  /** Changes are added also while nobody reads, so a reader that comes from another replica misses only what was dropped. */
+  readonly isAlwaysFilled?: boolean;
   /** `isRead` has changed. */
   readonly readersChanged: () => void;
 }
@@ -33,6 +35,8 @@ export class ChangeBuffer {
   #sizeBytes = 0;
   /** How many changes came before the first that is kept. */
   #droppedCount = 0;
+  /** Changes up to this revision may have been dropped. */
+  #droppedRevision = 0;
   /** Each answers one poll. */
   readonly #waiting = new Set<() => void>();
   #lease: Timer | null = null;
@@ -53,6 +57,7 @@ export class ChangeBuffer {
     if (this.#sizeBytes > sizeBytesMax) {
       const dropped = this.#changes.splice(0, Math.ceil(this.#changes.length / 2));
       this.#droppedCount += dropped.length;
+      this.#droppedRevision = dropped.at(-1)!.revision;
       for (const change of dropped) this.#sizeBytes -= bytesOf(change.texts);
     }
     this.#wakeSoon();
@@ -61,6 +66,7 @@ export class ChangeBuffer {
   /** Changes are missing here: all readers are told so. */
   interrupt(): void {
     this.#droppedCount += this.#changes.length + 1;
+    this.#droppedRevision = this.#options.revision();
     this.#changes = [];
     this.#sizeBytes = 0;
     this.#wakeSoon();
@@ -91,7 +97,7 @@ export class ChangeBuffer {
     const unread = bufferId === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
     return {
       cursor: { bufferId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
-      isComplete,
+      isComplete: isComplete || (this.#options.isAlwaysFilled === true && revision >= this.#droppedRevision),
       texts: unread.flatMap((change) => (change.revision > revision ? change.texts : [])),
     };
   }
@@ -102,7 +108,7 @@ export class ChangeBuffer {
     this.#lease?.cancel();
     this.#lease = clock.after(leaseMs, () => {
       this.#lease = null;
-      this.interrupt();
+      if (this.#options.isAlwaysFilled !== true) this.interrupt();
       readersChanged();
     });
     if (!wasRead) readersChanged();

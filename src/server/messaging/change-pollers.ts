@@ -21,6 +21,8 @@ export interface ChangePollersOptions {
   readonly heard: (texts: readonly string[]) => void;
   /** Changes may have been missed, or will be. */
   readonly missed: () => void;
+  /** That shard has dropped changes that this node had not read. */
+  readonly incomplete?: (shardId: string) => void;
   /** `hearsAll` has become true. */
   readonly began: () => void;
 }
@@ -111,6 +113,7 @@ export class ChangePollers {
     if (answer?.kind === "array") {
       const batch = batchIn(answer.items.map((item) => (item.kind === "bulk" ? item.text : "")));
       if (!batch.isComplete && reader.state !== "starting") missed();
+      if (!batch.isComplete && reader.cursor.bufferId !== "") this.#options.incomplete?.(reader.shardId);
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
       if (batch.texts.length > 0) heard(batch.texts);
       clock.endOfTurn(() => this.#poll(reader));

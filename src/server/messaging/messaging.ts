@@ -9,6 +9,7 @@ import type { Config } from "../../config/config.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { KeyWatch } from "./key-watch.ts";
+import { MessageGaps } from "./message-gaps.ts";
 import { Monitors } from "./monitors.ts";
 import { Outbox } from "./outbox.ts";
 import { SentinelEvents } from "./sentinel-events.ts";
@@ -47,6 +48,7 @@ export class Messaging {
   readonly #keyWatch: KeyWatch;
   readonly #sentinelEvents: SentinelEvents;
   readonly #shardChannels: ShardChannels;
+  readonly #gaps: MessageGaps;
   #hasLeader = false;
 
   constructor(options: MessagingOptions) {
@@ -70,8 +72,10 @@ export class Messaging {
         );
       },
     });
+    this.#gaps = new MessageGaps({ ...options, skipped: () => this.shardChanges.entriesSkipped() });
     this.shardChanges = new ShardChanges({
       ...options,
+      gaps: this.#gaps,
       subscriptions: this.subscriptions,
       tracking: this.tracking,
       isCurrent: () => this.#hasLeader && !options.appliesPastEntries(),
@@ -115,6 +119,7 @@ export class Messaging {
   /** As `send`, for what no client here waits for, and what is told once a turn. */
   endTurn(): void {
     this.#shardChannels.look();
+    this.#gaps.look();
     this.reports.look();
     this.shardChanges.look();
     this.send();

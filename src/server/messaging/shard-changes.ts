@@ -2,6 +2,7 @@
 // polls those shards while it has clients that want their changes.
 
 import type { Clock } from "../../base/clock.ts";
+import { guaranteesLevel } from "../../base/version.ts";
 import type { ClusterPort } from "../../commands/cluster-port.ts";
 import type { SubscriptionKind } from "../../commands/context.ts";
 import type {
@@ -14,6 +15,7 @@ import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";
 import { ChangeBuffer } from "./change-buffer.ts";
 import { ChangePollers } from "./change-pollers.ts";
+import type { MessageGaps } from "./message-gaps.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 import type { Tracking } from "./tracking.ts";
 
@@ -24,6 +26,7 @@ export interface ShardChangesOptions {
   readonly runId: string;
   readonly subscriptions: Subscriptions;
   readonly tracking: Tracking;
+  readonly gaps: MessageGaps;
   /** This node has a leader, and what it applies is new. */
   readonly isCurrent: () => boolean;
   /** `keys.isRead` may have changed. */
@@ -48,7 +51,7 @@ export class ShardChanges implements ChangesPort {
     const revision = (): number => cluster.keyspace?.revision ?? 0;
     this.#options = options;
     this.keys = new ChangeBuffer({ ...options, revision });
-    this.#events = new ChangeBuffer({ ...options, revision });
+    this.#events = new ChangeBuffer({ ...options, revision, isAlwaysFilled: true });
     this.keyReaders = new ChangePollers({
       ...options,
       kind: "keys",
@@ -67,6 +70,11 @@ export class ShardChanges implements ChangesPort {
       isWanted: () => this.#eventNames.size > 0,
       heard: (texts) => subscriptions.publishFromElsewhere(texts),
       missed: () => undefined,
+      incomplete: (shardId) => {
+        // Older builds call a batch incomplete whenever another node answers.
+        if ((cluster.shards?.levelOf(shardId) ?? 0) < guaranteesLevel) return;
+        options.gaps.disconnect((kind, name) => this.#eventNames.has(`${kind} ${name}`));
+      },
       began: () => undefined,
     });
   }
@@ -84,6 +92,11 @@ export class ShardChanges implements ChangesPort {
     const { cluster, config } = this.#options;
     if (this.#events.isRead || (cluster.shards !== null && config.get("follower-mode") === "standalone"))
       this.#events.add([channel, message], isLogged);
+  }
+
+  /** This node has not applied some entries, and so lacks their notifications. */
+  entriesSkipped(): void {
+    this.#events.interrupt();
   }
 
   /** The number of this node's subscribers to `name` may have changed. */

@@ -27,6 +27,8 @@ export const sections = {
   shards: "processor time of a command on four shards beside one; status 1 when it is a tenth more",
   "cross-shard":
     "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
+  "shard-pipelines":
+    "pipelines over three shards, for each --vlot beside the first; status 1 when one has less than half its rate",
   "own-slot":
     "CPU time of commands for a node's own shard, for each --vlot beside the first; status 1 when it is 3 % more",
   indexes:

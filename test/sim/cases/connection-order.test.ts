@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
+import { compact, fill, receivedBy } from "../../jepsen/snapshot-scene.ts";
 
 const notServed = "-CLUSTERDOWN Hash slot not served";
 const earlierFailed = "-TRYAGAIN The command was not executed: an earlier command of its pipeline has failed";
@@ -190,4 +191,49 @@ test("PUBLISH does not wait for a shard that is down", () => {
   const startMs = world.whole.time.nowMs;
   for (let count = 0; count < 20; count++) expect(publisher.ask("PUBLISH news text")).toEqual(["0"]);
   expect(world.whole.time.nowMs - startMs).toBeLessThan(1000);
+});
+
+test("KEYS shows one moment of all shards", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const reader = world.connect("an1", "KEYS *");
+  world.whole.network.cut("an1", "cn1");
+  reader.send("KEYS *");
+  world.whole.run(5);
+  const writer = world.connect("bn1");
+  writer.send("SET {b}first v", "SET {c}second v");
+  world.whole.run(100);
+  world.whole.network.heal();
+  expect(["[]", "[{b}first]", "[{b}first, {c}second]", "[{c}second, {b}first]"]).toContain(reader.ask()[0]);
+});
+
+test("a subscriber is disconnected when its node skips messages by a snapshot", () => {
+  const world = new StandaloneWorld([3], {
+    settings: { "log-segment-size": "4kb", "log-max-file-size": "0" },
+  });
+  const { leader, machines } = world.shards[0];
+  const follower = machines.find((machine) => machine !== leader).name;
+  const subscribers = [follower, leader.name].map((at) => subscriberAt(world, at));
+  for (const { name } of machines) {
+    world.whole.network.cut(name, follower);
+    world.whole.network.cut(follower, name);
+  }
+  world.whole.run(2000);
+  world.connect(leader.name, "PUBLISH news 1");
+  fill(world.shards[0], "key", 200);
+  compact(world.shards[0], leader.name);
+  world.whole.network.heal();
+  world.shards[0].settle();
+  expect(receivedBy(world.whole.machine(follower))).toBe(1);
+  expect(subscribers.map((talk) => talk.ask("PING")[0])).toEqual(["lost", "PONG"]);
+});
+
+test("a subscriber is disconnected when another shard could not keep the messages for it", () => {
+  const world = new StandaloneWorld([3, 1]);
+  const { leader } = world.shards[0];
+  const subscriber = subscriberAt(world, "bn1");
+  world.whole.network.cut(leader.name, "bn1");
+  world.connect(leader.name, `EVAL "for i = 1, 10001 do redis.call('PUBLISH', 'other', i) end" 0`);
+  leader.kill();
+  world.whole.run(2000);
+  expect(subscriber.ask("PING")).toEqual(["lost"]);
 });

@@ -1,0 +1,46 @@
+// Disconnects this node's subscribers when they have missed messages, as Redis does with one that falls too far behind. They would
+// otherwise never know.
+
+import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { ClientPort, SubscriptionKind } from "../../commands/context.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
+
+export interface MessageGapsOptions {
+  readonly cluster: Pick<ClusterPort, "keyspace">;
+  readonly clients: ReadonlyMap<number, ClientPort>;
+  /** A snapshot has replaced entries that this node never applied. */
+  readonly skipped: () => void;
+}
+
+/** One for each node. */
+export class MessageGaps {
+  readonly #options: MessageGapsOptions;
+  #keyspace: Keyspace | null = null;
+  #relayGapCount = 0;
+
+  constructor(options: MessageGapsOptions) {
+    this.#options = options;
+  }
+
+  /** To be called after entries have been applied. Cheap. */
+  look(): void {
+    const { keyspace } = this.#options.cluster;
+    const relayGapCount = keyspace?.shard?.messageGapCount ?? 0;
+    // The state that a node loads when it starts or joins replaces an empty one.
+    const isSkipped = keyspace !== this.#keyspace && (this.#keyspace?.clockMs ?? 0) > 0;
+    if (isSkipped) this.#options.skipped();
+    if (isSkipped || relayGapCount > this.#relayGapCount) this.disconnect(() => true);
+    this.#keyspace = keyspace;
+    this.#relayGapCount = relayGapCount;
+  }
+
+  /** Disconnects the clients with a channel or pattern that `isAffected` names. */
+  disconnect(isAffected: (kind: SubscriptionKind, name: string) => boolean): void {
+    for (const client of this.#options.clients.values()) {
+      const { subscriber } = client.inbox;
+      if (subscriptionKinds.some((kind) => subscriber.names(kind).some((name) => isAffected(kind, name))))
+        client.closeAfterReplies();
+    }
+  }
+}

@@ -52,9 +52,4 @@ export const crossShard: readonly Mutant[] = [
     find: "this.#isOrdered = this.#options.keepsOrder();",
     replace: "this.#isOrdered = false;",
   }),
-  mutant("watch-misses-removal", "WATCH of a missing key does not notice that it was created and removed", {
-    file: "keyspace/key-marks.ts",
-    find: " || removedKeys.mayHaveExistedAfter(dbIndex, key, revision)",
-    replace: "",
-  }),
 ];

@@ -310,10 +310,13 @@ export class Execution implements DataContext {
   executeSeparately(call: Call, reply: Reply): void {
     const outerReply = this.reply;
     const outer = this.#call!;
+    const isRead = this.#isRead;
     this.#isSeparate = true;
-    if (this.#isRead) this.read(call, reply, { nowMs: this.nowMs, user: this.#reader });
+    if (isRead) this.read(call, reply, { nowMs: this.nowMs, user: this.#reader });
     else this.run(call, reply);
     this.#isSeparate = false;
+    // A blocked read may have been served on this node alone.
+    this.#isRead = isRead;
     this.#begin(outer, outerReply);
     // The commands have answered for their own memory.
     this.#memory.begin();

@@ -66,6 +66,16 @@ test("pipelines of several connections share transactions, and reply as Redis do
   expect(world.commitsOf("an1") - before).toBeWithin(1, talks.length);
 });
 
+test("a pipeline goes on after it has served a blocked read, which only one node runs", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const reader = world.connect("bn1");
+  reader.send("XREAD BLOCK 0 STREAMS {b}stream $");
+  const talk = world.connect("an1", "GET {b}k");
+  const replies = talk.ask("INCR {b}k", "INCR {a}k", "XADD {b}stream 1-1 f v", "INCR {a}k", "INCR {b}k");
+  expect([replies, world.commitsOf("an1")]).toEqual([["1", "1", "1-1", "2", "2"], 1]);
+  expect(reader.ask()).toEqual(["[[{b}stream, [[1-1, [f, v]]]]]"]);
+});
+
 test("a command that is refused for memory, permissions or size fails alone", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const talk = world.connect("an1", "SETRANGE {b}large 9000000 x", "ACL SETUSER app on nopass ~*1 +@all");

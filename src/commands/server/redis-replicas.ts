@@ -26,7 +26,7 @@ export interface RedisReplicaPort {
   readonly port: number;
   /** In the words of Redis' INFO. */
   readonly state: "wait_bgsave" | "send_bulk" | "online";
-  /** The offset of its last REPLCONF ACK, and how long ago that was. */
+  /** The offset of its last REPLCONF ACK, and how long ago it last sent anything. */
   readonly acknowledgedOffset: number;
   readonly lagSeconds: number;
   acknowledge(offset: number): void;

@@ -79,7 +79,7 @@ export class ReplicaLink implements RedisReplicaPort {
   }
 
   get lagSeconds(): number {
-    return Math.floor((this.#options.clock.monotonicMs() - this.#acknowledgedAtMs) / 1000);
+    return Math.floor((this.#options.clock.monotonicMs() - this.#heardAtMs) / 1000);
   }
 
   /** Of the stream. */
@@ -149,16 +149,24 @@ export class ReplicaLink implements RedisReplicaPort {
 
   /** To be called a few times a second. */
   tick(): void {
-    const { clock, config } = this.#options;
+    const { clock, cluster, config } = this.#options;
     const nowMs = clock.monotonicMs();
     const idleMs = nowMs - this.#sentAtMs;
+    const timeoutMs = config.get("repl-timeout") * 1000;
     // After SYNC a replica sends no acknowledgements.
     const mustSpeak = this.state === "online" && this.#request.kind === "psync";
-    const silentMs = nowMs - Math.max(this.#acknowledgedAtMs, this.#client.lastActiveAtMs);
-    const lateMs = Math.max(mustSpeak ? silentMs : 0, this.#awaitsDrain ? idleMs : 0);
-    if (lateMs > config.get("repl-timeout") * 1000) return this.close("it was silent for repl-timeout");
+    const isNotReading = this.#awaitsDrain && idleMs > timeoutMs;
+    if (nowMs - this.#heardAtMs > timeoutMs && (mustSpeak || isNotReading))
+      return this.close("it was silent for repl-timeout");
+    // The node deletes a file that nobody reads for a minute, and a replica may pause for longer to flush its old data.
+    if (this.#file !== null) cluster.readSnapshot(this.#file.id, 0, 1);
     if (this.state === "wait_bgsave" && idleMs >= keepAliveMs) this.#unsent = bytesOf("\n");
     this.send();
+  }
+
+  /** While a replica loads its RDB file, it reads nothing and sends only empty lines. */
+  get #heardAtMs(): number {
+    return Math.max(this.#acknowledgedAtMs, this.#client.lastActiveAtMs);
   }
 
   get #name(): string {

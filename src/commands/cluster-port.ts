@@ -124,7 +124,7 @@ export interface ClusterPort {
    * Calls `done` once the users and cluster-wide settings on this node have all changes that were acknowledged before, or after a short
    * time if the leader does not answer. False, without a call, if there is nothing to wait for.
    */
-  catchUp(done: () => void): boolean;
+  catchUp(done: (hasCaughtUp: boolean) => void): boolean;
   /** Sends the last `count` changes of users to the other shards; `done` and the result are as for `catchUp`. */
   pushUsers(count: number, done: () => void): boolean;
   /** Options of the cluster are told to all nodes: this one is a member, and all members understand it. See settings.ts. */

@@ -404,7 +404,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
     executeOn(this.#member?.replica.stateMachine, args, reply, this.#options);
   }
 
-  catchUp(done: () => void): boolean {
+  catchUp(done: (hasCaughtUp: boolean) => void): boolean {
     return this.#member !== null && this.#present().catchUp.wait(done);
   }
 

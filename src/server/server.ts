@@ -132,6 +132,7 @@ export class Server implements ServerPort, ClientHost {
     this.access = new AccessControl({
       config,
       commands: options.commands,
+      cluster: options.cluster,
       wallMs: () => options.clock.wallMs(),
       logger: options.logger,
       statistics: this.statistics,
@@ -356,7 +357,7 @@ export class Server implements ServerPort, ClientHost {
 
   #accessChanged(): void {
     for (const client of [...this.#clients.values()]) {
-      if (client.access.follow() && client.inbox.mayListen(this.#options.commands)) continue;
+      if (client.access.follow() && client.inbox.mayListen()) continue;
       // It may be the one that did it, and is owed an answer.
       if (client.outputBytes > 0) client.closeAfterReplies();
       else client.connection.close();

@@ -85,7 +85,7 @@ describe("a user", () => {
     await untilClosed(ann);
   });
 
-  test("has new permissions at once, and no connections once it is deleted or disabled", async () => {
+  test("has new permissions at once, stays logged in when it is disabled, and has no connections once it is deleted", async () => {
     const admin = await serve();
     await ask(admin, "ACL SETUSER ann on nopass ~* +get");
     await ask(admin, "ACL SETUSER bob on nopass ~* +@all");
@@ -96,13 +96,30 @@ describe("a user", () => {
     await ask(admin, "ACL SETUSER ann +set");
     expect(await ask(ann, "SET k v")).toBe("OK");
     await ask(admin, "ACL SETUSER ann off");
-    await untilClosed(ann);
+    expect(await ask(ann, "SET k v")).toBe("OK");
     expect(await ask(guest, "AUTH ann x")).toBe(wrongPass);
+    await ask(admin, "ACL SETUSER ann reset");
+    expect(await ask(ann, "GET k")).toBe("-NOPERM User ann has no permissions to run the 'get' command");
     // Who deletes himself still gets the answer.
     expect(await ask(bob, "ACL DELUSER bob nobody")).toBe(1);
     await untilClosed(bob);
     expect(await ask(guest, "PING")).toBe("PONG");
     expect(await ask(admin, "ACL USERS")).toEqual(["ann", "default"]);
+  });
+
+  test.each([
+    ["off", true],
+    ["-subscribe", true],
+    ["resetchannels &a (&b)", true],
+    ["resetchannels &a", false],
+    ["reset", false],
+  ])("keeps its subscriber after the rules %s: %p", async (rules, isKept) => {
+    const admin = await serve();
+    await ask(admin, "ACL SETUSER ann on nopass &* +@all");
+    const ann = await connect();
+    for (const line of ["AUTH ann x", "SUBSCRIBE a", "SUBSCRIBE b"]) await ask(ann, line);
+    expect(await ask(admin, `ACL SETUSER ann ${rules}`)).toBe("OK");
+    expect(String(await ask(admin, "CLIENT LIST")).includes("user=ann")).toBe(isKept);
   });
 });
 
@@ -132,9 +149,8 @@ describe("the user default", () => {
 
   test("lets nobody in who does not log in as another, once it is disabled", async () => {
     const admin = await serve();
-    await ask(admin, "ACL SETUSER root on >p ~* &* +@all");
     expect(await ask(admin, "ACL SETUSER default off")).toBe("OK");
-    await untilClosed(admin);
+    expect(await ask(admin, "ACL SETUSER root on >p ~* &* +@all")).toBe("OK");
     const young = await connect();
     expect(await ask(young, "PING")).toBe(noAuth);
     expect(await ask(young, "AUTH default x")).toBe(wrongPass);

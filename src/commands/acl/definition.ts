@@ -5,7 +5,7 @@
 // ones would refuse what it has taken.
 
 import type { CommandTable } from "../table.ts";
-import { documentsLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
+import { documentsLevel, guaranteesLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
@@ -36,7 +36,8 @@ const setUser: DataCommand = {
   isAwaitedHere: true,
   level: sessionsLevel,
   beforeLogging: withHashedPasswords,
-  run({ reply, keyspace, commands }, args) {
+  run(context, args) {
+    const { reply, keyspace, commands } = context;
     const { definitions } = keyspace;
     const name = args[2] as string;
     const problem = userNameProblem(name);
@@ -45,6 +46,10 @@ const setUser: DataCommand = {
     const rules = args.slice(3);
     const error = user.applyAll(rules, commands) ?? laterCommandProblem(rules, commands, keyspace.level);
     if (error !== null) return reply.error(error);
+    // A node may see only the state after DELUSER and SETUSER: in a transaction, a snapshot or gossip.
+    if (keyspace.level < guaranteesLevel) user.creation = "";
+    else if (name !== defaultUserName && definitions.get("user", name) === undefined)
+      user.creation = `${context.nowMs}-${context.random.below(2 ** 32)}`;
     definitions.set("user", name, user.keptText);
     reply.ok();
   },

@@ -25,12 +25,17 @@ export function userNameProblem(name: string): string | null {
 /** In the kept form, for the password that each node's requirepass says. */
 const nodePasswordRule = "requirepass";
 
+/** In the kept form, before `User.creation`. Builds below feature level 15 skip that word. */
+const creationPrefix = "created:";
+
 /** In the kept form, between what is said of the user as a whole and each of the selectors. No rule contains it, since none contains a blank. */
 const selectorSeparator = "\n";
 
 /** Begins with nothing allowed, and nobody logs in. */
 export class User {
   readonly name: string;
+  /** Tells the user from a deleted one of the same name, whose connections must be closed. "" unless ACL SETUSER has set it. */
+  creation = "";
   isEnabled = false;
   /** Any password will do. */
   needsNoPassword = false;
@@ -62,6 +67,7 @@ export class User {
     const [words = "", own = "", ...others] = text.split(selectorSeparator);
     for (const word of words.split(" ")) {
       if (word === nodePasswordRule) user.hasNodePassword = true;
+      else if (word.startsWith(creationPrefix)) user.creation = word.slice(creationPrefix.length);
       else user.apply(word, table);
     }
     user.selectors.length = 0;
@@ -77,6 +83,7 @@ export class User {
   get keptText(): string {
     const words = [...this.flags, ...(this.hasNodePassword ? [nodePasswordRule] : [])];
     for (const hash of this.passwords) words.push(`#${hash}`);
+    if (this.creation !== "") words.push(creationPrefix + this.creation);
     return [words.join(" "), ...this.selectors.map(({ text }) => text)].join(selectorSeparator);
   }
 

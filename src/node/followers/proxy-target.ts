@@ -309,9 +309,6 @@ class ProxiedClient implements Requester {
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
     const { users } = this.#options;
     // The follower has asked as well, but may not have heard of the newest rules.
-    const isOfClient = !found.isForNodes || found.command.runsOthers === true;
-    if (isOfClient && users().get(item.user)?.isEnabled === false)
-      return this.#answerError(item, errors.noAuth);
     const user = found.isForNodes ? null : restrictedUser(item.user, users());
     const denied = user === null ? null : denialFor(user, found, item.args);
     const request = new Request(this, found.command, item.args, item.dbIndex, found.isWrite);

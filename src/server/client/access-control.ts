@@ -18,10 +18,12 @@ import type { CommandTable, FoundCommand } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
 import type { Statistics } from "../metrics/statistics.ts";
+import type { UsersSource } from "./login-confirmation.ts";
 
 export interface AccessOptions {
   readonly config: Config;
   readonly commands: CommandTable;
+  readonly cluster: UsersSource;
   readonly wallMs: () => number;
   readonly logger: Logger;
   readonly statistics: Statistics;
@@ -113,6 +115,16 @@ export class AccessControl implements AccessPort {
 
   get passwordRequired(): boolean {
     return !this.#default.isEnabled || !this.#default.needsNoPassword;
+  }
+
+  /** Whether `default` needs a password on every node, whatever its requirepass is. */
+  get hasReplicatedPassword(): boolean {
+    const user = usersOf(this.#definitions, this.#options.commands).get(defaultUserName)!;
+    return user.passwords.length > 0 || !(user.needsNoPassword || user.hasNodePassword);
+  }
+
+  get cluster(): UsersSource {
+    return this.#options.cluster;
   }
 
   user(name: string): User | undefined {

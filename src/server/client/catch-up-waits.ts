@@ -31,7 +31,7 @@ export class CatchUpWaits {
 
   /** The same for a command that is about to be refused for lack of permission. */
   holdsRefusal(client: Client): boolean {
-    return !this.#cluster.leading && this.#hold(client);
+    return client.access.awaitsConfirmation || (!this.#cluster.leading && this.#hold(client));
   }
 
   #hold(client: Client): boolean {
@@ -41,11 +41,13 @@ export class CatchUpWaits {
     }
     if (this.#waiting.has(client)) return true;
     const { lastActiveAtMs } = client;
-    const isWaiting = this.#cluster.catchUp(() => {
+    const isWaiting = this.#cluster.catchUp((hasCaughtUp) => {
       this.#waiting.delete(client);
       this.#released = client;
       this.#isForAllInput = client.lastActiveAtMs === lastActiveAtMs;
+      client.access.hasNewestUsers = hasCaughtUp;
       client.connection.resume();
+      client.access.hasNewestUsers = false;
       this.#released = null;
     });
     if (isWaiting) this.#waiting.add(client);

@@ -4,10 +4,12 @@
 import type { Denial } from "../../commands/acl/permission.ts";
 import { defaultUserName } from "../../commands/acl/user.ts";
 import type { ReportedDenial } from "../../commands/call-report.ts";
-import type { ClientAccessPort, ClientPort, Login } from "../../commands/context.ts";
+import type { ClientAccessPort, Login } from "../../commands/context.ts";
 import type { FoundCommand } from "../../commands/table.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { AccessControl, ClientIdentity } from "./access-control.ts";
+import type { Client } from "./client.ts";
+import { LoginConfirmation } from "./login-confirmation.ts";
 
 const newcomer: ClientIdentity = { user: defaultUserName, isUser: true, isNode: false };
 
@@ -15,15 +17,25 @@ const newcomer: ClientIdentity = { user: defaultUserName, isUser: true, isNode: 
 export class ClientAccess implements ClientAccessPort {
   /** Its commands are all allowed, whatever they are: nobody need look at them. */
   isUnrestricted = false;
-  readonly #client: ClientPort;
+  /** Set while commands are dispatched for which the node has just caught up with the leader. */
+  hasNewestUsers = false;
+  readonly #client: Client;
   readonly #access: AccessControl;
+  readonly #confirmation: LoginConfirmation;
   #identity = newcomer;
+  /** `User.creation` of the identity's user. */
+  #creation = "";
   /** It has given a password, or none was needed when it came. */
   #hasLoggedIn = false;
 
-  constructor(client: ClientPort, access: AccessControl) {
+  constructor(client: Client, access: AccessControl) {
     this.#client = client;
     this.#access = access;
+    this.#confirmation = new LoginConfirmation(access.cluster, () => {
+      if (client.isClosed) return;
+      this.confirmLogin();
+      if (client.connection.isStalled) client.connection.resume();
+    });
     this.reset();
   }
 
@@ -35,23 +47,39 @@ export class ClientAccess implements ClientAccessPort {
     return this.#hasLoggedIn || !this.#access.passwordRequired;
   }
 
+  /** A refusal is not final yet: the client is resumed when its login is confirmed, or the leader has not answered in time. */
+  get awaitsConfirmation(): boolean {
+    return this.#confirmation.isAwaited;
+  }
+
   logIn(login: Login): boolean {
     const identity = this.#access.identify(login);
     if (identity === null) {
       this.#access.noteDenial(this.#client, { kind: "auth", object: login.command, user: login.user });
       return false;
     }
-    this.#identity = identity;
-    this.#hasLoggedIn = true;
-    this.#update();
+    this.#become(identity, true);
     return true;
   }
 
   /** As when it came. */
   reset(): void {
     const user = this.#access.userAmong(this.#client.encryption?.userNames ?? []);
-    this.#identity = user === undefined ? newcomer : { user, isUser: true, isNode: false };
-    this.#hasLoggedIn = user !== undefined || !this.#access.passwordRequired;
+    const identity = user === undefined ? newcomer : { user, isUser: true, isNode: false };
+    this.#become(identity, user !== undefined || !this.#access.passwordRequired);
+  }
+
+  #become(identity: ClientIdentity, hasLoggedIn: boolean): void {
+    this.#identity = identity;
+    this.#hasLoggedIn = hasLoggedIn;
+    this.#creation = this.#access.user(identity.user)?.creation ?? "";
+    this.#confirmation.begin(hasLoggedIn && identity.isUser && !this.hasNewestUsers);
+    this.#update();
+  }
+
+  /** Asks the leader unless the login is confirmed. To be called when the node may have a new leader. */
+  confirmLogin(): void {
+    this.#confirmation.ask();
     this.#update();
   }
 
@@ -61,7 +89,16 @@ export class ClientAccess implements ClientAccessPort {
     if (found.isForNodes) return errorFor.unknownCommand(args);
     const denial = this.#access.denialFor(this.#identity, found, args);
     if (denial !== null && isTold) this.#note(denial, found, args);
-    return denial?.text ?? null;
+    return denial?.text ?? (this.#mustWait(found) ? errors.noAuth : null);
+  }
+
+  /** The leader does not know when the connection logged in, so nothing goes there before the login is confirmed. */
+  #mustWait({ command }: FoundCommand): boolean {
+    if (this.#confirmation.isConfirmed || command.group === "raft") return false;
+    if (command.scope === "local" && command.forward === undefined) return false;
+    if (this.#client.readOnly && command.flags.includes("readonly")) return false;
+    this.confirmLogin();
+    return this.awaitsConfirmation;
   }
 
   /** As `refusalOf`, for a command that was allowed when it was queued for EXEC. */
@@ -70,6 +107,12 @@ export class ClientAccess implements ClientAccessPort {
     if (denial === null) return null;
     this.#note(denial, found, args, "multi");
     return errorFor.permissionLost(denial.reason);
+  }
+
+  /** Whether a subscription may stay. As in Redis, only the rules about channels count, in any selector. */
+  allowsChannel(name: string, isPattern: boolean): boolean {
+    const selectors = this.#access.user(this.user)?.selectors ?? [];
+    return selectors.some((selector) => selector.allowsChannel(name, isPattern));
   }
 
   /** Notes for ACL LOG what was denied where a command of this client ran. */
@@ -83,17 +126,34 @@ export class ClientAccess implements ClientAccessPort {
     this.#access.noteDenial(this.#client, { kind: reason, object, user: this.user, context });
   }
 
-  /** Users have changed: goes by that from now on. False when its own is gone or disabled, and the connection with it. */
+  /** Users have changed: goes by that from now on. False when the connection must be closed. */
   follow(): boolean {
     const { user, isUser } = this.#identity;
-    const isGone = this.#hasLoggedIn && isUser && this.#access.user(user)?.isEnabled !== true;
-    if (isGone) this.#identity = { user, isUser: false, isNode: false };
+    const isGone = this.#hasLoggedIn && isUser && !this.#isLoginValid;
+    // It has given no password yet, and its AUTH may be on the way.
+    const isLoggedOut = isGone && this.#identity === newcomer && !this.#listens;
+    if (isLoggedOut) this.#become(newcomer, false);
+    else if (isGone) this.#identity = { user, isUser: false, isNode: false };
     this.#update();
-    return !isGone;
+    return !isGone || isLoggedOut;
+  }
+
+  /** It gets data without further commands. */
+  get #listens(): boolean {
+    const { inbox, type } = this.#client;
+    return type !== "normal" || inbox.isMonitor || inbox.tracking !== null;
+  }
+
+  get #isLoginValid(): boolean {
+    const user = this.#access.user(this.#identity.user);
+    if (user === undefined || (user.creation !== "" && user.creation !== this.#creation)) return false;
+    if (this.#confirmation.isConfirmed) return true;
+    return user.isEnabled && !(this.#identity === newcomer && this.#access.hasReplicatedPassword);
   }
 
   #update(): void {
     const { user, isUser } = this.#identity;
-    this.isUnrestricted = this.isLoggedIn && isUser && this.#access.user(user)?.isUnrestricted === true;
+    const isSettled = this.isLoggedIn && isUser && this.#confirmation.isConfirmed;
+    this.isUnrestricted = isSettled && this.#access.user(user)?.isUnrestricted === true;
   }
 }

@@ -4,10 +4,8 @@
 import { usersChangedBy } from "../../commands/acl/definition.ts";
 import type { InboxPort, TrackingWish } from "../../commands/context.ts";
 import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
-import type { CommandTable } from "../../commands/table.ts";
 import type { ClientClass } from "../../config/option.ts";
 import type { Request } from "../../node/requests/request.ts";
-import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
@@ -18,11 +16,7 @@ import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
 
 /** What asks for each kind of channels. */
-const subscribing = [
-  ["channel", "subscribe"],
-  ["pattern", "psubscribe"],
-  ["shard", "ssubscribe"],
-] as const;
+const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 
 /** Owned by its client, which calls `close` when it goes. */
 export class Inbox implements InboxPort, TrackingClient {
@@ -98,14 +92,10 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   /** Whether the client's user may still listen to all that it listens to. */
-  mayListen(commands: CommandTable): boolean {
-    for (const [kind, word] of subscribing) {
-      const args = [word, ...this.subscriber.names(kind)];
-      const found = args.length > 1 ? commands.lookup(args) : null;
-      if (found?.kind !== "command") continue;
-      const refusal = this.#client.access.refusalOf(found, args, false);
-      if (refusal === errors.noPermissionForChannel) return false;
-    }
+  mayListen(): boolean {
+    for (const kind of subscriptionKinds)
+      for (const name of this.subscriber.names(kind))
+        if (!this.#client.access.allowsChannel(name, kind === "pattern")) return false;
     return true;
   }
 

@@ -120,6 +120,8 @@ scenario("links that new rules cut off come back with a cluster-password", 60, a
   const leader = await cluster.leader();
   const [member] = cluster.others(leader) as [VlotProcess];
   const root = await Promise.all(cluster.nodes.map((node) => node.connect()));
+  // A connection is logged in once its node has accepted it, which only a reply proves.
+  for (const client of root) await client.ask("GET", "k");
   expect(await leader.ask("ACL", "SETUSER", "default", ">p")).toBe("OK");
   await member.kill();
   member.launch();

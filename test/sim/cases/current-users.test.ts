@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { redis8Level } from "../../../src/base/version.ts";
+import { guaranteesLevel, redis8Level } from "../../../src/base/version.ts";
 import { errors } from "../../../src/resp/errors.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -73,8 +73,71 @@ test("the next command of a user goes by the new rules, whichever node answers i
   }
   expect(afterChange(world, "ACL SETUSER u -config", talk, "CONFIG SET timeout 5")[0]).toStartWith("-NOPERM");
   expect(talk.ask("ACL LOG 2")[0]).toContain("count, 2, reason, key, context, toplevel, object, k");
-  expect(afterChange(world, "ACL SETUSER u off", talk, "SET k 2")[0]).toMatch(/^(lost|-NOAUTH)/);
+  expect(afterChange(world, "ACL DELUSER u", talk, "SET k 2")[0]).toMatch(/^(lost|-NOPERM)/);
   expect(new Talk(world, leader).ask("GET k")).toEqual(["1"]);
+});
+
+test("connections stay logged in when their user is switched off, also the one that does it", () => {
+  const world = worldOf();
+  const users = [leader, follower].map((node) => new Talk(world, node, "AUTH u p"));
+  const idle = new Talk(world, "n3");
+  const blocked = new Talk(world, follower, "AUTH u p");
+  blocked.send("BLPOP q 0");
+  world.run(100);
+  const setup = ["ACL SETUSER default off", "ACL SETUSER u off", "RPUSH q a"];
+  expect(new Talk(world, follower).ask(...setup)).toEqual(["OK", "OK", "1"]);
+  world.settle();
+  expect(blocked.ask()).toEqual(["[q, a]"]);
+  for (const talk of [...users, idle]) {
+    expect(talk.ask("SET k 1", "GET k", "MULTI", "INCR k", "EXEC").join()).toBe("OK,1,OK,QUEUED,[2]");
+    expect(talk.ask("AUTH u p", "RESET", "GET k")).toEqual([wrongPass, "RESET", `-${errors.noAuth}`]);
+  }
+});
+
+test.each(["off", ">secret"])("a follower that lags lets no new connection in after default %s", (rule) => {
+  const world = worldOf();
+  const admin = new Talk(world, leader, "PING");
+  const heal = world.network.cut(leader, follower);
+  admin.ask(`ACL SETUSER default ${rule}`);
+  const late = new Talk(world, follower);
+  const monitor = new Talk(world, follower, "MONITOR");
+  late.send("SET k 1", "AUTH u p", "EXISTS k");
+  world.run(30);
+  heal();
+  expect([late.ask(), monitor.ask("PING")]).toEqual([[`-${errors.noAuth}`, "OK", "0"], ["lost"]]);
+});
+
+test("a login on a node that is cut off ends if its user was off by then, and is confirmed otherwise", () => {
+  const world = worldOf();
+  const admin = new Talk(world, leader, "ACL SETUSER v on >p +ping");
+  world.settle();
+  for (const other of [leader, "n3"]) world.network.cut(other, follower);
+  admin.ask("ACL SETUSER u off");
+  const [stale, valid] = ["u", "v"].map((user) => new Talk(world, follower, `AUTH ${user} p`));
+  expect(stale!.ask("PING")).toEqual(["PONG"]);
+  world.network.heal();
+  world.settle();
+  world.run(1000);
+  admin.ask("ACL SETUSER v off");
+  world.settle();
+  expect([stale!.ask("PING"), valid!.ask("PING")]).toEqual([["lost"], ["PONG"]]);
+});
+
+test("the connections of a deleted user are closed although its name is used again at once", () => {
+  const world = worldOf(guaranteesLevel);
+  const admin = new Talk(world, leader);
+  for (let round = 0; round < 2; round++) {
+    const talks = [leader, follower].map((node) => new Talk(world, node, "AUTH u p"));
+    admin.ask("ACL SETUSER u -get");
+    expect(talks.flatMap((talk) => talk.ask("PING"))).toEqual(["PONG", "PONG"]);
+    admin.ask("MULTI", "ACL DELUSER u", "ACL SETUSER u on >p +@all", "EXEC");
+    expect(talks.flatMap((talk) => talk.ask("PING"))).toEqual(["lost", "lost"]);
+  }
+});
+
+test("below feature level 15 a user is stored as older builds store it", () => {
+  const { definitions } = worldOf(guaranteesLevel - 1).leader!.process!.node.keyspace!;
+  expect(definitions.get("user", "u")).toMatch(/^on sanitize-payload #\w{64}\n/);
 });
 
 test("a node that is cut off lets nodes in at once, and operators after half an election timeout at most", () => {

@@ -7,6 +7,7 @@ import type { ClusterMember } from "../../../src/node/cluster-member.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
 
 /** Ticks and heartbeats are so far apart that no read can have waited for one. */
 const slowBeat = { "periodic-interval": "1000", "request-timeout": "1000", "election-timeout": "5000" };
@@ -122,12 +123,19 @@ describe("a proxying follower", () => {
     const world = clusterOf(3);
     const follower = followerOf(world);
     const { raft, followerReads, proxyOrigin } = memberOn(follower);
+    // A new connection would first wait for its login to be confirmed.
+    const talk = new Talk(world, follower.name, "PING");
+    world.run(50);
+    const read = (): [string[], number] => {
+      const startMs = world.time.nowMs;
+      return [talk.ask("GET k"), world.time.nowMs - startMs];
+    };
     const step = raft.step.bind(raft);
     raft.step = (message, nowMs) =>
       message.kind === "AppendEntries" && message.entries.length > 0 ? null : step(message, nowMs);
     expect(textOf(world.call(world.leader?.name ?? "", ["SET", "k", "new"]))).toBe("OK");
-    const [first, firstMs] = sendAll(world, follower.name, "GET k");
-    const [second, secondMs] = sendAll(world, follower.name, "GET k");
+    const [first, firstMs] = read();
+    const [second, secondMs] = read();
     expect([first, second]).toEqual([["new"], ["new"]]);
     // The first has waited for the entry, the second has not.
     expect(firstMs).toBeGreaterThanOrEqual(50);

@@ -51,6 +51,7 @@ test("a client empties its cache when the keys that were read are unknown", () =
   const many = `EVAL "for i=1,5 do redis.call('get', string.rep('k', 2^20) .. i) end" 0`;
   expect(told(world, "n2", many)).toEqual([all, ""]);
   new Talk(world, "n1").send("BLPOP q 0");
+  world.run(50);
   expect(told(world, "n1", "MULTI", "RPUSH q a", "LLEN q", "EXEC")).toEqual([all, ""]);
 });
 

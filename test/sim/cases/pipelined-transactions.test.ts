@@ -26,6 +26,8 @@ test.each(["n1", "n2"])(
   "20 pipelined transactions through %s take no more log entries than 20 pipelined SETs",
   (target) => {
     const world = clusterOf(1);
+    // A pipeline that the network splits takes an entry for each part.
+    world.network.character = { ...world.network.character, cutEvery: 0 };
     const { raft } = world.leader.process.node.member;
     const numbers = Array.from({ length: 20 }, (_, at) => at + 1);
     const start = raft.lastIndex;

@@ -74,7 +74,8 @@ function damagedUnderLoad(seed: number, { machines, victims: victimCount }: Scen
   for (let round = 0; round < 2; round++) {
     world.run(random.below(400));
     const { leader } = world;
-    if (leader === undefined || random.below(2) === 0) continue;
+    const isSpared = random.below(2) === 0 && (round === 0 || leadersKilled > 0);
+    if (leader === undefined || isSpared) continue;
     leadersKilled++;
     if (random.below(2) === 0) leader.kill();
     else leader.cutPower();

@@ -56,7 +56,9 @@ export function clusterSource(client: Pick<RoutedClient, "run">, name: string): 
     const feed = feeds.find((pairs) => textOf(pairs.get("name")) === name);
     if (feed === undefined) {
       if (known.size === 0)
-        throw new ClusterError(`there is no change feed '${name}'; CHANGEFEED LIST shows those that exist`);
+        throw new ClusterError(
+          `there is no change feed '${name}' that this user may read; CHANGEFEED LIST shows those`,
+        );
       final = await finalListing([...known.values()], read);
       return final;
     }

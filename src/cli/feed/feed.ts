@@ -88,7 +88,8 @@ async function print(source: FeedSource, { name, path, isFromNow, isOnce }: Read
       state.isPrinting = false;
     }
     if (isOnce && merge.isCaughtUp) break;
-    if (merge.isDropped && !merge.hasMore) throw new ClusterError(`the change feed '${name}' was dropped`);
+    if (merge.isDropped && !merge.hasMore)
+      throw new ClusterError(`the change feed '${name}' was dropped, or this user may no longer read it`);
     if (!merge.hasMore) await pause(pollMs);
   }
   return 0;

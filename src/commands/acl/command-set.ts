@@ -4,7 +4,7 @@
 import type { RuleProblem } from "../../resp/errors.ts";
 import type { Command } from "../command.ts";
 import { categoriesOf, categoryNames } from "../introspection/categories.ts";
-import type { CommandTable, FoundCommand } from "../table.ts";
+import type { CommandTable } from "../table.ts";
 
 export class CommandSet {
   /** Begins with everything, also what later builds bring, and takes away; else it begins with nothing. */
@@ -28,7 +28,10 @@ export class CommandSet {
     return [this.#beginsWithAll ? "+@all" : "-@all", ...this.#rules].join(" ");
   }
 
-  allows({ fullName, command }: FoundCommand, args: readonly string[]): boolean {
+  allows(
+    { fullName, command }: { readonly fullName: string; readonly command: Command },
+    args: readonly string[],
+  ): boolean {
     if (this.#isAll || this.#allowed.has(fullName) || command.flags.includes("no_auth")) return true;
     if (this.#firstArguments.size === 0 || args.length < 2) return false;
     return this.#firstArguments.get(fullName)?.has((args[1] as string).toLowerCase()) === true;

@@ -4,7 +4,7 @@
 import { errorFor, errors } from "../../resp/errors.ts";
 import { keyAccesses } from "../introspection/key-access.ts";
 import { hasHiddenKeys } from "../keys-of.ts";
-import type { FoundCommand } from "../table.ts";
+import type { CommandTable, FoundCommand } from "../table.ts";
 import { channelsOf } from "./channels.ts";
 import type { KeyUse, Selector } from "./selector.ts";
 import type { User } from "./user.ts";
@@ -59,6 +59,16 @@ export function denialFor(user: User, found: FoundCommand, args: readonly string
   if (hiddenKeys === null || readsHiddenKeys) return null;
   const text = hiddenKeys.option === "by" ? errors.sortByNotPermitted : errors.sortGetNotPermitted;
   return { reason: "pattern", position: hiddenKeys.position, text };
+}
+
+/**
+ * The selectors that allow a command, given by its full name and its arguments. For the keys that the command reaches without naming
+ * them, only these count: as for named keys, one selector must allow both the command and all keys.
+ */
+export function selectorsAllowing(user: User, table: CommandTable, call: readonly string[]): Selector[] {
+  const fullName = call[0]!.toLowerCase();
+  const command = table.find(fullName)!;
+  return user.selectors.filter(({ commands }) => commands.allows({ fullName, command }, call));
 }
 
 function objectionOf(selector: Selector, named: Named): Objection | null {

@@ -5,16 +5,15 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { effectsLevel } from "../../base/version.ts";
 import { definitionText, type FeedDefinition } from "../../keyspace/feeds/feed.ts";
-import { hasNumberTag, withTag } from "../../keyspace/feeds/stream-names.ts";
+import { hasNumberTag } from "../../keyspace/feeds/stream-names.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
-import { defaultUserName } from "../acl/user.ts";
-import { restrictedUser, usersOf } from "../acl/users.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { globCost } from "../costs/glob.ts";
+import { denialOfChange } from "./permissions.ts";
 
 // Every write pays for each feed, on every replica. Changing these needs a feature level.
 const feedCountMax = 16;
@@ -121,10 +120,10 @@ function refusalOf(context: DataContext, args: readonly string[]): string | null
   const { keyspace } = context;
   const existing = keyspace.feeds.get(args[2]!);
   if (args[1]!.toLowerCase() === drop.name)
-    return existing === undefined ? feedErrors.unknown : denialOf(context, existing);
+    return existing === undefined ? feedErrors.unknown : denialOfChange(context, drop.name, existing);
   const wanted = parseCreate(args);
   if (typeof wanted === "string") return wanted;
-  const denial = denialOf(context, wanted);
+  const denial = denialOfChange(context, create.name, wanted);
   if (denial !== null) return denial;
   if (existing !== undefined)
     return existing.pattern === wanted.pattern && existing.hasValues === wanted.hasValues
@@ -133,22 +132,6 @@ function refusalOf(context: DataContext, args: readonly string[]): string | null
   if (keyspace.feeds.all.length >= feedCountMax) return feedErrors.tooMany(feedCountMax);
   if ((keyspace.db(0).peek(wanted.name)?.type ?? "stream") !== "stream") return errors.wrongType;
   return isOutOfMemory(keyspace, keyspace.limits) ? errors.outOfMemory : null;
-}
-
-/** Who may create a feed may drop it. */
-function denialOf({ caller, commands, keyspace }: DataContext, feed: FeedDefinition): string | null {
-  // The log does not name the default user.
-  const user = restrictedUser(caller.user || defaultUserName, usersOf(keyspace.definitions, commands));
-  if (user === null) return null;
-  const reading = { reads: true, writes: false };
-  const writing = { reads: false, writes: true };
-  if (!user.selectors.some((selector) => selector.allowsPattern(feed.pattern, reading)))
-    return feedErrors.mayNotRead;
-  const tagged = withTag(feed.name.replace(/[*?[\\]/g, "\\$&"), "*");
-  const mayWrite =
-    user.selectors.some((selector) => selector.allowsKey(feed.name, writing)) &&
-    (keyspace.shard === null || user.selectors.some((selector) => selector.allowsPattern(tagged, writing)));
-  return mayWrite ? null : feedErrors.mayNotWrite;
 }
 
 /** The definition, or the error reply. */

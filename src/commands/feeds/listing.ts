@@ -15,6 +15,7 @@ import type { DataCommand, LocalCommand } from "../command.ts";
 import { textsIn } from "../cross-shard/encoded-replies.ts";
 import { answerTexts, readFacts } from "../cross-shard/parts.ts";
 import { TextReader, TextWriter } from "../cross-shard/text-lists.ts";
+import { type FeedFilter, listedFeedsOf } from "./permissions.ts";
 import { currentKeyOf, lastSequenceOf, streamAt } from "./streams.ts";
 
 interface ListedStream {
@@ -49,20 +50,23 @@ export const feedListCommand: LocalCommand = {
     if (cluster.shards !== null) return null;
     return {
       args: [feedReportCommand.name],
-      answer({ client, reply }, encoded) {
+      answer(context, encoded) {
+        const { client, reply } = context;
         const text = byteStringOf(encoded);
-        if (text.startsWith("*")) answerList(reply, [reportIn(text)]);
+        if (text.startsWith("*")) answerList(reply, [reportIn(text)], listedFeedsOf(context));
         else client.pass(encoded);
       },
     };
   },
-  run({ client, cluster, config, reply }) {
+  run(context) {
+    const { client, cluster, config, reply } = context;
     if (cluster.shards === null) return reply.error(crossShardErrors.shardSilent);
+    const isShown = listedFeedsOf(context);
     const later = client.answerLater();
     cluster.shards.askAll([feedReportCommand.name], config.get("election-timeout"), (replies) => {
       const reports = replies.flatMap((text) => (text?.startsWith("*") === true ? reportIn(text) : []));
       later.answer((out) =>
-        reports.length === 0 ? out.error(crossShardErrors.shardSilent) : answerList(out, reports),
+        reports.length === 0 ? out.error(crossShardErrors.shardSilent) : answerList(out, reports, isShown),
       );
     });
   },
@@ -134,7 +138,7 @@ function reportIn(encoded: string): ShardReport {
   };
 }
 
-function answerList(reply: Reply, reports: readonly ShardReport[]): void {
+function answerList(reply: Reply, reports: readonly ShardReport[], isShown: FeedFilter): void {
   const unserved = new Uint8Array(slotCount);
   for (const { first, last } of reports.flatMap(({ assigned }) => assigned))
     unserved.fill(1, first, last + 1);
@@ -146,6 +150,10 @@ function answerList(reply: Reply, reports: readonly ShardReport[]): void {
     (owners.length > 0 ? owners : reports).flatMap(({ feeds }) => feeds),
     ({ name }) => name,
   );
+  for (const [name, reported] of byName) {
+    const keys = reported.flatMap(({ streams }) => streams.map(({ key }) => key));
+    if (!isShown(parseDefinition(name, reported[0]!.text)!, keys)) byName.delete(name);
+  }
   reply.array(byName.size);
   for (const name of [...byName.keys()].sort()) {
     const reported = byName.get(name)!;

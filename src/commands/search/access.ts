@@ -1,22 +1,19 @@
-// What all search commands have in common: their facts, their errors, permissions, and the way to an index.
+// What all search commands have in common: their facts, their errors, and the way to an index.
 
 import { documentsLevel } from "../../base/version.ts";
-import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { hasFencedSlots, IndexView, type SlotFlags } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
 import { Budget, SearchError } from "../../search/limits.ts";
-import type { Schema } from "../../search/schema.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
-import { defaultUserName } from "../acl/user.ts";
-import { restrictedUser, usersOf } from "../acl/users.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { WorkMeter } from "../costs/meter.ts";
 import { plainWith } from "../costs/work.ts";
+import { checkQuery } from "./permissions.ts";
 
 export const indexArgument: ArgumentSpec = { name: "index", type: "string" };
 
@@ -79,14 +76,17 @@ export function answeringErrors(run: DataCommand["run"]): DataCommand["run"] {
   };
 }
 
-/** This node's index of that name or alias, which may be incomplete. Throws SearchError, with the text `unknown` if there is none. */
-export function findIndex(context: DataContext, name: string, unknown: string): SearchIndex {
+/**
+ * This node's index, which may be incomplete. `call` is a command's name and the index's name or alias. Throws SearchError, with the text
+ * `unknown` if there is none.
+ */
+export function findIndex(context: DataContext, call: readonly string[], unknown: string): SearchIndex {
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
   if (context.isForScript && !isOnlyShard(context.keyspace))
     throw new SearchError(searchErrors.scriptOnShards);
-  const index = indexesOf(context.keyspace).find(name);
+  const index = indexesOf(context.keyspace).find(call[1]!);
   if (index === undefined) throw new SearchError(unknown);
-  checkPermission(context, index.schema, false);
+  checkQuery(context, call, index.schema);
   return index;
 }
 
@@ -96,12 +96,12 @@ export function findIndex(context: DataContext, name: string, unknown: string): 
  */
 export function openIndex(
   context: DataContext,
-  name: string,
+  call: readonly string[],
   timeoutMs: number,
   slots: SlotFlags | null,
 ): IndexView {
   const { keyspace } = context;
-  const index = findIndex(context, name, searchErrors.noSuchIndex(name));
+  const index = findIndex(context, call, searchErrors.noSuchIndex(call[1]!));
   if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
   catchUp(context, index);
   if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
@@ -113,22 +113,4 @@ export function openIndex(
 export function catchUp(context: DataContext, index: SearchIndex): void {
   const limitMs = index.isBuilding ? buildingMsMax : catchUpMsMax;
   index.advance(() => context.monotonicMs(), context.monotonicMs() + limitMs);
-}
-
-/** Throws SearchError unless `isPermitted`. */
-export function checkPermission(context: DataContext, schema: Schema, writes: boolean): void {
-  // A committed part of a change on all shards was checked when it was prepared, and must not fail on some of them.
-  if (context.part === null && !isPermitted(context, schema, writes))
-    throw new SearchError(writes ? errors.noPermissionForKey : searchErrors.noPermission);
-}
-
-/** Whether the caller may read all keys with the index's prefixes, and with `writes` change them. */
-export function isPermitted(context: DataContext, { prefixes }: Schema, writes: boolean): boolean {
-  const { commands, keyspace } = context;
-  const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
-  if (user === null) return true;
-  return prefixes.every((prefix) => {
-    const pattern = `${prefix.replace(/[*?[\\]/g, "\\$&")}*`;
-    return user.selectors.some((selector) => selector.allowsPattern(pattern, { reads: true, writes }));
-  });
 }

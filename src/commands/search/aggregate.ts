@@ -50,7 +50,7 @@ export function findPart(
   request: AggregateRequest,
   slots: SlotFlags | null,
 ): { readonly part: Part; readonly resources: Resources } {
-  const view = openIndex(context, request.indexName, request.timeoutMs, slots);
+  const view = openIndex(context, ["ft.aggregate", request.indexName], request.timeoutMs, slots);
   const source = new DocumentSource(view, findMatches(view, request.query, request), request);
   const resources = new Resources(view.budget, context.random);
   return { part: computePart(request.plan, source, resources), resources };
@@ -68,7 +68,7 @@ function finishedByClientNode(args: readonly string[]): Forwarded | null {
     const { cursor } = parseAggregate(args);
     return cursor === null
       ? null
-      : { args, answer: (context, encoded) => openCursor(context, cursor, encoded) };
+      : { args, answer: (context, encoded) => openCursor(context, args[1]!, cursor, encoded) };
   } catch (error) {
     // `run` answers with it.
     if (error instanceof SearchError) return null;

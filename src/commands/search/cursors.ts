@@ -18,6 +18,7 @@ import { helpSubcommand } from "../help.ts";
 import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
 import { type Cursor, type CursorOptions, cursorsOf } from "./open-cursors.ts";
+import { checkCursor } from "./permissions.ts";
 
 /** For the string that stands for a row, beside its characters. */
 const rowBytes = 48;
@@ -35,12 +36,14 @@ const read: LocalCommand = {
   flags: ["noscript"],
   categories: ["read"],
   arguments: [indexArgument, idArgument, { name: "count", type: "integer", token: "COUNT", optional: true }],
-  run: refusing(({ client, reply, server }, args) => {
+  run: refusing((context, args) => {
+    const { client, reply, server } = context;
     const id = args.count("the cursor id");
     const count = args.take("COUNT") ? args.count("COUNT") : 0;
     if (!args.isAtEnd) throw args.unknown();
     const cursor = cursorsOf(server).use(id, client.user);
     if (cursor === undefined) throw new SearchError(searchErrors.cursorNotFound(id));
+    checkCursor(context, cursor.indexName);
     if (writePage(reply, cursor, count || cursor.pageRows, id)) cursorsOf(server).delete(id);
   }),
 };
@@ -96,6 +99,7 @@ export function writeForCursor(reply: Reply, { total, rows }: AggregateResult): 
 /** Answers FT.AGGREGATE with the first page. `encoded` is from `writeForCursor`, or an error. */
 export function openCursor(
   { client, reply, server }: LocalContext,
+  indexName: string,
   options: CursorOptions,
   encoded: Uint8Array,
 ): void {
@@ -104,7 +108,7 @@ export function openCursor(
   const rows = textsIn(text);
   const total = Number(rows.shift());
   const bytes = text.length + rows.length * rowBytes;
-  const cursor: Cursor = { ...options, user: client.user, total, rows, bytes, readCount: 0 };
+  const cursor: Cursor = { ...options, user: client.user, indexName, total, rows, bytes, readCount: 0 };
   const id = rows.length > options.pageRows ? cursorsOf(server).add(cursor) : 0;
   if (typeof id === "string") reply.error(id);
   else writePage(reply, cursor, options.pageRows, id);

@@ -18,8 +18,9 @@ import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/sch
 import { slotOfKey } from "../../shard-state/pins.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import { checkPermission, indexArgument } from "./access.ts";
+import { indexArgument } from "./access.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
+import { checkChange } from "./permissions.ts";
 
 const alias: ArgumentSpec = { name: "alias", type: "string" };
 const fields: ArgumentSpec = { name: "field", type: "string", multiple: true };
@@ -43,7 +44,7 @@ const create = definitionCommand({
     if (resolveName(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
     checkName(name);
     const definition = definitionOf(args);
-    checkPermission(context, schemaOf(definition)!, false);
+    checkChange(context, ["ft.create", name], schemaOf(definition)!);
     if (definitions.count("index") >= indexCountMax)
       throw new SearchError(searchErrors.tooMany("indexes", indexCountMax));
     return { texts: [{ kind: "index", name, text: definition }] };
@@ -65,7 +66,7 @@ const alter = definitionCommand({
   ],
   changeOf(context, args) {
     const { definitions } = context.keyspace;
-    const { name } = definedIndex(context, args[1]!);
+    const { name } = definedIndex(context, args, args[1]!);
     const words = new Arguments(args, 2);
     if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
     if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
@@ -87,7 +88,7 @@ const dropIndex = definitionCommand({
   arguments: [indexArgument, { name: "delete-documents", type: "pure-token", token: "DD", optional: true }],
   changeOf(context, args) {
     const { definitions } = context.keyspace;
-    const { name, schema } = definedIndex(context, args[1]!);
+    const { name, schema } = definedIndex(context, args, args[1]!);
     const words = new Arguments(args, 2);
     const deletesDocuments = words.take("DD");
     // redis-py 5 sends an empty argument in the place of DD.
@@ -98,7 +99,7 @@ const dropIndex = definitionCommand({
         ...aliases.map(([each]) => ({ kind: "alias" as const, name: each, text: null })),
         { kind: "index", name, text: null },
       ],
-      deletedKeys: deletesDocuments ? documentsToDelete(context, schema) : [],
+      deletedKeys: deletesDocuments ? documentsToDelete(context, args, schema) : [],
     };
   },
 });
@@ -133,7 +134,7 @@ const aliasDelete = definitionCommand({
   changeOf(context, [, name = ""]) {
     const { definitions } = context.keyspace;
     if (definitions.get("alias", name) === undefined) throw new SearchError(searchErrors.unknownAlias);
-    if (isAlias(definitions, name)) definedIndex(context, name);
+    if (isAlias(definitions, name)) definedIndex(context, ["ft.aliasdel", name], name);
     return { texts: [{ kind: "alias", name, text: null }] };
   },
 });
@@ -147,25 +148,26 @@ export const searchDefinitionCommands: readonly DataCommand[] = [
   aliasDelete,
 ];
 
-/** By its name or an alias. Throws SearchError unless it exists and the caller may use it. */
+/** By its name or an alias. Throws SearchError unless it exists and the caller may run `call` on it. */
 function definedIndex(
   context: DataContext,
+  call: readonly string[],
   given: string,
 ): { readonly name: string; readonly schema: Schema } {
   const { definitions } = context.keyspace;
   const name = resolveName(definitions, given);
   const schema = name === undefined ? null : schemaOf(definitions.get("index", name)!);
   if (name === undefined || schema === null) throw new SearchError(searchErrors.unknownIndex);
-  checkPermission(context, schema, false);
+  checkChange(context, call, schema);
   return { name, schema };
 }
 
 /** This shard's keys with the index's type and one of its prefixes. Throws SearchError. */
-function documentsToDelete(context: DataContext, schema: Schema): string[] {
+function documentsToDelete(context: DataContext, call: readonly string[], schema: Schema): string[] {
   const { pins, shard } = context.keyspace;
   const database = context.keyspace.db(0);
   const tooLarge = searchErrors.dropTooLarge(dropVisitedKeysMax, dropDeletedKeysMax);
-  checkPermission(context, schema, true);
+  checkChange(context, call, schema, true);
   if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
   const keys: string[] = [];
   for (const entry of database.entries()) {
@@ -176,19 +178,16 @@ function documentsToDelete(context: DataContext, schema: Schema): string[] {
   return keys;
 }
 
-function aliasChange(
-  context: DataContext,
-  [, name = "", target = ""]: readonly string[],
-  mayReplace: boolean,
-): Change {
+function aliasChange(context: DataContext, args: readonly string[], mayReplace: boolean): Change {
+  const [, name = "", target = ""] = args;
   const { definitions } = context.keyspace;
   if (definitions.get("index", target) === undefined) throw new SearchError(searchErrors.aliasTarget);
-  definedIndex(context, target);
+  definedIndex(context, args, target);
   checkName(name);
   if (definitions.get("index", name) !== undefined) throw new SearchError(searchErrors.aliasIsIndex);
   if (isAlias(definitions, name)) {
     if (!mayReplace) throw new SearchError(searchErrors.aliasExists);
-    definedIndex(context, name);
+    definedIndex(context, args, name);
   } else if (definitions.count("alias") >= aliasCountMax)
     throw new SearchError(searchErrors.tooMany("aliases", aliasCountMax));
   return { texts: [{ kind: "alias", name, text: target }] };

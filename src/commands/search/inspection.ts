@@ -12,7 +12,8 @@ import { type Field, graphDefaults, type Schema } from "../../search/schema.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import { catchUp, findIndex, indexArgument, isPermitted, openIndex, searchCommand } from "./access.ts";
+import { catchUp, findIndex, indexArgument, openIndex, searchCommand } from "./access.ts";
+import { isPermitted } from "./permissions.ts";
 
 /** What FT.INFO counts, on this node. Those of several shards can be added up. */
 export interface IndexFigures {
@@ -51,7 +52,7 @@ const ftInfoCommand: DataCommand = searchCommand({
   usesAllKeys: true,
   arguments: [indexArgument],
   run(context, args) {
-    const index = findIndex(context, args[1]!, searchErrors.unknownIndex);
+    const index = findIndex(context, args, searchErrors.unknownIndex);
     writeIndexInfo(context.reply, index, figuresOf(context, index, null));
   },
 });
@@ -88,7 +89,7 @@ export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, 
 export function indexNamesFor(context: DataContext): string[] {
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
   const permitted = indexesOf(context.keyspace).all.filter(({ schema }) =>
-    isPermitted(context, schema, false),
+    isPermitted(context, ["ft._list"], schema, false),
   );
   return permitted.map((index) => index.name).sort();
 }
@@ -99,7 +100,12 @@ export function tagValuesOf(
   [, indexName = "", fieldName = ""]: readonly string[],
   slots: SlotFlags | null,
 ): string[] {
-  const { budget, contents, isVisible } = openIndex(context, indexName, defaultTimeoutMs, slots);
+  const { budget, contents, isVisible } = openIndex(
+    context,
+    ["ft.tagvals", indexName],
+    defaultTimeoutMs,
+    slots,
+  );
   const indexed = contents.fields.get(fieldName);
   if (indexed === undefined) throw new SearchError("No such field");
   if (!(indexed.index instanceof TagIndex)) throw new SearchError("Not a tag field");

@@ -10,6 +10,8 @@ export interface CursorOptions {
 
 export interface Cursor extends CursorOptions {
   readonly user: string;
+  /** As FT.AGGREGATE has named it. */
+  readonly indexName: string;
   readonly total: number;
   /** Encoded. */
   readonly rows: readonly string[];

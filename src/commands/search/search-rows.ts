@@ -42,7 +42,7 @@ export function findRows(
   request: SearchRequest,
   slots: SlotFlags | null,
 ): SearchResult {
-  const view = openIndex(context, request.indexName, request.timeoutMs, slots);
+  const view = openIndex(context, ["ft.search", request.indexName], request.timeoutMs, slots);
   const matches = findMatches(view, request.query, request);
   const { total, best } = bestMatches(view, matches, request);
   const { knn } = request.query;

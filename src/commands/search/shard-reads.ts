@@ -82,7 +82,7 @@ const aggregate: ShardRead = {
 
 const info: ShardRead = {
   part(context, args, slots) {
-    const index = findIndex(context, args[1]!, searchErrors.unknownIndex);
+    const index = findIndex(context, args, searchErrors.unknownIndex);
     const figures = figuresOf(context, index, slots);
     const { key, message } = index.contents.lastFailure ?? {};
     return [[index.name, index.definition, key, message], ...Object.entries<number>({ ...figures })];

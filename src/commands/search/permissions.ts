@@ -1,0 +1,65 @@
+// Who may use an index. The keys with its prefixes count as keys of the command, so one selector must allow the command and all of them.
+// Each `call` is a command's name and at least its first argument, which a rule such as `+ft.search|products` names.
+
+import { guaranteesLevel } from "../../base/version.ts";
+import { errors } from "../../resp/errors.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
+import { resolveName } from "../../search/indexes.ts";
+import { SearchError } from "../../search/limits.ts";
+import { type Schema, schemaOf } from "../../search/schema.ts";
+import { selectorsAllowing } from "../acl/permission.ts";
+import type { Selector } from "../acl/selector.ts";
+import { defaultUserName } from "../acl/user.ts";
+import { restrictedUser, usersOf } from "../acl/users.ts";
+import type { DataContext, LocalContext } from "../context.ts";
+
+/** Throws SearchError unless the caller may read the index's keys with that command. */
+export function checkQuery(context: DataContext, call: readonly string[], schema: Schema): void {
+  if (!isPermitted(context, call, schema, false)) throw new SearchError(searchErrors.noPermission);
+}
+
+/** As `checkQuery`, for a command that changes a definition. Below feature level 15, only one that deletes keys needs write permission. */
+export function checkChange(
+  context: DataContext,
+  call: readonly string[],
+  schema: Schema,
+  deletesKeys = false,
+): void {
+  // A committed part of a change on all shards was checked when it was prepared, and must not fail on some of them.
+  if (context.part !== null) return;
+  checkQuery(context, call, schema);
+  const writes = deletesKeys || context.keyspace.level >= guaranteesLevel;
+  if (writes && !isPermitted(context, call, schema, true)) throw new SearchError(errors.noPermissionForKey);
+}
+
+/** Throws SearchError unless the client could still run the aggregation that its cursor is from. */
+export function checkCursor({ client, cluster, commands, server }: LocalContext, indexName: string): void {
+  const definitions = cluster.keyspace?.definitions;
+  const name = definitions && resolveName(definitions, indexName);
+  const schema = name === undefined ? null : schemaOf(definitions!.get("index", name)!);
+  const user = server.access.user(client.user);
+  const selectors = user === undefined ? [] : selectorsAllowing(user, commands, ["ft.aggregate", indexName]);
+  if (!selectors.some((selector) => covers(selector, schema?.prefixes ?? [""], false)))
+    throw new SearchError(searchErrors.noPermission);
+}
+
+/** Whether the caller may read all keys with the index's prefixes with that command, and with `writes` change them. */
+export function isPermitted(
+  context: DataContext,
+  call: readonly string[],
+  { prefixes }: Schema,
+  writes: boolean,
+): boolean {
+  const { commands, isLogged, keyspace } = context;
+  const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
+  if (user === null) return true;
+  if (isLogged && keyspace.level < guaranteesLevel)
+    return prefixes.every((prefix) => user.selectors.some((selector) => covers(selector, [prefix], writes)));
+  return selectorsAllowing(user, commands, call).some((selector) => covers(selector, prefixes, writes));
+}
+
+function covers(selector: Selector, prefixes: readonly string[], writes: boolean): boolean {
+  return prefixes.every((prefix) =>
+    selector.allowsPattern(`${prefix.replace(/[*?[\\]/g, "\\$&")}*`, { reads: true, writes }),
+  );
+}

@@ -12,6 +12,7 @@ import { tellUnexpectedErrors } from "./cli/failures.ts";
 import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground, StarterFiles } from "./cli/background.ts";
 import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cli/snapshot-process.ts";
+import { escapeOutputOf } from "./cli/printable.ts";
 import { recover } from "./cli/recover.ts";
 import { restore } from "./cli/backup/restore.ts";
 import { selfCommand } from "./cli/self-command.ts";
@@ -134,6 +135,7 @@ function withHelpAsFlag(argv: readonly string[]): readonly string[] {
 async function main(argv: readonly string[], env: Environment): Promise<void> {
   seedStringHash(systemRandom().below(2 ** 32));
   platform.nameProcess();
+  escapeOutputOf(console);
   if (argv[0] === makeSnapshotCommand) process.exit(await runSnapshotProcess(argv.slice(1)));
   const host = hostLinkOf(argv);
   const files = new StarterFiles();

@@ -5,6 +5,7 @@
 //          `- role: M leader, S follower or learner, X anything before that
 
 import { unreachable } from "./assert.ts";
+import { escapeControls } from "./control-characters.ts";
 import { type Logger, type LogLevel, logLevels } from "./logger.ts";
 
 export type LogRole = "M" | "S" | "X";
@@ -67,7 +68,7 @@ export class LineLogger implements Logger {
   lineOf(level: LogLevel, message: string): string {
     const time = formatTime(this.#wallMs(), this.#isUtc);
     // One message is one line, whatever a client put into a name that is logged.
-    const text = message.replace(/[\x00-\x1f\x7f]/g, escapeControl);
+    const text = escapeControls(message);
     return `${this.#pid}:${this.role} ${time} ${markOf(level)} ${text}\n`;
   }
 }
@@ -94,8 +95,4 @@ function formatTime(wallMs: number, isUtc: boolean): string {
   const date = `${pad(at.getUTCDate())} ${months[at.getUTCMonth()]} ${at.getUTCFullYear()}`;
   const time = `${pad(at.getUTCHours())}:${pad(at.getUTCMinutes())}:${pad(at.getUTCSeconds())}`;
   return `${date} ${time}.${pad(at.getUTCMilliseconds(), 3)}`;
-}
-
-function escapeControl(char: string): string {
-  return `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`;
 }

@@ -70,15 +70,15 @@ export async function check(
         ...storeOptionsOf(flags, env),
         progress: new Progress(json),
       });
-      console.log(json ? JSON.stringify(backup, null, 2) : printable(backupReportText(backup)));
+      console.log(json ? JSON.stringify(backup, null, 2) : backupReportText(backup));
       return backup.status;
     }
     const status = statusOf(report);
-    console.log(json ? JSON.stringify({ status, ...report }, null, 2) : printable(textOf(report)));
+    console.log(json ? JSON.stringify({ status, ...report }, null, 2) : textOf(report));
     return status;
   } catch (error) {
     if (!(error instanceof StorageError || error instanceof DiskError)) throw error;
-    console.error(printable(`vlot check: ${error.message}`));
+    console.error(`vlot check: ${error.message}`);
     return error instanceof StorageError ? foreignExitStatus : startExitStatus;
   }
 }
@@ -178,9 +178,4 @@ function verdictOf(report: CheckReport): string {
 /** `1 entry`, `2 entries`. */
 export function counted(count: number, one: string, many: string): string {
   return `${count} ${count === 1 ? one : many}`;
-}
-
-/** Names in damaged files may hold anything, and a terminal obeys some of it. */
-function printable(text: string): string {
-  return text.replace(/[^\P{Cc}\n]/gu, "?");
 }

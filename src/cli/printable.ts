@@ -1,9 +1,17 @@
 // Texts that came from elsewhere, on a terminal.
 
-/** `text` on one line, without what a terminal would take for an order: control characters become `\x1b` and the like. */
+import { format } from "node:util";
+import { escapeControls, escapeControlsInLines } from "../base/control-characters.ts";
+
+/** `text` on one line, without control characters. */
 export function printable(text: string): string {
-  return text.replace(
-    /[\u0000-\u001f\u007f-\u009f]/g,
-    (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`,
-  );
+  return escapeControls(text);
+}
+
+/** From now on `log` and `error` print no control characters but line feeds. Subcommands print names and errors from files, nodes and stores. */
+export function escapeOutputOf(output: Pick<Console, "error" | "log">): void {
+  for (const method of ["log", "error"] as const) {
+    const print = output[method].bind(output);
+    output[method] = (...values: readonly unknown[]) => print(escapeControlsInLines(format(...values)));
+  }
 }

@@ -2,6 +2,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { closeSync, existsSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { escapeControlsInLines } from "../../base/control-characters.ts";
 import { messageOf } from "../../base/message-of.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { platform } from "../../platform/platform.ts";
@@ -9,11 +10,14 @@ import type { FeedItem, StreamPosition } from "./feed-merge.ts";
 
 /** One line, with its line break. */
 export function lineOf(item: FeedItem): string {
+  return `${escapeControlsInLines(JSON.stringify(objectOf(item)))}\n`;
+}
+
+function objectOf(item: FeedItem): object {
   const stream = jsonText(item.stream);
-  if (item.kind === "gap")
-    return `${JSON.stringify({ stream, event: "gap", "after-seq": item.afterSeq, missed: item.missed })}\n`;
+  if (item.kind === "gap") return { stream, event: "gap", "after-seq": item.afterSeq, missed: item.missed };
   const fields = Array.from(item.entry.fields, ([name, text]) => [name, jsonValue(name, text)]);
-  return `${JSON.stringify({ stream, id: item.entry.id, ...Object.fromEntries(fields) })}\n`;
+  return { stream, id: item.entry.id, ...Object.fromEntries(fields) };
 }
 
 function jsonValue(name: string, text: string): unknown {

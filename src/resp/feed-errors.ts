@@ -12,5 +12,7 @@ export const feedErrors = {
   badLength: (lengthMax: number): string => `ERR MAXLEN must be between 1 and ${lengthMax}`,
   mayNotRead: "NOPERM No permissions to read all keys that the change feed matches",
   mayNotWrite: "NOPERM No permissions to write the streams of the change feed",
+  tooManyPending:
+    "OOM the consumer group has too many pending entries in the stream of a change feed: acknowledge them with XACK",
   shardsChange: "TRYAGAIN Change feeds cannot be created or dropped while a shard joins",
 } as const;

@@ -6,20 +6,8 @@ import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { hasEvictableKeys } from "../../src/keyspace/memory-limit.ts";
 import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
 import { feedErrors } from "../../src/resp/feed-errors.ts";
+import { entriesOf, harnessAfter } from "./feed-streams.ts";
 import { CommandHarness } from "./harness.ts";
-
-function harnessAfter(...lines: readonly string[]): CommandHarness {
-  const harness = new CommandHarness();
-  for (const line of lines) expect(harness.run(line)).not.toStartWith("(error)");
-  return harness;
-}
-
-/** The values of each entry's fields. */
-function entriesOf({ keyspace }: CommandHarness, key = "f"): string[] {
-  return Array.from(streamAt(keyspace, key)?.entries() ?? [], ({ fields }) =>
-    fields.filter((_, at) => at % 2 === 1).join(" "),
-  );
-}
 
 describe("CHANGEFEED", () => {
   test("appends the changes of matching keys under the names of keyspace notifications", () => {

@@ -2,6 +2,7 @@
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
+import { guaranteesLevel } from "../../base/version.ts";
 import { droppedEvent, type Feed, matchesKey } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -11,12 +12,11 @@ import type { DataCommand } from "../command.ts";
 import type { Effect, EffectConsumer } from "../effects/effect.ts";
 import type { CommandTable } from "../table.ts";
 import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } from "./entries.ts";
+import { exceedsShare } from "./memory-share.ts";
 import { releaseHeldEvents } from "./migration.ts";
 import { settleStream, streamAt } from "./streams.ts";
 
-/** The part of maxmemory that the current streams of all feeds may fill. Changing these needs a feature level. */
-const memoryShare = 1 / 4;
-/** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. */
+/** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. Changing it needs a feature level. */
 const exactLengthMax = 10_000;
 
 /** Runs a command in database 0 without any check, and drops its reply. */
@@ -66,6 +66,7 @@ export class FeedWriter implements EffectConsumer {
     this.#isAppending = true;
     if (this.#replaced.size > 0) this.#restoreEntries();
     if (mayChangeSlots) for (const feed of feeds.all) settleStream(this.#keyspace, feed);
+    if (mayChangeSlots) this.#trimAllToMemoryShare();
     if (feeds.named.length + feeds.emptied.length > 0) {
       const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands);
       if (feeds.emptied.length > 0) entries.push(databaseEntry(feeds.emptied.splice(0), command));
@@ -77,6 +78,7 @@ export class FeedWriter implements EffectConsumer {
 
   /** Creates the feed's stream on this shard if it is missing, so that consumer groups can be created at once. */
   createStream(feed: Feed): void {
+    this.#trimAllToMemoryShare();
     const key = settleStream(this.#keyspace, feed);
     if (key === null || this.#keyspace.db(0).peek(key) !== undefined) return;
     this.#run(["XGROUP", "CREATE", key, "vlot", "0", "MKSTREAM"]);
@@ -150,11 +152,15 @@ export class FeedWriter implements EffectConsumer {
     this.#run(["XTRIM", key, "MAXLEN", String(Math.min(lengthMax, stream.size - count))]);
   }
 
-  /** Streams are not evicted, so they must leave memory for the data. */
+  /** The shares shrink when maxmemory is lowered or a feed is added, and a stream may get no entry for a long time. */
+  #trimAllToMemoryShare(): void {
+    if (this.#keyspace.limits.memoryBytes === 0 || this.#keyspace.level < guaranteesLevel) return;
+    for (const { cursor } of this.#feeds.all) if (cursor.key !== null) this.#trimToMemoryShare(cursor.key);
+  }
+
   #trimToMemoryShare(key: string): void {
-    const bytesMax = (this.#keyspace.limits.memoryBytes * memoryShare) / this.#feeds.all.length;
     const stream = streamAt(this.#keyspace, key);
-    while (stream !== undefined && stream.nodeCount > 1 && stream.dataBytes > bytesMax) {
+    while (stream !== undefined && stream.nodeCount > 1 && exceedsShare(this.#keyspace, stream)) {
       const oldestCount = Math.max(1, stream.nodes().next().value?.size ?? 0);
       if (oldestCount >= stream.size) return;
       this.#run(["XTRIM", key, "MAXLEN", String(stream.size - oldestCount)]);

@@ -15,10 +15,12 @@ import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { Claim } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { feedErrors } from "../../resp/feed-errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { nobody } from "../execution.ts";
+import { pendingCountLeft } from "../feeds/memory-share.ts";
 import { readCollection } from "../typed-entry.ts";
 import { deadlineAfter } from "../waiting/timeout.ts";
 import { wideInteger } from "../wide-integer.ts";
@@ -164,10 +166,13 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
   if (typeof options === "string") return reply.error(options);
   const readers = readersOf(context, options);
   if (readers === null) return;
+  const counts = readers.map((reader) => deliveredCountMax(context, reader, options));
+  if (counts.includes(null)) return reply.error(feedErrors.tooManyPending);
   const found: Found[] = [];
   let { claimIdleMs } = options;
-  for (const reader of readers) {
+  for (const [at, reader] of readers.entries()) {
     const { key, lastId, group } = reader;
+    const limited = counts[at] === options.count ? options : { ...options, count: counts[at]! };
     // Redis looks the key up again, and counts that.
     const entry = readCollection(context, key, StreamValue);
     if (entry === undefined || entry === null) continue;
@@ -179,8 +184,8 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     const positionBefore = group.lastId;
     let entries: readonly DeliveredEntry[];
     if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
-    else if (claimIdleMs === null) entries = deliver(context, to, options);
-    else entries = claimAndDeliver(context, to, options, claimIdleMs);
+    else if (claimIdleMs === null) entries = deliver(context, to, limited);
+    else entries = claimAndDeliver(context, to, limited, claimIdleMs);
     if (isHistory || entries.length > 0 || !context.isRetried) context.db.changed(entry);
     if (isHistory || entries.length > 0) found.push({ key, entries });
     if (!context.effects.isOn) continue;
@@ -197,6 +202,18 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
       args,
       claimIdleMs === null ? undefined : nextClaim(readers, claimIdleMs),
     );
+}
+
+/** COUNT, or less for the stream of a change feed; null if the group may take no entry. */
+function deliveredCountMax(
+  context: DataContext,
+  { key, stream, group, lastId }: GroupReader,
+  options: ReadOptions,
+): ReadOptions["count"] | null {
+  if (options.isNoAck || compareIds(lastId, maxStreamId) !== 0) return options.count;
+  const left = pendingCountLeft(context, key, stream, group);
+  if (left === 0) return null;
+  return left < (options.count || Infinity) ? left : options.count;
 }
 
 function nextClaim(readers: readonly GroupReader[], idleMs: number): Claim {

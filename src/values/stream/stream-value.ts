@@ -75,6 +75,11 @@ export class StreamValue implements Collection {
     return streamBytes + this.#nodesBytes + this.#groupsSize.bytes + (this.idempotency?.dataBytes ?? 0);
   }
 
+  /** The part of `dataBytes` that trimming can free. */
+  get entryBytes(): number {
+    return this.#nodesBytes;
+  }
+
   /** See visits.ts. */
   get visits(): number {
     return this.#visits.count;

@@ -7,6 +7,7 @@ import type { Effect } from "../effects/effect.ts";
 import { eventsOf } from "../key-events.ts";
 import { keysOf } from "../keys-of.ts";
 import type { CommandTable } from "../table.ts";
+import type { KeyResult, KeyResults } from "./key-results.ts";
 
 const keyBytesMax = 64 * 1024;
 const effectBytesMax = 64 * 1024;
@@ -16,7 +17,7 @@ export interface FeedEntry {
   readonly key: string | null;
   readonly fields: readonly string[];
   /** For feeds with VALUES. */
-  readonly effects: readonly Effect[];
+  readonly effects: KeyResult;
   readonly dbIndex: number;
 }
 
@@ -64,20 +65,29 @@ export function databaseEntry(emptied: readonly number[], command: ChangingComma
   return emptied.length === 1 ? entry(["FLUSHDB"], "db", String(dbIndex)) : entry(["FLUSHALL"]);
 }
 
-/** Each of `effects` goes to one entry of each key that it names, so that a consumer can repeat the effects of a key in order. */
+/**
+ * Each of `effects` goes to one entry of each key that it names, so that a consumer can repeat the effects of a key in order. `results` take
+ * the place of an effect on several keys; they are null below feature level 15.
+ */
 export function keyEntries(
   named: readonly NamedChange[],
   effects: readonly Effect[],
   commands: CommandTable,
+  results: KeyResults | null,
 ): FeedEntry[] {
-  const byKey = effects.length === 0 ? null : effectsByKey(effects, commands);
+  const sorted = effects.length === 0 ? null : sortedEffects(effects, commands, results);
   return named.map(({ dbIndex, key, event }) => {
     const keyFields = key.length > keyBytesMax ? ["key-omitted", String(key.length)] : ["key", key];
     const fields = ["event", event, "db", String(dbIndex), ...keyFields];
-    const own = byKey?.get(key) ?? [];
+    const own = sorted?.byKey.get(key) ?? [];
     if (event === "expired" || event === "evicted") {
       if (own.at(-1)?.args[0] === "DEL") own.pop();
       return { key, dbIndex, fields, effects: [{ dbIndex, args: ["DEL", key] }] };
+    }
+    const rebuiltIn = event === "hexpired" ? undefined : sorted?.rebuilt.get(key);
+    if (results !== null && rebuiltIn !== undefined && !rebuiltIn.includes(dbIndex)) {
+      rebuiltIn.push(dbIndex);
+      return { key, dbIndex, fields, effects: results.of(dbIndex, key) };
     }
     const taken = event === "hexpired" && own.at(-1)?.args[0] === "HDEL" ? own.splice(-1) : own.splice(0);
     return { key, dbIndex, fields, effects: taken.reverse() };
@@ -86,6 +96,7 @@ export function keyEntries(
 
 /** The field `effect`, or `effect-omitted` with the size of the arguments; none if the entry has no effects. */
 export function effectFields({ dbIndex, effects }: FeedEntry): readonly string[] {
+  if (typeof effects === "number") return ["effect-omitted", String(effects)];
   if (effects.length === 0) return [];
   const calls: (readonly string[])[] = [];
   let selected = dbIndex;
@@ -102,21 +113,38 @@ export function effectFields({ dbIndex, effects }: FeedEntry): readonly string[]
     : ["effect", JSON.stringify(calls)];
 }
 
-/** The newest first. */
-function effectsByKey(effects: readonly Effect[], commands: CommandTable): Map<string, Effect[]> {
+interface SortedEffects {
+  /** The newest first. */
+  readonly byKey: Map<string, Effect[]>;
+  /** The keys that get their results instead, each with the databases in which it has got its result. */
+  readonly rebuilt: Map<string, number[]>;
+}
+
+function sortedEffects(
+  effects: readonly Effect[],
+  commands: CommandTable,
+  results: KeyResults | null,
+): SortedEffects {
   const byKey = new Map<string, Effect[]>();
-  for (const effect of effects.toReversed()) {
+  const rebuilt = new Map<string, number[]>();
+  const split = results === null ? effects : effects.flatMap((effect) => results.split(effect));
+  for (const effect of split.toReversed()) {
     const { args, dbIndex } = effect;
     const found = commands.lookup(args);
     if (found.kind === "error") continue;
-    for (const at of keysOf(found.command, args).toReversed()) {
+    const positions = keysOf(found.command, args);
+    const spansDatabases = found.fullName === "move" || found.fullName === "copy";
+    const needsResults =
+      results !== null && (spansDatabases || positions.some((at) => args[at] !== args[positions[0]!]));
+    for (const at of positions.toReversed()) {
       const own = byKey.getOrInsert(args[at]!, []);
       const narrowed = narrowedArgs(found.command.name, args, at);
       if (narrowed !== null) own.push({ dbIndex, args: narrowed });
+      else if (needsResults) rebuilt.set(args[at]!, []);
       else if (own.at(-1) !== effect) own.push(effect);
     }
   }
-  return byKey;
+  return { byKey, rebuilt };
 }
 
 /** For a command on independent keys, its share for the key at `at`: a feed must not show the values of keys that it does not match. */

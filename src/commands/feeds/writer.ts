@@ -12,6 +12,7 @@ import type { DataCommand } from "../command.ts";
 import type { Effect, EffectConsumer } from "../effects/effect.ts";
 import type { CommandTable } from "../table.ts";
 import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } from "./entries.ts";
+import { KeyResults } from "./key-results.ts";
 import { exceedsShare } from "./memory-share.ts";
 import { releaseHeldEvents } from "./migration.ts";
 import { settleStream, streamAt } from "./streams.ts";
@@ -28,6 +29,7 @@ export class FeedWriter implements EffectConsumer {
   readonly #feeds: Feeds;
   readonly #commands: CommandTable;
   readonly #run: OwnCommandRunner;
+  readonly #results: KeyResults;
   /** Since the last append. */
   #effects: Effect[] = [];
   /** Streams as they were before the running command replaced them, by key. */
@@ -39,6 +41,7 @@ export class FeedWriter implements EffectConsumer {
     this.#feeds = keyspace.feeds;
     this.#commands = commands;
     this.#run = run;
+    this.#results = new KeyResults(keyspace);
     keyspace.feeds.hasWriter = true;
   }
 
@@ -55,6 +58,14 @@ export class FeedWriter implements EffectConsumer {
     if (!this.#isAppending && this.isOn) for (const effect of effects) this.#effects.push(effect);
   }
 
+  stepEnded(): void {
+    this.#results.endStep();
+  }
+
+  stepDropped(): void {
+    this.#results.endStep();
+  }
+
   /** To be called after each command, within others too, and with null after changes that no command has made. */
   write(command: DataCommand | null, args: readonly string[] = []): void {
     if (this.#isAppending) return;
@@ -68,7 +79,8 @@ export class FeedWriter implements EffectConsumer {
     if (mayChangeSlots) for (const feed of feeds.all) settleStream(this.#keyspace, feed);
     if (mayChangeSlots) this.#trimAllToMemoryShare();
     if (feeds.named.length + feeds.emptied.length > 0) {
-      const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands);
+      const results = this.#keyspace.level >= guaranteesLevel ? this.#results : null;
+      const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands, results);
       if (feeds.emptied.length > 0) entries.push(databaseEntry(feeds.emptied.splice(0), command));
       for (const feed of feeds.all) this.#append(feed, entries);
     }

@@ -1,0 +1,62 @@
+// Effects for a command such as RENAME or SUNIONSTORE, which takes a key's value from other keys. A consumer may not have those: they may
+// not match the feed, and the feed is in order only for each key. So from feature level 15 on, each key gets its own result instead.
+//
+// RENAME takes constant time and its result does not, hence the limits. Changing them needs a feature level.
+
+import { matchesKey } from "../../keyspace/feeds/feed.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { ListValue } from "../../values/list/list-value.ts";
+import type { Effect } from "../effects/effect.ts";
+import { rebuildingCommands } from "../effects/rebuilding.ts";
+
+/** Both as MEMORY USAGE counts keys. A larger key would hardly fit into an entry. */
+const keyBytesMax = 256 * 1024;
+const stepBytesMax = 32 * 1024 * 1024;
+
+/** The effects on one key, or their size if they are too large. */
+export type KeyResult = readonly Effect[] | number;
+
+/** To be asked right after the command. */
+export class KeyResults {
+  readonly #keyspace: Keyspace;
+  #stepBytes = 0;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  /** A command of the log has ended, with all that it has run. */
+  endStep(): void {
+    this.#stepBytes = 0;
+  }
+
+  /** Effects that rebuild or delete the key; none if no feed would show them. */
+  of(dbIndex: number, key: string): KeyResult {
+    const { feeds, level } = this.#keyspace;
+    if (!feeds.all.some((feed) => feed.hasValues && matchesKey(feed, key))) return [];
+    const entry = this.#keyspace.db(dbIndex).peek(key, true);
+    const sizeBytes = entry?.recordBytes ?? 0;
+    if (sizeBytes > keyBytesMax || this.#stepBytes + sizeBytes > stepBytesMax) return sizeBytes;
+    this.#stepBytes += sizeBytes;
+    return Array.from(rebuildingCommands(key, entry, level), (args) => ({ dbIndex, args }));
+  }
+
+  /** A move of one element as a removal and an insertion, so that no collection is rebuilt. Any other effect stays as it is. */
+  split(effect: Effect): readonly Effect[] {
+    const { args, dbIndex } = effect;
+    const name = args[0]!.toUpperCase();
+    if ((name !== "LMOVE" && name !== "SMOVE") || args[1] === args[2]) return [effect];
+    const [, source = "", destination = "", memberOrEnd = "", to] = args;
+    const both = (removal: readonly string[], insertion: readonly string[]): readonly Effect[] => [
+      { dbIndex, args: removal },
+      { dbIndex, args: insertion },
+    ];
+    if (name === "SMOVE") return both(["SREM", source, memberOrEnd], ["SADD", destination, memberOrEnd]);
+    const list = this.#keyspace.db(dbIndex).peek(destination, true)?.value;
+    if (!(list instanceof ListValue)) return [effect];
+    return both(
+      [memberOrEnd === "LEFT" ? "LPOP" : "RPOP", source],
+      [to === "LEFT" ? "LPUSH" : "RPUSH", destination, list.placeAt(to === "LEFT" ? 0 : list.size - 1).text],
+    );
+  }
+}

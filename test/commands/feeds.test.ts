@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { guaranteesLevel } from "../../src/base/version.ts";
 import { streamAt } from "../../src/commands/feeds/streams.ts";
 import { streamKeyIn } from "../../src/keyspace/feeds/stream-names.ts";
 import { keySlot } from "../../src/base/key-slot.ts";
@@ -6,8 +7,10 @@ import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
 import { hasEvictableKeys } from "../../src/keyspace/memory-limit.ts";
 import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
 import { feedErrors } from "../../src/resp/feed-errors.ts";
-import { entriesOf, harnessAfter } from "./feed-streams.ts";
-import { CommandHarness } from "./harness.ts";
+import { entriesOf, harnessAfter, harnessAt, runAll } from "./feed-streams.ts";
+import { CommandHarness, startMs } from "./harness.ts";
+
+const ended = ["CHANGEFEED CREATE f", "SET a v", "CHANGEFEED DROP f"];
 
 describe("CHANGEFEED", () => {
   test("appends the changes of matching keys under the names of keyspace notifications", () => {
@@ -72,7 +75,7 @@ describe("CHANGEFEED", () => {
     ["SET f text", ["3 set 0 c"]],
     ["PEXPIRE f 1", ["3 set 0 c"]],
     ["XSETID f 18446744073709551615-18446744073709551615", ["3 set 0 c"]],
-    ["XADD f 9999999999999-0 x y", ["y", "3 set 0 c"]],
+    ["XADD f 9999999999999-0 x y", ["y", `3 set 0 c ${startMs + 10}-0`]],
     ["RENAME f g", ["3 rename_to 0 g", "4 set 0 c"]],
     ["FLUSHALL", ["3 flushall", "4 set 0 c"]],
     ["FLUSHDB", ["3 flushdb 0", "4 set 0 c"]],
@@ -86,9 +89,47 @@ describe("CHANGEFEED", () => {
 
   test("DROP leaves the stream, marks its end, and a new feed continues it", () => {
     const h = harnessAfter("CHANGEFEED CREATE f", "SET a v", "CHANGEFEED DROP f", "SET b v");
+    h.nowMs++;
     for (const line of ["CHANGEFEED CREATE f", "CHANGEFEED CREATE f", "SET c v"])
       expect(h.run(line)).toBe("OK");
     expect(entriesOf(h)).toEqual(["1 set 0 a", "2 feed-dropped", "3 set 0 c"]);
+  });
+
+  test.each([
+    ["only entries of clients", ["XADD f 1-1 a b"], 1, 2],
+    ["an entry of a client at its end", [...ended, "XADD f * a b"], 3, 4],
+    ["lost its newest entry", [...ended, `XDEL f ${startMs}-1`], 3, 2],
+    ["lost all entries", [...ended, "XTRIM f MAXLEN 0"], 3, 3],
+  ])("numbers the next entry of a stream that has %s", (_, lines, expected, belowLevel15) => {
+    const numbers = [guaranteesLevel, guaranteesLevel - 1].map((level) => {
+      const h = harnessAt(level, ...lines);
+      h.nowMs++;
+      return entriesOf(runAll(h, "CHANGEFEED CREATE f", "SET c v")).at(-1);
+    });
+    expect(numbers).toEqual([`${expected} set 0 c`, `${belowLevel15} set 0 c`]);
+  });
+
+  test("below feature level 15, an entry behind a raised ID has no field `order`", () => {
+    const h = harnessAt(guaranteesLevel - 1, "CHANGEFEED CREATE f", "XSETID f 9999999999999-0", "SET c v");
+    expect(entriesOf(h)).toEqual(["1 set 0 c"]);
+  });
+
+  test("records the keys of all databases in database 0, and a flush or swap in every feed", () => {
+    const h = harnessAfter("CHANGEFEED CREATE f MATCH a VALUES", "CHANGEFEED CREATE g MATCH none");
+    h.dbIndex = 5;
+    runAll(h, "SET a v", "FLUSHDB", "SWAPDB 5 6");
+    expect(entriesOf(h)).toEqual([
+      '1 set 5 a [["SET","a","v"]]',
+      '2 flushdb 5 [["FLUSHDB"]]',
+      '3 swapdb 5 6 [["SWAPDB","5","6"]]',
+    ]);
+    expect(entriesOf(h, "g")).toEqual(["1 flushdb 5", "2 swapdb 5 6"]);
+  });
+
+  test("keeps recording after its creator has lost the permissions", () => {
+    const h = harnessAfter("ACL SETUSER u on ~* +@all");
+    h.caller = { ...h.caller, user: "u" };
+    expect(entriesOf(runAll(h, "CHANGEFEED CREATE f", "ACL DELUSER u", "SET a v"))).toEqual(["1 set 0 a"]);
   });
 
   test("DROP neither creates a deleted stream nor replaces another key", () => {
@@ -100,12 +141,13 @@ describe("CHANGEFEED", () => {
   test("CREATE changes MAXLEN in place", () => {
     const h = harnessAfter("CHANGEFEED CREATE f", "MSET a v b v", "CHANGEFEED CREATE f MAXLEN 2", "SET c v");
     expect(entriesOf(h)).toEqual(["2 set 0 b", "3 set 0 c"]);
+    expect(runAll(h, "CHANGEFEED CREATE f").keyspace.feeds.get("f")?.lengthMax).toBe(100_000);
   });
 
   test("reports the streams of former shards on a single shard", () => {
-    const ended = streamKeyIn("f", 16_383);
-    const h = harnessAfter(`XADD ${ended} 1-1 seq 1 event set`, "CHANGEFEED CREATE f");
-    expect(h.run("RAFT.FEEDS")).toContain(ended);
+    const key = streamKeyIn("f", 16_383);
+    const h = harnessAfter(`XADD ${key} 1-1 seq 1 event set`, "CHANGEFEED CREATE f");
+    expect(h.run("RAFT.FEEDS")).toContain(key);
   });
 
   test("trims a long stream in batches, and never exceeds MAXLEN", () => {
@@ -120,6 +162,9 @@ describe("CHANGEFEED", () => {
       "f VALUES": feedErrors.exists,
       text: "WRONGTYPE",
       "g MAXLEN 0": "MAXLEN must be",
+      "f MATCH a": feedErrors.exists,
+      "g MAXLEN 100000001": "MAXLEN must be",
+      ["g".repeat(257)]: "1 to 256 bytes",
       "g MATCH": "syntax error",
       "f{1}": "no number in braces",
       [`g MATCH *${"a".repeat(40)}b`]: feedErrors.patternTooSlow,

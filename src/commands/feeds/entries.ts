@@ -1,8 +1,12 @@
 // What the entries of a change feed say: the names of a command's changes, and the fields of each entry after its number.
 // The limits here decide the results of log entries: changing one needs a feature level.
 
+import { guaranteesLevel } from "../../base/version.ts";
 import type { NamedChange, NotedChange } from "../../keyspace/feeds/feeds.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { isPinned } from "../../shard-state/pins.ts";
+import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
 import type { Effect } from "../effects/effect.ts";
 import { eventsOf } from "../key-events.ts";
 import { keysOf } from "../keys-of.ts";
@@ -46,7 +50,11 @@ export function nameChanges(
 }
 
 /** The one entry for databases that a command has flushed or swapped. */
-export function databaseEntry(emptied: readonly number[], command: ChangingCommand | null): FeedEntry {
+export function databaseEntry(
+  keyspace: Keyspace,
+  emptied: readonly number[],
+  command: ChangingCommand | null,
+): FeedEntry {
   const [dbIndex = 0, other = 0] = emptied;
   const entry = (args: readonly string[], ...fields: readonly string[]): FeedEntry => ({
     key: null,
@@ -62,7 +70,26 @@ export function databaseEntry(emptied: readonly number[], command: ChangingComma
       "other-db",
       String(other),
     );
-  return emptied.length === 1 ? entry(["FLUSHDB"], "db", String(dbIndex)) : entry(["FLUSHALL"]);
+  if (emptied.length > 1) return entry(["FLUSHALL"], ...slotFields(keyspace));
+  return entry(
+    ["FLUSHDB"],
+    "db",
+    String(dbIndex),
+    ...(isPinned(keyspace.pins, dbIndex) ? [] : slotFields(keyspace)),
+  );
+}
+
+/** By `SlotTable.runs`, which returns one array until the table changes. A transaction can flush very often. */
+const slotFieldsByRuns = new WeakMap<object, readonly string[]>();
+
+/** The field `slots`, if other shards have keys that a flush of this shard leaves. */
+function slotFields({ level, shard }: Keyspace): readonly string[] {
+  if (shard === null || level < guaranteesLevel) return [];
+  return slotFieldsByRuns.getOrInsertComputed(shard.table.runs(), () =>
+    shard.table.runs().every(({ owner }) => owner === shard.id)
+      ? []
+      : ["slots", formatSlots(rangesOf((slot) => shard.table.isOwn(slot)))],
+  );
 }
 
 /**

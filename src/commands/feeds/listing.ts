@@ -1,6 +1,6 @@
 // CHANGEFEED LIST. The leader of each shard reports its feeds and streams with RAFT.FEEDS, a linearizable read. The shards answer at
 // different times, so a stream whose slot migrates could be missed. The list therefore says whether every slot was served by a shard
-// at the time of its answer.
+// at the time of its answer, and whether each of those shards had the feed.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
@@ -114,12 +114,13 @@ function listedStreams(keyspace: Keyspace, feed: Feed): ListedStream[] {
       shardId: shard?.id ?? "",
       isCurrent: key === current,
       lastId: idText(stream?.lastId ?? minStreamId),
-      lastSequence: key === cursor.key ? cursor.sequence : lastSequenceOf(stream),
+      lastSequence: key === cursor.key ? cursor.sequence : lastSequenceOf(keyspace, stream),
     };
   });
 }
 
-function reportIn(encoded: string): ShardReport {
+/** Decodes a reply to RAFT.FEEDS. */
+export function reportIn(encoded: string): ShardReport {
   const reader = new TextReader(textsIn(encoded));
   return {
     served: parseSlots(reader.text()) ?? [],
@@ -138,7 +139,8 @@ function reportIn(encoded: string): ShardReport {
   };
 }
 
-function answerList(reply: Reply, reports: readonly ShardReport[], isShown: FeedFilter): void {
+/** The reply to CHANGEFEED LIST. */
+export function answerList(reply: Reply, reports: readonly ShardReport[], isShown: FeedFilter): void {
   const unserved = new Uint8Array(slotCount);
   for (const { first, last } of reports.flatMap(({ assigned }) => assigned))
     unserved.fill(1, first, last + 1);
@@ -158,8 +160,9 @@ function answerList(reply: Reply, reports: readonly ShardReport[], isShown: Feed
   for (const name of [...byName.keys()].sort()) {
     const reported = byName.get(name)!;
     const { pattern, lengthMax, hasValues } = parseDefinition(name, reported[0]!.text)!;
+    const complete = isComplete && reported.length >= owners.length;
     reply.map(6);
-    answerPairs(reply, { name, match: pattern, maxlen: lengthMax, values: hasValues, complete: isComplete });
+    answerPairs(reply, { name, match: pattern, maxlen: lengthMax, values: hasValues, complete });
     // While a slot changes owners, both shards may report its stream.
     const all = reported.flatMap(({ streams }) => streams).sort((a, b) => a.lastSequence - b.lastSequence);
     const streams = new Map(all.map((stream) => [stream.key, stream]));

@@ -3,12 +3,17 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { guaranteesLevel } from "../../base/version.ts";
 import type { Feed } from "../../keyspace/feeds/feed.ts";
 import { streamKeyIn } from "../../keyspace/feeds/stream-names.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { slotCount } from "../../shard-state/slots.ts";
-import { StreamValue } from "../../values/stream/stream-value.ts";
+import { compareIds } from "../../values/stream/stream-id.ts";
+import { type StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
+
+/** Behind more entries of clients, the numbering starts over. Changing it needs a feature level. */
+const searchedEntriesMax = 100;
 
 /** The stream under a key of database 0; undefined if the key is missing or has another type. */
 export function streamAt(keyspace: Keyspace, key: string): StreamValue | undefined {
@@ -17,12 +22,31 @@ export function streamAt(keyspace: Keyspace, key: string): StreamValue | undefin
   return value instanceof StreamValue ? value : undefined;
 }
 
-/** The number of the stream's newest entry. That is the count of added entries if the entry is gone, or a client has written it. */
-export function lastSequenceOf(stream: StreamValue | undefined): number {
+/** The number of the newest entry that a feed has appended to the stream, as far as the stream tells. */
+export function lastSequenceOf({ level }: Keyspace, stream: StreamValue | undefined): number {
   if (stream === undefined) return 0;
-  const [field, text = ""] = stream.entriesBackwards().next().value?.fields ?? [];
-  const sequence = (field === "seq" ? parseSafeInteger(text) : null) ?? Number(stream.entriesAdded);
+  const sequence =
+    level >= guaranteesLevel
+      ? searchedSequenceOf(stream)
+      : (sequenceIn(stream.entriesBackwards().next().value) ?? Number(stream.entriesAdded));
   return sequence >= 0 && sequence < 2 ** 52 ? sequence : 0;
+}
+
+/** Clients' entries have no numbers. If newer entries were deleted, their numbers are not used again, so that a consumer sees the hole. */
+function searchedSequenceOf(stream: StreamValue): number {
+  if (stream.size === 0) return Number(stream.entriesAdded);
+  for (const entry of stream.entriesBackwards().take(searchedEntriesMax)) {
+    const sequence = sequenceIn(entry);
+    if (sequence === null) continue;
+    const hasLostNewer = compareIds(stream.maxDeletedId, entry) > 0;
+    return hasLostNewer ? Math.max(sequence + 1, Number(stream.entriesAdded)) : sequence;
+  }
+  return 0;
+}
+
+function sequenceIn(entry: StreamEntry | void): number | null {
+  const [field, text = ""] = entry?.fields ?? [];
+  return field === "seq" ? parseSafeInteger(text) : null;
 }
 
 /** Points the feed's cursor at the stream that the shard is to use now, and returns its key; null if the shard serves no slot. */
@@ -31,7 +55,7 @@ export function settleStream(keyspace: Keyspace, feed: Feed): string | null {
   const key = currentKeyOf(keyspace, feed);
   if (key === cursor.key) return key;
   cursor.key = key;
-  cursor.sequence = key === null ? 0 : lastSequenceOf(streamAt(keyspace, key));
+  cursor.sequence = key === null ? 0 : lastSequenceOf(keyspace, streamAt(keyspace, key));
   return key;
 }
 

@@ -3,7 +3,7 @@
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
 import { guaranteesLevel } from "../../base/version.ts";
-import { droppedEvent, type Feed, matchesKey } from "../../keyspace/feeds/feed.ts";
+import { droppedEvent, type Feed, joinedEvent, matchesKey } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { compareIds, idAfter, idText, type StreamId } from "../../values/stream/stream-id.ts";
@@ -81,7 +81,8 @@ export class FeedWriter implements EffectConsumer {
     if (feeds.named.length + feeds.emptied.length > 0) {
       const results = this.#keyspace.level >= guaranteesLevel ? this.#results : null;
       const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands, results);
-      if (feeds.emptied.length > 0) entries.push(databaseEntry(feeds.emptied.splice(0), command));
+      if (feeds.emptied.length > 0)
+        entries.push(databaseEntry(this.#keyspace, feeds.emptied.splice(0), command));
       for (const feed of feeds.all) this.#append(feed, entries);
     }
     if (this.#effects.length > 0) this.#effects = [];
@@ -102,9 +103,27 @@ export class FeedWriter implements EffectConsumer {
     const feed = this.#feeds.get(name);
     const key = feed === undefined ? null : settleStream(this.#keyspace, feed);
     if (feed === undefined || key === null || streamAt(this.#keyspace, key) === undefined) return;
+    this.#appendMark(feed, key, droppedEvent);
+  }
+
+  /**
+   * To be called when gossip has defined the feed `name`, which was `before` until then. A shard that serves slots has missed changes,
+   * unless it is locked for its own part of CHANGEFEED CREATE.
+   */
+  markJoined(name: string, before: Feed | undefined): void {
+    const { level, shard } = this.#keyspace;
+    const feed = this.#feeds.get(name);
+    if (feed === undefined || level < guaranteesLevel) return;
+    if (feed.pattern === before?.pattern && feed.hasValues === before.hasValues) return;
+    if (shard?.transactions.prepared.values().some(({ isWhole, texts }) => isWhole && texts.includes(name)))
+      return;
+    const key = settleStream(this.#keyspace, feed);
+    if (key !== null) this.#appendMark(feed, key, joinedEvent);
+  }
+
+  #appendMark(feed: Feed, key: string, event: string): void {
     this.#isAppending = true;
-    const id = idText(this.#nextId(feed, key));
-    this.#run(["XADD", key, id, "seq", String(++feed.cursor.sequence), "event", droppedEvent]);
+    this.#run(["XADD", key, ...this.#numbered(feed, key, ["event", event])]);
     this.#isAppending = false;
   }
 
@@ -133,13 +152,23 @@ export class FeedWriter implements EffectConsumer {
     const isExact = feed.lengthMax <= exactLengthMax;
     const head = isExact ? ["XADD", key, "MAXLEN", String(feed.lengthMax)] : ["XADD", key];
     for (const entry of matching) {
-      const id = idText(this.#nextId(feed, key));
-      const args = [...head, id, "seq", String(++feed.cursor.sequence), ...entry.fields];
-      if (feed.hasValues) args.push(...effectFields(entry));
-      this.#run(args);
+      const fields = feed.hasValues ? [...entry.fields, ...effectFields(entry)] : entry.fields;
+      this.#run([...head, ...this.#numbered(feed, key, fields)]);
       if (!isExact) this.#trimToLength(key, feed.lengthMax);
       if (this.#keyspace.limits.memoryBytes > 0) this.#trimToMemoryShare(key);
     }
+  }
+
+  /** The ID and all fields of the feed's next entry. */
+  #numbered(feed: Feed, key: string, fields: readonly string[]): string[] {
+    const { cursor } = feed;
+    const id = this.#nextId(feed, key);
+    const args = [idText(id), "seq", String(++cursor.sequence), ...fields];
+    // A client has raised the stream's last ID, so this ID does not tell the entry's place among those of other streams.
+    const isRaised = id.ms !== cursor.idMs || id.seq !== cursor.idCount;
+    if (isRaised && this.#keyspace.level >= guaranteesLevel)
+      args.push("order", `${cursor.idMs}-${cursor.idCount}`);
+    return args;
   }
 
   /** Deletes the key if a client has left it unable to take another entry. */

@@ -74,7 +74,9 @@ export const defineCommand: DataCommand = {
         // Gossip can arrive before this shard's part of CHANGEFEED DROP.
         if (kind === "feed" && text === null && editions.isNewer(kind, name, definition))
           context.feedWriter.markDropped(name);
+        const feedBefore = keyspace.feeds.get(name);
         hear(keyspace, editions, definition);
+        if (kind === "feed") context.feedWriter.markJoined(name, feedBefore);
       }
       if (keyspace.definitions.revision("library") !== revision) addAllLibraries(context);
       adoptPins(keyspace, pins);

@@ -28,6 +28,10 @@ export interface Feed extends FeedDefinition {
 
 /** The event of the entry that a dropped feed ends with. Later changes are missing if the stream is continued. */
 export const droppedEvent = "feed-dropped";
+/** The event of the entry that a shard appends when it learns of a feed late. Its earlier changes are missing. */
+export const joinedEvent = "feed-joined";
+/** Stands for repeated events of a key that a very large cross-shard transaction has left out. */
+export const omittedEvent = "events-omitted";
 
 /** What has happened to one key, oldest first, by the names of keyspace notifications. */
 export interface KeyEvents {

@@ -4,13 +4,14 @@
 // A change counts on the shard that serves the key's slot. While a slot changes owners, no shard serves it, but its keys can still
 // expire or be evicted on either side. Those events are held, and are appended by the shard that serves the slot next.
 
+import { guaranteesLevel } from "../../base/version.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasSlot, slotCount } from "../../shard-state/slots.ts";
 import type { KeyEntry } from "../key-entry.ts";
 import type { KeyChange } from "../keyspace-observer.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { isAutomatic } from "../timeline.ts";
-import { type Feed, type KeyEvents, matchesKey, parseDefinition } from "./feed.ts";
+import { type Feed, type KeyEvents, matchesKey, omittedEvent, parseDefinition } from "./feed.ts";
 import { isTaggedStreamKey, streamKeyIn } from "./stream-names.ts";
 
 /** As `KeyspaceObserver.keyChanged` gets it. */
@@ -147,12 +148,15 @@ export class Feeds {
 
   /** While `isGathering`: takes the changes of other shards' keys out of `named`. */
   setForeignAside(): void {
-    const { pins, shard } = this.#keyspace;
+    const { level, pins, shard } = this.#keyspace;
     this.named = this.named.filter(({ dbIndex, key, event }) => {
       if (shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) !== false) return true;
       const { events } = this.#foreign.getOrInsert(`${dbIndex}:${key}`, { dbIndex, key, events: [] });
-      const earlier = ++this.#foreignCount > foreignEventsMax ? events.lastIndexOf(event) : -1;
-      if (earlier >= 0) events.splice(earlier, 1);
+      const isRepeated = ++this.#foreignCount > foreignEventsMax && removeLast(events, event);
+      if (isRepeated && level >= guaranteesLevel) {
+        removeLast(events, omittedEvent);
+        events.push(omittedEvent);
+      }
       events.push(event);
       return false;
     });
@@ -193,4 +197,11 @@ export class Feeds {
     held.events.push(event ?? change);
     if (change === "emptied") held.events.push("del");
   }
+}
+
+/** False if there is no such event. */
+function removeLast(events: string[], event: string): boolean {
+  const at = events.lastIndexOf(event);
+  if (at >= 0) events.splice(at, 1);
+  return at >= 0;
 }

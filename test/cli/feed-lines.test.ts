@@ -17,6 +17,10 @@ test("lineOf() prints control and format characters as JSON escapes", () => {
   expect(JSON.parse(line)).toMatchObject({ key: text, effect: [["SET", text]] });
 });
 
+test("lineOf() prints slots and IDs as texts", () => {
+  expect(JSON.parse(entryLine({ slots: "5", order: "1-0" }))).toMatchObject({ slots: "5", order: "1-0" });
+});
+
 test("lineOf() prints bytes that are not UTF-8 in Base64, and numbers as numbers", () => {
   expect(entryLine({ seq: "1", db: "0", key: "\xff", effect: '[["DEL","\xff"]]' })).toBe(
     '{"stream":"f","id":"1-0","seq":1,"db":0,"key":{"base64":"/w=="},"effect":[["DEL",{"base64":"/w=="}]]}\n',

@@ -22,7 +22,7 @@ function objectOf(item: FeedItem): object {
 
 function jsonValue(name: string, text: string): unknown {
   if (name === "effect") return parsedEffect(text);
-  return name === "key" || name === "event" ? jsonText(text) : Number(text);
+  return ["key", "event", "slots", "order"].includes(name) ? jsonText(text) : Number(text);
 }
 
 function parsedEffect(text: string): unknown {

@@ -5,6 +5,8 @@ import { ClusterError, type RoutedClient } from "../backup/routed-client.ts";
 
 export interface ListedStream {
   readonly key: string;
+  /** A shard appends to it. */
+  readonly isCurrent: boolean;
   readonly lastId: string;
   readonly lastSequence: number;
 }
@@ -29,9 +31,14 @@ export interface FeedSource {
 }
 
 const entriesPerRead = 500;
+const incompleteMsMax = 60_000;
 
 /** Its methods wait through failovers and migrations, and throw ClusterError. */
-export function clusterSource(client: Pick<RoutedClient, "run">, name: string): FeedSource {
+export function clusterSource(
+  client: Pick<RoutedClient, "run">,
+  name: string,
+  monotonicMs: () => number,
+): FeedSource {
   const ask = async (args: readonly string[]): Promise<readonly ReplyValue[]> => {
     const replies: ReplyValue[] = [];
     await client.run(0, [{ args, answered: (reply) => void replies.push(reply) }]);
@@ -50,6 +57,7 @@ export function clusterSource(client: Pick<RoutedClient, "run">, name: string): 
   };
   const known = new Map<string, ListedStream>();
   let final: Listing | null = null;
+  let incompleteSinceMs = Infinity;
   const list = async (): Promise<Listing> => {
     if (final !== null) return final;
     const feeds = (await ask(["CHANGEFEED", "LIST"])).map(pairsOf);
@@ -66,11 +74,18 @@ export function clusterSource(client: Pick<RoutedClient, "run">, name: string): 
       .map(pairsOf)
       .map((pairs) => ({
         key: textOf(pairs.get("key")),
+        isCurrent: textOf(pairs.get("current")) === "1",
         lastId: textOf(pairs.get("last-id")),
         lastSequence: Number(textOf(pairs.get("last-seq"))),
       }));
     for (const stream of streams) known.set(stream.key, stream);
-    return { isComplete: textOf(feed.get("complete")) === "1", streams };
+    const isComplete = textOf(feed.get("complete")) === "1";
+    incompleteSinceMs = isComplete ? Infinity : Math.min(incompleteSinceMs, monotonicMs());
+    if (monotonicMs() - incompleteSinceMs >= incompleteMsMax)
+      throw new ClusterError(
+        `a shard has been unavailable for ${incompleteMsMax / 1000} s; vlot doctor shows which`,
+      );
+    return { isComplete, streams };
   };
   return { list, read };
 }
@@ -85,7 +100,7 @@ async function finalListing(known: readonly ListedStream[], read: FeedSource["re
       if (last === undefined) break;
       lastId = last.id;
     }
-    streams.push({ ...stream, lastId });
+    streams.push({ ...stream, isCurrent: false, lastId });
   }
   return { isComplete: true, isDropped: true, streams };
 }

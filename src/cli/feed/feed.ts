@@ -1,6 +1,7 @@
 // `vlot feed`: prints a change feed of all shards as JSON lines.
 
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { systemClock } from "../../node/system-clock.ts";
 import { ClusterError, RoutedClient } from "../backup/routed-client.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { subcommandFlags } from "../flags.ts";
@@ -51,7 +52,10 @@ export async function feed(
   const reading = { name, path: flags.get("position"), isFromNow: from === "now", isOnce: flags.has("once") };
   try {
     const client = await RoutedClient.connect(nodeTarget(node, flags, env));
-    return await print(clusterSource(client, name), reading);
+    return await print(
+      clusterSource(client, name, () => systemClock.monotonicMs()),
+      reading,
+    );
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     console.error(printable(`vlot feed: ${error.message}`));
@@ -86,7 +90,7 @@ async function print(source: FeedSource, { name, path, isFromNow, isOnce }: Read
       }
       if (path !== undefined) savePosition(path, name, merge.positions);
       state.isPrinting = false;
-    }
+    } else if (path !== undefined && merge.hasEndedStream) savePosition(path, name, merge.positions);
     if (isOnce && merge.isCaughtUp) break;
     if (merge.isDropped && !merge.hasMore)
       throw new ClusterError(`the change feed '${name}' was dropped, or this user may no longer read it`);

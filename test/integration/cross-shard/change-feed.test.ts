@@ -3,9 +3,11 @@
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
-import { sized } from "../../support/long-tests.ts";
+import { foundedNode } from "../../support/founded-node.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
@@ -94,6 +96,68 @@ scenario("vlot feed prints each write once, in order for each key", 120, async (
   const dropped = await runVlot(place, ["feed", first.address, "short"]);
   expect([dropped.status, dropped.errors]).toEqual([1, expect.stringContaining("no change feed 'short'")]);
 });
+
+long(scenario)(
+  "vlot feed needs only the documented permissions, and survives the loss of its node",
+  90,
+  async (place) => {
+    const cluster = await Cluster.form(place, 3);
+    const leader = await cluster.leader();
+    await leader.ask("ACL", "SETUSER", "reader", "on", ">word", "%R~changes*", "+changefeed|list", "+xrange");
+    await leader.ask("CHANGEFEED", "CREATE", "changes");
+    await leader.ask("SET", "before", "1");
+    const args = ["feed", leader.address, "changes", "--user", "reader", "--password", "word"];
+    expect(linesOf((await runVlot(place, [...args, "--once"])).output)).toMatchObject([{ key: "before" }]);
+
+    const full = place.adopt(
+      Bun.spawn([vlotExecutable(), ...args, "--once"], { stdout: Bun.file("/dev/full"), stderr: "pipe" }),
+    );
+    expect([await full.exited, await new Response(full.stderr).text()]).toEqual([
+      1,
+      expect.stringContaining("cannot write"),
+    ]);
+
+    await leader.ask("ACL", "SETUSER", "reader", "+info");
+    const output = Bun.file(`${place.folder}/lines.json`);
+    place.adopt(Bun.spawn([vlotExecutable(), ...args], { stdout: output }));
+    const hasPrinted = (key: string) => async () => (await Bun.file(output.name!).text()).includes(key);
+    await until("the reader has begun", hasPrinted("before"));
+    await leader.kill();
+    await until(
+      "a write succeeds",
+      async () => (await (await cluster.leader()).ask("SET", "after", "1")) === "OK",
+    );
+    await until("the reader has followed", hasPrinted("after"));
+  },
+);
+
+long(scenario)(
+  "a backup of two shards has the feed, and its RDB file only the streams",
+  90,
+  async (place) => {
+    const shards = await StandaloneShards.form(place, [1, 1]);
+    const [node] = shards.nodes as [VlotProcess];
+    const written = [0, 1].map((at) => shards.keyOn(at, `key${at}`));
+    await node.ask("CHANGEFEED", "CREATE", "changes");
+    for (const key of written) await node.ask("SET", key, "1");
+    const run = async (...args: string[]): Promise<string> => {
+      const { status, output, errors } = await runVlot(place, args);
+      expect([status, errors]).toEqual([0, ""]);
+      return output;
+    };
+    await run("backup", node.address, "whole");
+    const restored = await foundedNode(place, "restored", ["restore", "whole"]);
+    await restored.ask("SET", "later", "1");
+    const lines = linesOf(await run("feed", restored.address, "changes", "--once"));
+    expect(lines.map(({ key }) => String(key)).sort()).toEqual([...written, "later"]);
+    await run("backup", restored.address, "dump.rdb", "--rdb");
+    const imported = await foundedNode(place, "imported", ["import", "dump.rdb"]);
+    expect([await imported.ask("CHANGEFEED", "LIST"), await imported.ask("TYPE", "changes")]).toEqual([
+      [],
+      "stream",
+    ]);
+  },
+);
 
 /** The returned function stops that, and gives the acknowledged tokens. */
 function keepPushing(node: VlotProcess): () => Promise<string[]> {

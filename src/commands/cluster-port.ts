@@ -124,7 +124,7 @@ export interface ClusterPort {
    * Calls `done` once the users and cluster-wide settings on this node have all changes that were acknowledged before, or after a short
    * time if the leader does not answer. False, without a call, if there is nothing to wait for.
    */
-  catchUp(done: () => void): boolean;
+  catchUp(done: (hasCaughtUp: boolean) => void): boolean;
   /** Sends these users to the other shards. `done` is told whether all have them. False, without a call, if there is nothing to send. */
   pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean;
   /** Calls `done` once the other shards have the messages up to the entry at `index` of that shard; the result is as for `catchUp`. */

@@ -6,7 +6,7 @@
 
 import type { CommandTable } from "../table.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { documentsLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
+import { documentsLevel, guaranteesLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { DataCommand, Forwarded } from "../command.ts";
@@ -40,7 +40,8 @@ const setUser: DataCommand = {
   changesDefinitions: true,
   beforeLogging: withHashedPasswords,
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2, 3)),
-  run({ reply, keyspace, commands }, args) {
+  run(context, args) {
+    const { reply, keyspace, commands } = context;
     const { definitions } = keyspace;
     const name = args[2] as string;
     const problem = userNameProblem(name);
@@ -49,6 +50,10 @@ const setUser: DataCommand = {
     const rules = args.slice(3);
     const error = user.applyAll(rules, commands) ?? laterCommandProblem(rules, commands, keyspace.level);
     if (error !== null) return reply.error(error);
+    // A node may see only the state after DELUSER and SETUSER: in a transaction, a snapshot or gossip.
+    if (keyspace.level < guaranteesLevel) user.creation = "";
+    else if (name !== defaultUserName && definitions.get("user", name) === undefined)
+      user.creation = `${context.nowMs}-${context.random.below(2 ** 32)}`;
     definitions.set("user", name, user.keptText);
     reply.ok();
   },

@@ -1,6 +1,6 @@
 // CHANGEFEED LIST. The leader of each shard reports its feeds and streams with RAFT.FEEDS, a linearizable read. The shards answer at
 // different times, so a stream whose slot migrates could be missed. The list therefore says whether every slot was served by a shard
-// at the time of its answer.
+// at the time of its answer, and whether each of those shards had the feed.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
@@ -15,6 +15,7 @@ import type { DataCommand, LocalCommand } from "../command.ts";
 import { textsIn } from "../cross-shard/encoded-replies.ts";
 import { answerTexts, readFacts } from "../cross-shard/parts.ts";
 import { TextReader, TextWriter } from "../cross-shard/text-lists.ts";
+import { type FeedFilter, listedFeedsOf } from "./permissions.ts";
 import { currentKeyOf, lastSequenceOf, streamAt } from "./streams.ts";
 
 interface ListedStream {
@@ -49,20 +50,23 @@ export const feedListCommand: LocalCommand = {
     if (cluster.shards !== null) return null;
     return {
       args: [feedReportCommand.name],
-      answer({ client, reply }, encoded) {
+      answer(context, encoded) {
+        const { client, reply } = context;
         const text = byteStringOf(encoded);
-        if (text.startsWith("*")) answerList(reply, [reportIn(text)]);
+        if (text.startsWith("*")) answerList(reply, [reportIn(text)], listedFeedsOf(context));
         else client.pass(encoded);
       },
     };
   },
-  run({ client, cluster, config, reply }) {
+  run(context) {
+    const { client, cluster, config, reply } = context;
     if (cluster.shards === null) return reply.error(crossShardErrors.shardSilent);
+    const isShown = listedFeedsOf(context);
     const later = client.answerLater();
     cluster.shards.askAll([feedReportCommand.name], config.get("election-timeout"), (replies) => {
       const reports = replies.flatMap((text) => (text?.startsWith("*") === true ? reportIn(text) : []));
       later.answer((out) =>
-        reports.length === 0 ? out.error(crossShardErrors.shardSilent) : answerList(out, reports),
+        reports.length === 0 ? out.error(crossShardErrors.shardSilent) : answerList(out, reports, isShown),
       );
     });
   },
@@ -110,12 +114,13 @@ function listedStreams(keyspace: Keyspace, feed: Feed): ListedStream[] {
       shardId: shard?.id ?? "",
       isCurrent: key === current,
       lastId: idText(stream?.lastId ?? minStreamId),
-      lastSequence: key === cursor.key ? cursor.sequence : lastSequenceOf(stream),
+      lastSequence: key === cursor.key ? cursor.sequence : lastSequenceOf(keyspace, stream),
     };
   });
 }
 
-function reportIn(encoded: string): ShardReport {
+/** Decodes a reply to RAFT.FEEDS. */
+export function reportIn(encoded: string): ShardReport {
   const reader = new TextReader(textsIn(encoded));
   return {
     served: parseSlots(reader.text()) ?? [],
@@ -134,7 +139,8 @@ function reportIn(encoded: string): ShardReport {
   };
 }
 
-function answerList(reply: Reply, reports: readonly ShardReport[]): void {
+/** The reply to CHANGEFEED LIST. */
+export function answerList(reply: Reply, reports: readonly ShardReport[], isShown: FeedFilter): void {
   const unserved = new Uint8Array(slotCount);
   for (const { first, last } of reports.flatMap(({ assigned }) => assigned))
     unserved.fill(1, first, last + 1);
@@ -146,12 +152,17 @@ function answerList(reply: Reply, reports: readonly ShardReport[]): void {
     (owners.length > 0 ? owners : reports).flatMap(({ feeds }) => feeds),
     ({ name }) => name,
   );
+  for (const [name, reported] of byName) {
+    const keys = reported.flatMap(({ streams }) => streams.map(({ key }) => key));
+    if (!isShown(parseDefinition(name, reported[0]!.text)!, keys)) byName.delete(name);
+  }
   reply.array(byName.size);
   for (const name of [...byName.keys()].sort()) {
     const reported = byName.get(name)!;
     const { pattern, lengthMax, hasValues } = parseDefinition(name, reported[0]!.text)!;
+    const complete = isComplete && reported.length >= owners.length;
     reply.map(6);
-    answerPairs(reply, { name, match: pattern, maxlen: lengthMax, values: hasValues, complete: isComplete });
+    answerPairs(reply, { name, match: pattern, maxlen: lengthMax, values: hasValues, complete });
     // While a slot changes owners, both shards may report its stream.
     const all = reported.flatMap(({ streams }) => streams).sort((a, b) => a.lastSequence - b.lastSequence);
     const streams = new Map(all.map((stream) => [stream.key, stream]));

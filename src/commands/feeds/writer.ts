@@ -2,7 +2,8 @@
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
-import { droppedEvent, type Feed, matchesKey } from "../../keyspace/feeds/feed.ts";
+import { guaranteesLevel } from "../../base/version.ts";
+import { droppedEvent, type Feed, joinedEvent, matchesKey } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { compareIds, idAfter, idText, type StreamId } from "../../values/stream/stream-id.ts";
@@ -11,12 +12,12 @@ import type { DataCommand } from "../command.ts";
 import type { Effect, EffectConsumer } from "../effects/effect.ts";
 import type { CommandTable } from "../table.ts";
 import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } from "./entries.ts";
+import { KeyResults } from "./key-results.ts";
+import { exceedsShare } from "./memory-share.ts";
 import { releaseHeldEvents } from "./migration.ts";
 import { settleStream, streamAt } from "./streams.ts";
 
-/** The part of maxmemory that the current streams of all feeds may fill. Changing these needs a feature level. */
-const memoryShare = 1 / 4;
-/** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. */
+/** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. Changing it needs a feature level. */
 const exactLengthMax = 10_000;
 
 /** Runs a command in database 0 without any check, and drops its reply. */
@@ -28,6 +29,7 @@ export class FeedWriter implements EffectConsumer {
   readonly #feeds: Feeds;
   readonly #commands: CommandTable;
   readonly #run: OwnCommandRunner;
+  readonly #results: KeyResults;
   /** Since the last append. */
   #effects: Effect[] = [];
   /** Streams as they were before the running command replaced them, by key. */
@@ -39,6 +41,7 @@ export class FeedWriter implements EffectConsumer {
     this.#feeds = keyspace.feeds;
     this.#commands = commands;
     this.#run = run;
+    this.#results = new KeyResults(keyspace);
     keyspace.feeds.hasWriter = true;
   }
 
@@ -55,6 +58,14 @@ export class FeedWriter implements EffectConsumer {
     if (!this.#isAppending && this.isOn) for (const effect of effects) this.#effects.push(effect);
   }
 
+  stepEnded(): void {
+    this.#results.endStep();
+  }
+
+  stepDropped(): void {
+    this.#results.endStep();
+  }
+
   /** To be called after each command, within others too, and with null after changes that no command has made. */
   write(command: DataCommand | null, args: readonly string[] = []): void {
     if (this.#isAppending) return;
@@ -66,9 +77,12 @@ export class FeedWriter implements EffectConsumer {
     this.#isAppending = true;
     if (this.#replaced.size > 0) this.#restoreEntries();
     if (mayChangeSlots) for (const feed of feeds.all) settleStream(this.#keyspace, feed);
+    if (mayChangeSlots) this.#trimAllToMemoryShare();
     if (feeds.named.length + feeds.emptied.length > 0) {
-      const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands);
-      if (feeds.emptied.length > 0) entries.push(databaseEntry(feeds.emptied.splice(0), command));
+      const results = this.#keyspace.level >= guaranteesLevel ? this.#results : null;
+      const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands, results);
+      if (feeds.emptied.length > 0)
+        entries.push(databaseEntry(this.#keyspace, feeds.emptied.splice(0), command));
       for (const feed of feeds.all) this.#append(feed, entries);
     }
     if (this.#effects.length > 0) this.#effects = [];
@@ -77,6 +91,7 @@ export class FeedWriter implements EffectConsumer {
 
   /** Creates the feed's stream on this shard if it is missing, so that consumer groups can be created at once. */
   createStream(feed: Feed): void {
+    this.#trimAllToMemoryShare();
     const key = settleStream(this.#keyspace, feed);
     if (key === null || this.#keyspace.db(0).peek(key) !== undefined) return;
     this.#run(["XGROUP", "CREATE", key, "vlot", "0", "MKSTREAM"]);
@@ -88,9 +103,27 @@ export class FeedWriter implements EffectConsumer {
     const feed = this.#feeds.get(name);
     const key = feed === undefined ? null : settleStream(this.#keyspace, feed);
     if (feed === undefined || key === null || streamAt(this.#keyspace, key) === undefined) return;
+    this.#appendMark(feed, key, droppedEvent);
+  }
+
+  /**
+   * To be called when gossip has defined the feed `name`, which was `before` until then. A shard that serves slots has missed changes,
+   * unless it is locked for its own part of CHANGEFEED CREATE.
+   */
+  markJoined(name: string, before: Feed | undefined): void {
+    const { level, shard } = this.#keyspace;
+    const feed = this.#feeds.get(name);
+    if (feed === undefined || level < guaranteesLevel) return;
+    if (feed.pattern === before?.pattern && feed.hasValues === before.hasValues) return;
+    if (shard?.transactions.prepared.values().some(({ isWhole, texts }) => isWhole && texts.includes(name)))
+      return;
+    const key = settleStream(this.#keyspace, feed);
+    if (key !== null) this.#appendMark(feed, key, joinedEvent);
+  }
+
+  #appendMark(feed: Feed, key: string, event: string): void {
     this.#isAppending = true;
-    const id = idText(this.#nextId(feed, key));
-    this.#run(["XADD", key, id, "seq", String(++feed.cursor.sequence), "event", droppedEvent]);
+    this.#run(["XADD", key, ...this.#numbered(feed, key, ["event", event])]);
     this.#isAppending = false;
   }
 
@@ -119,13 +152,23 @@ export class FeedWriter implements EffectConsumer {
     const isExact = feed.lengthMax <= exactLengthMax;
     const head = isExact ? ["XADD", key, "MAXLEN", String(feed.lengthMax)] : ["XADD", key];
     for (const entry of matching) {
-      const id = idText(this.#nextId(feed, key));
-      const args = [...head, id, "seq", String(++feed.cursor.sequence), ...entry.fields];
-      if (feed.hasValues) args.push(...effectFields(entry));
-      this.#run(args);
+      const fields = feed.hasValues ? [...entry.fields, ...effectFields(entry)] : entry.fields;
+      this.#run([...head, ...this.#numbered(feed, key, fields)]);
       if (!isExact) this.#trimToLength(key, feed.lengthMax);
       if (this.#keyspace.limits.memoryBytes > 0) this.#trimToMemoryShare(key);
     }
+  }
+
+  /** The ID and all fields of the feed's next entry. */
+  #numbered(feed: Feed, key: string, fields: readonly string[]): string[] {
+    const { cursor } = feed;
+    const id = this.#nextId(feed, key);
+    const args = [idText(id), "seq", String(++cursor.sequence), ...fields];
+    // A client has raised the stream's last ID, so this ID does not tell the entry's place among those of other streams.
+    const isRaised = id.ms !== cursor.idMs || id.seq !== cursor.idCount;
+    if (isRaised && this.#keyspace.level >= guaranteesLevel)
+      args.push("order", `${cursor.idMs}-${cursor.idCount}`);
+    return args;
   }
 
   /** Deletes the key if a client has left it unable to take another entry. */
@@ -150,11 +193,15 @@ export class FeedWriter implements EffectConsumer {
     this.#run(["XTRIM", key, "MAXLEN", String(Math.min(lengthMax, stream.size - count))]);
   }
 
-  /** Streams are not evicted, so they must leave memory for the data. */
+  /** The shares shrink when maxmemory is lowered or a feed is added, and a stream may get no entry for a long time. */
+  #trimAllToMemoryShare(): void {
+    if (this.#keyspace.limits.memoryBytes === 0 || this.#keyspace.level < guaranteesLevel) return;
+    for (const { cursor } of this.#feeds.all) if (cursor.key !== null) this.#trimToMemoryShare(cursor.key);
+  }
+
   #trimToMemoryShare(key: string): void {
-    const bytesMax = (this.#keyspace.limits.memoryBytes * memoryShare) / this.#feeds.all.length;
     const stream = streamAt(this.#keyspace, key);
-    while (stream !== undefined && stream.nodeCount > 1 && stream.dataBytes > bytesMax) {
+    while (stream !== undefined && stream.nodeCount > 1 && exceedsShare(this.#keyspace, stream)) {
       const oldestCount = Math.max(1, stream.nodes().next().value?.size ?? 0);
       if (oldestCount >= stream.size) return;
       this.#run(["XTRIM", key, "MAXLEN", String(stream.size - oldestCount)]);

@@ -67,6 +67,7 @@ const temporaryCodes =
 const credentialCodes =
   /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidTokenId|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
 
+/** One for each store. */
 export class S3Client {
   readonly #options: S3ClientOptions;
   #settings: { readonly value: AwsSettings; readonly readAtMs: number } | null = null;
@@ -144,9 +145,10 @@ export class S3Client {
     }
     const reply = { ...response, ...errorIn(method, response, credentials), isRetry };
     if (reply.code === "") return request.faultIn?.(reply) ?? reply;
-    if (request.expects?.(reply) === true) return reply;
+    const isMisdirected = this.#adoptRegion(reply, region);
+    if (!isMisdirected && request.expects?.(reply) === true) return reply;
     const problem = `${url.origin} answered ${reply.status} ${reply.code}${reply.message === "" ? "" : `: ${reply.message}`}`;
-    if (isTemporary(reply) || this.#adoptRegion(reply, region)) return problem;
+    if (isTemporary(reply) || isMisdirected) return problem;
     if (reply.status !== 403 && !credentialCodes.test(reply.code)) throw new StoreError(problem);
     const latest = await this.#currentSettings(0);
     if (!Bun.deepEquals(latest.credentials, credentials)) return problem;
@@ -170,6 +172,11 @@ export class S3Client {
     this.#region = region;
     return true;
   }
+}
+
+/** Whether the store does not accept the form of the request, as opposed to its credentials or its timing. */
+export function isRejection(reply: S3Reply): boolean {
+  return [400, 501].includes(reply.status) && !isTemporary(reply) && !credentialCodes.test(reply.code);
 }
 
 function errorIn(

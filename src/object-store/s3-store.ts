@@ -1,8 +1,11 @@
 // Objects under a prefix of an S3 bucket.
 //
 // A write carries `If-None-Match: *` and a CRC-32 that the store verifies. For a store that refuses the condition, the object is looked up
-// before it is written; for one that refuses the CRC-32, Content-MD5 is sent. Each write also carries a random id as metadata: when a
-// retry finds that the object exists, the id tells whether an earlier attempt of the same write created it.
+// before it is written; for one that refuses the CRC-32, Content-MD5 is sent, and a read does not ask for it. Stores word these refusals in many
+// ways, so a rejected request is repeated with fewer optional headers, and what has succeeded is used from then on.
+//
+// Each write also carries a random id as metadata: when a retry finds that the object exists, the id tells whether an earlier attempt of
+// the same write created it.
 
 import type { FileHandle } from "node:fs/promises";
 import { randomHex } from "../base/random.ts";
@@ -10,7 +13,7 @@ import { systemRandom } from "../node/system-random.ts";
 import { asyncFs } from "./async-fs.ts";
 import { type BulkStore, byKey, checkFolder, checkKey, type TransferProgress } from "./bulk-store.ts";
 import { type StoredObject, StoreError } from "./object-store.ts";
-import type { S3Client, S3Reply, S3Request } from "./s3-client.ts";
+import { isRejection, type S3Client, type S3Reply, type S3Request } from "./s3-client.ts";
 import type { Fields } from "./s3-signature.ts";
 import { element, elementsOf, textOf } from "./s3-xml.ts";
 
@@ -23,12 +26,27 @@ const crcHeader = "x-amz-checksum-crc32";
 /** What all requests for one operation on one object share. */
 type Subject = Pick<S3Request, "purpose" | "key">;
 
+/** The optional headers of a write. */
+interface WriteForm {
+  readonly isConditional: boolean;
+  readonly hasCrc: boolean;
+}
+
+/** The best first. */
+const writeForms: readonly WriteForm[] = [
+  { isConditional: true, hasCrc: true },
+  { isConditional: true, hasCrc: false },
+  { isConditional: false, hasCrc: true },
+  { isConditional: false, hasCrc: false },
+];
+
 export class S3Store implements BulkStore {
   readonly url: string;
   readonly #client: S3Client;
   readonly #prefix: string;
-  #hasConditionalWrites = true;
-  #hasCrc = true;
+  /** Those that the store has not rejected. */
+  #writeForms = writeForms;
+  #readsCrc = true;
 
   /** `prefix` is "" or ends with `/`. */
   constructor(client: S3Client, prefix: string) {
@@ -43,13 +61,19 @@ export class S3Store implements BulkStore {
   }
 
   async get(key: string): Promise<Uint8Array | null> {
-    const reply = await this.#client.send({
-      ...this.#subject("read", key),
-      method: "GET",
-      headers: this.#hasCrc ? { "x-amz-checksum-mode": "ENABLED" } : {},
-      expects: isMissing,
-      faultIn: checksumFault,
-    });
+    const read = (asksCrc: boolean): Promise<S3Reply> =>
+      this.#client.send({
+        ...this.#subject("read", key),
+        method: "GET",
+        headers: asksCrc ? { "x-amz-checksum-mode": "ENABLED" } : {},
+        expects: (refusal) => isMissing(refusal) || (asksCrc && isRejection(refusal)),
+        faultIn: checksumFault,
+      });
+    let reply = await read(this.#readsCrc);
+    if (isRejection(reply)) {
+      reply = await read(false);
+      this.#readsCrc = false;
+    }
     return isMissing(reply) ? null : reply.body;
   }
 
@@ -160,31 +184,24 @@ export class S3Store implements BulkStore {
   /** Sends the request that makes an object visible: a PUT, or the POST that completes a multipart upload. False when the object exists. */
   async #create(request: S3Request & { readonly body: Uint8Array }, writeId: string): Promise<boolean> {
     const isPut = request.method === "PUT";
-    let isConditional = this.#hasConditionalWrites;
-    let hasCrc = this.#hasCrc;
-    for (;;) {
+    for (let forms = this.#writeForms.filter(({ hasCrc }) => isPut || !hasCrc); ; forms = forms.slice(1)) {
+      const { isConditional, hasCrc } = forms[0]!;
+      const isLast = forms.length === 1;
       if (!isConditional && (await this.#writeIdOf(request)) !== null) return false;
-      const checksum = isPut && hasCrc ? { [crcHeader]: crcOf(request.body) } : md5Header(request.body);
-      const hasOptionalHeader = isConditional || (isPut && hasCrc);
       const reply = await this.#client.send({
         ...request,
         headers: {
-          ...checksum,
+          ...(hasCrc ? { [crcHeader]: crcOf(request.body) } : md5Header(request.body)),
           ...(isPut ? { [writeIdHeader]: writeId } : {}),
           ...(isConditional ? { "if-none-match": "*" } : {}),
         },
         expects: (refusal) =>
           refusal.status === 412 ||
           (refusal.isRetry && refusal.code === "NoSuchUpload") ||
-          (hasOptionalHeader && isUnsupported(refusal)),
+          (!isLast && isRejection(refusal)),
       });
-      if (isUnsupported(reply)) {
-        const isAboutCrc = isPut && hasCrc && /checksum|crc/i.test(reply.body.toString());
-        if (isAboutCrc || !isConditional) hasCrc = false;
-        else isConditional = false;
-        continue;
-      }
-      if (isPut) [this.#hasConditionalWrites, this.#hasCrc] = [isConditional, hasCrc];
+      if (isRejection(reply)) continue;
+      if (isPut) this.#writeForms = forms;
       if (reply.code === "" || !reply.isRetry) return reply.code === "";
       const existing = await this.#writeIdOf(request);
       if (existing === null)
@@ -236,13 +253,6 @@ export class S3Store implements BulkStore {
 
 function isMissing({ code }: S3Reply): boolean {
   return code === "NoSuchKey";
-}
-
-function isUnsupported({ status, code, message }: S3Reply): boolean {
-  return (
-    status === 501 ||
-    (status === 400 && /^Invalid(Argument|Request)$/.test(code) && /checksum|if-none-match/i.test(message))
-  );
 }
 
 /** For 8 MB, CRC-32 takes 0.2 ms of CPU time, SHA-256 5.5 ms and MD5 12 ms. */

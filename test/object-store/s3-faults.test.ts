@@ -150,6 +150,60 @@ test("a store without conditional writes and CRC-32 gets a lookup and MD5", asyn
   expect(seen.map(({ method }) => method)).toEqual(["HEAD"]);
 });
 
+const rejections = [
+  [400, "NotImplemented", ""],
+  [400, "InvalidArgument", "Invalid argument."],
+  [400, "", ""],
+  [501, "NotImplemented", ""],
+] as const;
+
+test.each(rejections)(
+  "a store that rejects checksum headers with %d %s is written conditionally, and read",
+  async (status, code, message) => {
+    const store = storeAt(
+      serve(({ headers }) =>
+        headers.keys().some((name) => name.startsWith("x-amz-checksum-"))
+          ? refusal(status, code, message)
+          : new Response(value),
+      ),
+    );
+    expect([await store.get("k"), await store.put("k", value)]).toEqual([value, true]);
+    seen = [];
+    expect([await store.get("k"), await store.put("k", value)]).toEqual([value, true]);
+    expect(seen.map(({ headers }) => headers.get("if-none-match"))).toEqual([null, "*"]);
+  },
+);
+
+test("a multipart upload is completed after a lookup if the store rejects its condition", async () => {
+  const endpoint = serve(({ method, query, headers }) => {
+    if (method === "GET" || method === "HEAD") return refusal(404, "NoSuchKey");
+    if (query.has("uploads")) return new Response("<UploadId>u</UploadId>");
+    if (headers.has("if-none-match")) return refusal(400, "NotImplemented");
+    return new Response("</CompleteMultipartUploadResult>");
+  });
+  const path = join(place.folder, "large");
+  writeFileSync(path, Buffer.alloc(partBytes + 1));
+  expect(await storeAt(endpoint).putFile("k", path, ignore)).toBe(true);
+  expect(seen.slice(-3).map(({ method }) => method)).toEqual(["POST", "HEAD", "POST"]);
+});
+
+test("a request that is rejected in every form fails, and later ones keep their optional headers", async () => {
+  const state = { isRejecting: true };
+  const store = storeAt(
+    serve(({ method }) => {
+      if (method === "HEAD") return new Response(null, { status: 404 });
+      return state.isRejecting ? refusal(400, "KeyTooLongError") : new Response(value);
+    }),
+  );
+  for (const call of [() => store.put("k", value), () => store.get("k")])
+    expect(await failureOf(call())).toContain("400 KeyTooLongError");
+  state.isRejecting = false;
+  await store.put("k", value);
+  expect(seen.at(-1)!.headers.toJSON()).toContainKeys(["if-none-match", "x-amz-checksum-crc32"]);
+  await store.get("k");
+  expect(seen.at(-1)!.headers.get("x-amz-checksum-mode")).toBe("ENABLED");
+});
+
 const head = "HTTP/1.1 200 OK\r\nConnection: close\r\n";
 const complete = (socket: Bun.Socket): void => void socket.end(`${head}Content-Length: 9\r\n\r\n123456789`);
 const faults: Readonly<Record<string, (socket: Bun.Socket) => void>> = {

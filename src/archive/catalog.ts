@@ -65,6 +65,11 @@ export class Catalog {
     return Math.max(...ends, ...this.gaps.map(({ last }) => last));
   }
 
+  /** Those of the highest index. There are several after a change of key, or if one was unreadable. */
+  get newestSnapshots(): readonly SnapshotObject[] {
+    return this.snapshots.filter(({ last }) => last === this.snapshots.at(-1)?.last);
+  }
+
   /** The position in `logs` of the first object with entries after `index`; their count if there is none. O(log n). */
   positionAfter(index: LogIndex): number {
     let low = 0;

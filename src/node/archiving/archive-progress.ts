@@ -26,7 +26,7 @@ export interface ArchiveStatus {
 }
 
 /** The activities that can fail independently. */
-export type Activity = "log" | "upkeep";
+export type Activity = "log" | "upkeep" | "read-back";
 
 /** A persistent error is logged again after this long. */
 const repeatWarningMs = 60_000;
@@ -56,7 +56,7 @@ export class ArchiveProgress {
 
   /** "" while nothing fails. */
   get lastError(): string {
-    return this.#errors.get("log") ?? this.#errors.get("upkeep") ?? "";
+    return this.#errors.get("log") ?? this.#errors.get("upkeep") ?? this.#errors.get("read-back") ?? "";
   }
 
   /** The node archives into another folder from now on. */

@@ -1,15 +1,16 @@
-// The leader's periodic work on its archive: it uploads a snapshot when one is needed, merges small log objects, and removes what
-// has expired. Each pass starts from a listing, so it also repairs what a failed leader, or somebody else, has left incomplete.
+// The leader's periodic work on its archive: it uploads a snapshot when one is needed, reads the newest objects back, merges small log
+// objects, and removes what has expired. Each pass starts from a listing, so it also repairs what a failed leader, or somebody else, has left incomplete.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Catalog } from "../../archive/catalog.ts";
 import { merge, mergeGroups, periodsPerHour } from "../../archive/merging.ts";
-import { logName } from "../../archive/object-names.ts";
+import { logName, type SnapshotObject } from "../../archive/object-names.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
 import type { Task } from "../../archive/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { Alarm, type ArchivingContext, minuteMsOf, retried } from "./archiving-context.ts";
 import type { LogUploader } from "./log-uploader.ts";
+import { ReadBack } from "./read-back.ts";
 import { uploadSnapshot } from "./snapshot-upload.ts";
 
 /** A new snapshot is due when the log after the last is as large as that snapshot, and at least this many times `log-max-file-size`. */
@@ -24,6 +25,9 @@ export class ArchiveUpkeep {
   readonly needed: Alarm;
   readonly #context: ArchivingContext;
   readonly #startedMs: number;
+  readonly #readBack: ReadBack;
+  /** The last pass could not read the newest chain, and no snapshot has been uploaded since. */
+  #isSnapshotDue = false;
   /** Log objects before this index are merged as far as they will be; null before the first pass. */
   #mergedIndex: LogIndex | null = null;
   /** Log objects up to this index may be unreadable: they are not merged, and a later snapshot is needed. */
@@ -36,6 +40,7 @@ export class ArchiveUpkeep {
   constructor(context: ArchivingContext) {
     this.#context = context;
     this.#startedMs = context.clock.wallMs();
+    this.#readBack = new ReadBack(context.shard);
     this.needed = new Alarm(context.clock);
   }
 
@@ -60,7 +65,7 @@ export class ArchiveUpkeep {
 
   *#pass(uploader: LogUploader): Task<void> {
     this.#loggedBytes = 0;
-    const { logger, progress, shard } = this.#context;
+    const { archive, config, logger, progress, shard } = this.#context;
     const { loggedIndex } = progress;
     const catalog = yield* shard.catalog((snapshots) => this.#listedFrom(snapshots));
     const newest = catalog.snapshots.at(-1);
@@ -70,7 +75,9 @@ export class ArchiveUpkeep {
     if (isBroken) uploader.runStart = Math.max(uploader.runStart, runStartOf(catalog, loggedIndex));
     progress.restorable = end;
     uploader.extendChain();
-    const index = isBroken ? uploader.runStart : this.#dueIndex(catalog, loggedIndex);
+    let withKey = catalog.newestSnapshots.filter(({ keyId }) => keyId === archive.keys[0].id);
+    const index = isBroken ? uploader.runStart : this.#dueIndex(catalog, loggedIndex, withKey.length > 0);
+    const isRepair = this.#isSnapshotDue;
     if (index !== null) {
       // A restored cluster's log has the time of its data until the first write. Its history must not seem to begin then.
       const snapshot = yield* uploadSnapshot(
@@ -82,10 +89,23 @@ export class ArchiveUpkeep {
       progress.oldestRestorableMs ??= snapshot.stampMs;
       if (snapshot.last > (progress.restorable?.last ?? 0)) progress.restorable = snapshot;
       uploader.extendChain();
+      withKey = [snapshot];
+      this.#isSnapshotDue = false;
     }
-    yield* shard.remove(catalog.redundant.map(logName));
+    // Nothing is deleted while the newest chain is unreadable. A repair that has failed is repeated by the next regular pass.
+    if (!(yield* this.#isReadable(withKey, catalog))) return isRepair ? undefined : this.needed.ring();
+    if (config.get("archive-retention") > 0) yield* shard.remove(catalog.redundant.map(logName));
     yield* this.#merge(catalog);
     yield* this.#prune(catalog);
+  }
+
+  *#isReadable(snapshots: readonly SnapshotObject[], { logs }: Catalog): Task<boolean> {
+    const { progress } = this.#context;
+    const problem = yield* this.#readBack.problemOf(snapshots, logs.at(-1));
+    this.#isSnapshotDue = problem !== null;
+    if (problem === null) progress.succeeded("read-back");
+    else progress.failed("read-back", `cannot read back what was uploaded: ${problem}`);
+    return problem === null;
   }
 
   #listedFrom(snapshots: Catalog["snapshots"]): LogIndex {
@@ -99,15 +119,12 @@ export class ArchiveUpkeep {
   }
 
   /** The entry that a new snapshot must cover although the newest chain is whole; null if none is due. */
-  #dueIndex(catalog: Catalog, loggedIndex: LogIndex): LogIndex | null {
-    const { archive, clock, config } = this.#context;
+  #dueIndex(catalog: Catalog, loggedIndex: LogIndex, hasKey: boolean): LogIndex | null {
+    const { clock, config } = this.#context;
     const newest = catalog.snapshots.at(-1);
     if (newest === undefined) return null;
     const after = catalog.logs.slice(catalog.positionAfter(newest.last));
-    const hasKey = catalog.snapshots.some(
-      ({ last, keyId }) => last === newest.last && keyId === archive.keys[0].id,
-    );
-    if (!hasKey) return this.#context.member.replica.stateMachine.appliedIndex;
+    if (!hasKey || this.#isSnapshotDue) return this.#context.member.replica.stateMachine.appliedIndex;
     if (newest.last < this.#unreadableIndex) return this.#unreadableIndex;
     if (loggedIndex <= newest.last) return null;
     const periodMs = Math.min(

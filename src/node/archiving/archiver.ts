@@ -1,5 +1,5 @@
-// A member's part in the continuous archive. The leader uploads (log-uploader.ts, archive-upkeep.ts). A follower only lists the archive
-// now and then, so that it keeps the entries that it would have to upload after a failover. No write ever waits for any of this.
+// A member's part in the continuous archive. The leader uploads (log-uploader.ts, archive-upkeep.ts). A follower only reads
+// (standby.ts). No write ever waits for any of this.
 
 import { folderName } from "../../archive/object-names.ts";
 import { ShardArchive } from "../../archive/shard-archive.ts";
@@ -9,14 +9,9 @@ import { isPledged, noShardedCluster } from "../../shard-state/sharded-cluster.t
 import { LogDamagedError } from "../../storage/errors.ts";
 import { ArchiveProgress, type ArchiveStatus } from "./archive-progress.ts";
 import { ArchiveUpkeep } from "./archive-upkeep.ts";
-import {
-  Alarm,
-  type ArchiverOptions,
-  type ArchivingContext,
-  minuteMsOf,
-  retried,
-} from "./archiving-context.ts";
+import { Alarm, type ArchiverOptions } from "./archiving-context.ts";
 import { LogUploader } from "./log-uploader.ts";
+import { standBy } from "./standby.ts";
 
 /** One for each member with `archive-url`. */
 export class Archiver {
@@ -31,6 +26,8 @@ export class Archiver {
   /** Makes a follower list the archive now, and the snapshot for which it was last rung. */
   #listNow: Alarm | null = null;
   #listedFor: unknown = null;
+  /** The time of the cluster's first data, if this node was the leader then. Nothing was due in the archive before. */
+  #firstDataMs = 0;
   #isStopped = false;
 
   constructor(options: ArchiverOptions) {
@@ -56,7 +53,9 @@ export class Archiver {
       oldestRestorableMs,
       newestRestorableMs: restorable?.stampMs ?? null,
       lagEntries: isLeader ? Math.max(0, member.replica.stateMachine.appliedIndex - restorableIndex) : 0,
-      lagMs: isLeader && behindSinceMs !== null ? Math.max(0, clock.wallMs() - behindSinceMs) : 0,
+      lagMs: isLeader
+        ? Math.max(0, clock.wallMs() - Math.max(behindSinceMs ?? Infinity, this.#firstDataMs))
+        : 0,
       gaps,
       uploadedObjects,
       uploadedBytes,
@@ -73,11 +72,12 @@ export class Archiver {
     const isLeader = raft.role === "leader" && stateMachine.appliedTerm === raft.currentTerm;
     const leaderTerm = isLeader ? raft.currentTerm : 0;
     const clusterId = this.#currentClusterId();
+    if (this.#leaderTerm > 0 && this.#clusterId === null) this.#firstDataMs = stateMachine.stampMs;
     if (leaderTerm !== this.#leaderTerm || clusterId !== this.#clusterId)
       this.#restart(leaderTerm, clusterId);
     const progress = this.#progress;
     if (this.#uploader !== null && stateMachine.appliedIndex > (progress.restorable?.last ?? 0)) {
-      progress.behindSinceMs ??= stateMachine.stampMs;
+      progress.behindSinceMs ??= this.#options.clock.wallMs();
       this.#uploader.entries.ring();
     }
     // The log is about to be shortened.
@@ -108,6 +108,7 @@ export class Archiver {
     if (clusterId !== this.#clusterId) progress.reset();
     progress.behindSinceMs = null;
     progress.ended("log");
+    progress.ended("read-back");
     this.#leaderTerm = leaderTerm;
     this.#clusterId = clusterId;
     this.#tasks = [];
@@ -142,17 +143,5 @@ export class Archiver {
       if (!(error instanceof LogDamagedError)) throw error;
       this.#options.failed(error);
     }
-  }
-}
-
-/** A follower's task. */
-function* standBy(context: ArchivingContext, listNow: Alarm): Task<void> {
-  const { config, progress, shard } = context;
-  for (;;) {
-    const catalog = yield* retried(context, "upkeep", () =>
-      shard.catalog((snapshots) => snapshots.at(-1)?.last ?? 0),
-    );
-    progress.listed(catalog);
-    yield* listNow.wait(minuteMsOf(config));
   }
 }

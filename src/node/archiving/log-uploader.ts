@@ -39,9 +39,7 @@ export class LogUploader {
     const { clock, config, member, progress } = context;
     const pause = new Alarm(clock);
     // Until the store answers, the lag counts from what this node saw there as a follower.
-    const { log } = member.replica;
-    const next = Math.max(log.firstIndex, progress.loggedIndex + 1);
-    if (next <= log.lastIndex) progress.behindSinceMs = log.entry(next).stampMs;
+    this.#behindFrom(Math.max(member.replica.log.firstIndex, progress.loggedIndex + 1));
     yield* retried(context, "log", () => this.#resume());
     for (;;) {
       while (member.replica.stateMachine.appliedIndex <= progress.loggedIndex)
@@ -105,7 +103,20 @@ export class LogUploader {
       progress.restorable = this.newest;
     const next = progress.restorable.last + 1;
     if (next > stateMachine.appliedIndex) progress.behindSinceMs = null;
-    else if (next >= log.firstIndex) progress.behindSinceMs = log.entry(next).stampMs;
+    else if (next >= log.firstIndex) this.#behindFrom(next);
+  }
+
+  /** Counts the lag from the first write at or after `first`. The entries that open a term have the time of their predecessor, or none. */
+  #behindFrom(first: LogIndex): void {
+    const { member, progress } = this.#context;
+    const { log } = member.replica;
+    for (let index = first; index <= log.lastIndex; index++) {
+      const { kind, stampMs } = log.entry(index);
+      if (kind !== "command" && kind !== "clock") continue;
+      progress.behindSinceMs = stampMs;
+      return;
+    }
+    progress.behindSinceMs = null;
   }
 
   /** Continues from a snapshot that covers `index`, because the archive is empty or the log no longer has the next entry. */

@@ -51,6 +51,10 @@ export class VirtualStore {
   /** Options of every node. */
   settings;
   isDown = false;
+  /** The methods that nodes may not use, such as `get`. */
+  denied = new Set();
+  /** Of the nodes that start from now on, and of restores. */
+  keys = [noKey];
   delayMsMax = 5;
   removedCount = 0;
   #time;
@@ -66,13 +70,16 @@ export class VirtualStore {
   archiveFor(process) {
     // The latest time that the node may have computed its retention from.
     let wallMs = 0;
-    return this.#archive((effect) => {
+    return this.#archive((method, effect) => {
       wallMs = Math.max(wallMs, process.clock.wallMs());
       const eventual = new Eventual();
       this.#time.after(this.#delayMs(), () => {
         const sinceMs = wallMs - 1000 * process.config.get("archive-retention");
-        const value = !this.isDown || this.#random.below(4) === 0 ? effect(sinceMs) : null;
-        const outcome = this.isDown ? { error: new StoreError("the store is down") } : { value };
+        const refusal = this.denied.has(method) ? `${method} is denied` : null;
+        const value =
+          refusal === null && (!this.isDown || this.#random.below(4) === 0) ? effect(sinceMs) : null;
+        const failure = this.isDown ? "the store is down" : refusal;
+        const outcome = failure === null ? { value } : { error: new StoreError(failure) };
         this.#time.after(this.#delayMs(), () => process.run(() => eventual.settle(outcome)));
       });
       return eventual;
@@ -81,7 +88,7 @@ export class VirtualStore {
 
   /** For a restore, which takes no time. */
   get archive() {
-    return this.#archive((effect) => Eventual.of(effect(-Infinity)));
+    return this.#archive((_, effect) => Eventual.of(effect(-Infinity)));
   }
 
   #delayMs() {
@@ -91,18 +98,18 @@ export class VirtualStore {
   #archive(request) {
     const store = {
       url: "file:///archive",
-      put: (key, bytes) => request(() => this.#put(key, bytes)),
-      get: (key) => request(() => this.objects.get(key) ?? null),
+      put: (key, bytes) => request("put", () => this.#put(key, bytes)),
+      get: (key) => request("get", () => this.objects.get(key) ?? null),
       list: (folder, startAfter = "", endBefore = "~") =>
-        request(() =>
+        request("list", () =>
           [...this.objects]
             .filter(([key]) => key.startsWith(folder) && key > startAfter && key < endBefore)
             .map(([key, { length }]) => ({ key, sizeBytes: length }))
             .toSorted((one, other) => (one.key < other.key ? -1 : 1)),
         ),
-      remove: (key) => request((sinceMs) => this.#remove(key, sinceMs)),
+      remove: (key) => request("remove", (sinceMs) => this.#remove(key, sinceMs)),
     };
-    return { store, keys: [noKey], fillRandom: () => undefined, compress };
+    return { store, keys: this.keys, fillRandom: () => undefined, compress };
   }
 
   #put(key, bytes) {

@@ -1,44 +1,11 @@
 // How far the archive is behind: while the store works, while it is down, and when the backlog runs out.
 
 import { expect, test } from "bun:test";
-import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
-import { clustersOf, restoredState, verifyAll } from "../archive/restores.ts";
-import { VirtualStore } from "../archive/virtual-store.ts";
-import { VirtualWorld } from "../world/virtual-world.ts";
-
-const intervalMs = 200;
+import { archivingWorld, intervalMs } from "../archive/archiving-world.ts";
+import { restoredState, verifyAll } from "../archive/restores.ts";
 
 const bytesOf = (objects) => objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-
-function archivingWorld(settings = {}) {
-  const world = new VirtualWorld({
-    seed: 1,
-    machines: 3,
-    settings: { "log-segment-size": "4kb", "log-max-file-size": "4kb" },
-  });
-  const store = new VirtualStore(world.time, new SeededRandom(1), {
-    "archive-interval": String(intervalMs),
-    ...settings,
-  });
-  world.network.objectStore = store;
-  world.formCluster();
-  const acknowledgedMs = [];
-  const write = (count) => {
-    for (let left = count; left > 0; left--) {
-      world.expectCall(world.leader.name, ["SET", `k${acknowledgedMs.length}`, "v".repeat(200)], /^OK$/);
-      acknowledgedMs.push(world.time.nowMs);
-    }
-  };
-  const status = (machine = world.leader) => machine.process.node.raftStatus().archive;
-  const catchUp = () =>
-    world.runUntil("the archive", () => status().state === "archiving" && status().lagEntries === 0);
-  const history = () => clustersOf(store, newestState)[0].shards[0];
-  const restoredCount = () => restoredState(history(), newestState).keyspace.db(0).size;
-  write(1);
-  catchUp();
-  return { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount };
-}
 
 test("the archive lacks at most the last two intervals, and costs one upload per interval", () => {
   const { world, store, acknowledgedMs, write, restoredCount, history } = archivingWorld();

@@ -2,6 +2,7 @@
 
 import { adoptPins } from "../../commands/shard-entries/definition-entries.ts";
 import { definitionKinds } from "../../keyspace/definitions.ts";
+import { Editions } from "../../keyspace/editions.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { FoundingData } from "../founding.ts";
@@ -9,6 +10,13 @@ import type { Progress } from "../progress.ts";
 import { addKeys } from "./add-keys.ts";
 import { shardOfFile } from "./shard-of-file.ts";
 import { slotSources } from "./slot-sources.ts";
+
+interface StateBesideKeys {
+  readonly rest: Keyspace;
+  readonly stampMs: number;
+  /** False for a shard that was replaced or has left, whose state may be much older. */
+  readonly hasSlots: boolean;
+}
 
 /** Throws StorageError when a file is damaged, or one is missing. */
 export function unitedData(files: readonly string[], progress: Progress): Omit<FoundingData, "slots"> {
@@ -20,22 +28,42 @@ export function unitedData(files: readonly string[], progress: Progress): Omit<F
       `slots ${sources} are in none of these files: the file of a shard is missing`,
     );
   const keyspace = new Keyspace(databaseCount);
+  const states: StateBesideKeys[] = [];
   let clockMs = 0;
   for (const [at, path] of files.entries()) {
     const { rest, stampMs } = addKeys(keyspace, path, (slot) => sources[slot] === at, progress);
     clockMs = Math.max(clockMs, rest.clockMs, stampMs);
-    adoptRest(keyspace, rest);
+    states.push({ rest, stampMs, hasSlots: sources.includes(at) });
     adoptPins(keyspace, rest.pins);
   }
   progress.clear();
+  adoptRest(keyspace, states);
+  adoptNewestDefinitions(keyspace, states);
   keyspace.beginEntry(clockMs);
   return { keyspace, point: { index: 1, term: 1, stampMs: clockMs, crc: 0 } };
 }
 
-/** Users, functions, scripts and settings: those of the first shard that has them. */
-function adoptRest({ definitions, settings }: Keyspace, rest: Keyspace): void {
-  for (const kind of definitionKinds)
-    for (const [name, text] of rest.definitions.entries(kind))
-      if (definitions.get(kind, name) === undefined) definitions.set(kind, name, text);
-  for (const [name, text] of rest.settings) if (!settings.has(name)) settings.set(name, text);
+/** Definitions and settings: those of the newest state that has them. */
+function adoptRest({ definitions, settings }: Keyspace, states: readonly StateBesideKeys[]): void {
+  const current = states.filter(({ hasSlots }) => hasSlots);
+  for (const { rest } of current.toSorted((one, other) => other.stampMs - one.stampMs)) {
+    for (const kind of definitionKinds)
+      for (const [name, text] of rest.definitions.entries(kind))
+        if (definitions.get(kind, name) === undefined) definitions.set(kind, name, text);
+    for (const [name, text] of rest.settings) if (!settings.has(name)) settings.set(name, text);
+  }
+}
+
+/** A change or deletion of a user, for example, may not have reached all shards. Its newest version counts, as in gossip. */
+function adoptNewestDefinitions({ definitions }: Keyspace, states: readonly StateBesideKeys[]): void {
+  const newest = new Editions();
+  for (const { rest } of states)
+    for (const edition of rest.editions?.after(0) ?? []) {
+      const { kind, name } = edition;
+      if (!newest.isNewer(kind, name, edition)) continue;
+      newest.take(kind, name, edition);
+      const text = rest.definitions.get(kind, name);
+      if (text === undefined) definitions.delete(kind, name);
+      else definitions.set(kind, name, text);
+    }
 }

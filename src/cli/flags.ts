@@ -46,6 +46,7 @@ export function subcommandFlags(
 
 /** Flags without a value, in any subcommand. */
 const switches: ReadonlySet<string> = new Set([
+  "allow-partial",
   "as-is",
   "deep",
   "dry-run",

@@ -1,50 +1,74 @@
 // The state of all shards at one time, as snapshot files from which `slotSources` takes each slot exactly once.
 //
-// Each shard is replayed to the time by its own clock. A slot that was migrating may then have two owners, of which the higher epoch
-// counts, or none: the source has released it, while the target's history, whose clock or archive is behind, has not accepted it yet. Its
-// keys are then taken from the source's last state before the release. The slot was fenced by then, so those are the keys that the target gets.
+// Each shard is replayed to the time by its own clock, or less far (shard-cuts.ts). A slot that was migrating may then have two owners, of
+// which the higher epoch counts, or none: the source has released it, while the target has not accepted it at its own cut. Its keys are
+// then taken from the source's last state before the release. The slot was fenced by then, so those are the keys that the target gets.
 
+import { ArchiveError } from "../../archive/archive-error.ts";
+import type { Position } from "../../archive/catalog.ts";
 import type { Task } from "../../archive/task.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
-import { type ReplayedState, writeState } from "../../node/snapshots/snapshot-maker.ts";
+import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
 import { emptyMembership } from "../../raft/types.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import type { SlotRange } from "../../shard-state/slots.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import type { History } from "./history.ts";
-import { Replay, type ReplayContext } from "./replay.ts";
-import { newestState, notArchived, planOf, type Target } from "./restore-plan.ts";
-import { type Part, SlotClaims } from "./slot-claims.ts";
+import { finishCommitted, type LostPart, lostParts } from "./open-transactions.ts";
+import { placeholderId, Replay, type ReplayContext, writeFile } from "./replay.ts";
+import { newestState, notArchived, planOf, plansOf, type Target, timeText } from "./restore-plan.ts";
+import { type CutMode, type ShardCut, ShardCuts } from "./shard-cuts.ts";
+import { type Part, searchReleases, SlotClaims } from "./slot-claims.ts";
 
-/** For the scratch files, which belong to no node. */
-const placeholderId = "0".repeat(32);
+/** One shard in a cut. */
+export interface CutEnd {
+  /** Its last entry in the cut. */
+  readonly point: ChainPoint;
+  /** Its last entry within the target, which is later if entries were left out. */
+  readonly available: Position;
+  /** Null if none were, or if they are only in a snapshot that could not be checked. */
+  readonly stop: ShardCut["stop"];
+}
 
 export interface Cut {
   /** In `context.scratch`. Of two that have a slot at the same epoch, the first counts. */
   readonly files: readonly string[];
-  /** The last entry of each shard that is in the cut. */
-  readonly points: ReadonlyMap<History, ChainPoint>;
+  readonly ends: ReadonlyMap<History, CutEnd>;
+  /** Also those of shards that were declared lost. */
+  readonly lostParts: readonly LostPart[];
 }
 
-/** Shards whose history begins after the target are left out. Throws as `Replay`, also if a slot is in none of the others. */
-export function* cutOf(context: ReplayContext, histories: readonly History[], target: Target): Task<Cut> {
+/** So many inconsistencies are printed. */
+const shownFaultsMax = 10;
+
+/**
+ * Shards whose history begins after the target are left out. Throws as `Replay`, also if a slot is in none of the others, and in the
+ * mode `whole` if the oldest snapshot of a shard needs what another history lacks.
+ */
+export function* cutOf(
+  context: ReplayContext,
+  histories: readonly History[],
+  target: Target,
+  mode: CutMode,
+): Task<Cut> {
+  const plans = plansOf(histories, target);
+  const cuts = new ShardCuts({ context, plans, target, mode });
+  yield* cuts.replayAll();
+  const available = cuts.all.map(
+    ({ part: { history, point } }) =>
+      plans.get(history)!.end ?? { last: point.index, stampMs: point.stampMs },
+  );
+  if (mode === "whole") yield* cuts.cutBack();
   const claims = new SlotClaims();
-  const files: string[] = [];
-  const parts: Part[] = [];
-  function* addShard(history: History): Task<void> {
-    const plan = planOf(history, target);
-    if (plan === null) return;
-    const replay = yield* Replay.begin(context, history, plan);
-    parts.push(yield* claims.advanceToCut(history, replay, target));
-    files.push(writeFile(context, replay.state, files.length));
-  }
-  for (const history of histories) {
-    yield* addShard(history);
-    context.discarded();
-  }
-  if (parts.length === 0) throw notArchived(histories[0]!, target);
+  for (const { part, shard } of cuts.all) claims.add(part, shard);
+  const parts = cuts.all.map(({ part }) => part);
+  const files = cuts.all.map(({ file }) => file);
   yield* searchEarlier(context, claims, parts);
   for (const warning of claims.check(histories, parts, target)) context.warn(warning);
+  const lost = lostParts(cuts);
+  if (mode === "whole") checkWhole(context, cuts, lost);
+  else if (mode === "unchecked") for (const fault of faultsOf(cuts, lost)) context.warn(fault);
+  finishCommitted(context, cuts.all);
   for (const { history, index } of claims.releases) {
     files.push(
       writeFile(
@@ -57,7 +81,47 @@ export function* cutOf(context: ReplayContext, histories: readonly History[], ta
   }
   const untaken = claims.untaken(parts);
   if (untaken.length > 0) files.push(writeFile(context, emptyState(untaken), files.length));
-  return { files, points: new Map(parts.map(({ history, point }) => [history, point])) };
+  const ends = new Map(
+    cuts.all.map(({ part: { history, point }, stop }, at) => [
+      history,
+      { point, available: available[at]!, stop },
+    ]),
+  );
+  return { files, ends, lostParts: lost };
+}
+
+/** What is left after cutting back is in a snapshot that no older one can replace. Throws ArchiveError for what is certain, and warns of the rest. */
+function checkWhole({ warn }: ReplayContext, cuts: ShardCuts, lost: readonly LostPart[]): void {
+  const [fault] = faultsOf(cuts, lost);
+  if (fault !== undefined)
+    throw new ArchiveError(
+      "NOT_ARCHIVED",
+      `this source has no consistent state near that time: ${fault}. Choose an earlier time with --at, or accept that with --allow-partial`,
+    );
+  for (const { shard, uncheckedUntilMs } of cuts.all)
+    for (const shorter of cuts.shorterThan(shard, uncheckedUntilMs))
+      warn(
+        `the history of shard ${shorter.shard.id} ends at ${timeText(shorter.completeBeforeMs)}, and the log of shard ${shard.id} begins at ${timeText(uncheckedUntilMs)}. ` +
+          "Unless the first was idle in between, cross-shard transactions of that period lack its part",
+      );
+}
+
+function faultsOf(cuts: ShardCuts, lost: readonly LostPart[]): readonly string[] {
+  const faults = [
+    ...cuts.all.flatMap(({ shard }) =>
+      cuts
+        .overtakenBy(shard)
+        .map(
+          (source) =>
+            `shard ${shard.id} has slots from shard ${source.shard.id}, whose history ends before their migration`,
+        ),
+    ),
+    ...lost
+      .filter(({ shardId }) => cuts.isNeeded(shardId))
+      .map(({ id, shardId }) => `cross-shard transaction ${id} lacks its part on shard ${shardId}`),
+  ];
+  const moreCount = faults.length - shownFaultsMax;
+  return moreCount > 0 ? [...faults.slice(0, shownFaultsMax), `and ${moreCount} more such parts`] : faults;
 }
 
 function emptyState(slots: readonly SlotRange[]): ReplayedState {
@@ -84,17 +148,10 @@ function* searchEarlier(context: ReplayContext, claims: SlotClaims, parts: reado
       const earlier = history.catalog.snapshots.findLast(({ last }) => last < searchedIndex);
       if (earlier === undefined || !claims.mayHideRelease(part)) continue;
       const toIndex = Math.min(searchedIndex, history.catalog.chainFrom(earlier).end.last);
-      yield* claims.search(part, yield* Replay.load(context, history, earlier), { ...newestState, toIndex });
+      yield* searchReleases(part, yield* Replay.load(context, history, earlier), { ...newestState, toIndex });
+      claims.addReleases(part);
       context.discarded();
       hasSearched = true;
     }
   }
-}
-
-/** Writes a state as a file of the scratch folder, which has `count` of them so far, and returns its path. */
-export function writeFile({ disk, scratch }: ReplayContext, state: ReplayedState, count: number): string {
-  const path = `${scratch}/${count + 1}.vlot`;
-  const steps = writeState(disk, { path, owner: { clusterId: placeholderId, nodeId: 1 } }, state);
-  while (steps.next().done !== true);
-  return path;
 }

@@ -8,6 +8,8 @@ export interface Moment {
   readonly atMs: number;
   /** How the text was understood, if it is not an absolute time with a zone; else null. */
   readonly echo: string | null;
+  /** It depends on when the command runs. */
+  readonly isRelative: boolean;
 }
 
 const units: readonly (readonly [names: RegExp, lengthMs: number])[] = [
@@ -37,7 +39,7 @@ function relativeMoment(text: string, nowMs: number): Moment | null {
   const unitMs = units.find(([names]) => names.test(word))?.[1];
   if (unitMs === undefined) return null;
   const atMs = Math.floor(nowMs - Number(count) * unitMs);
-  return atMs < 0 ? null : { atMs, echo: `"${text}" is ${timeText(atMs)}` };
+  return atMs < 0 ? null : { atMs, echo: `"${text}" is ${timeText(atMs)}`, isRelative: true };
 }
 
 function absoluteMoment(text: string): Moment | null {
@@ -51,12 +53,17 @@ function absoluteMoment(text: string): Moment | null {
   if (zone === undefined) {
     const atMs = Date.parse(local);
     const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
-    return { atMs, echo: `${text} has no time zone; assuming ${timeZone}, it is ${timeText(atMs)}` };
+    return {
+      atMs,
+      echo: `${text} has no time zone; assuming ${timeZone}, it is ${timeText(atMs)}`,
+      isRelative: false,
+    };
   }
   const [, sign, hours = "0", minutes = "0"] = /^([+-])(\d\d):?(\d\d)?$/.exec(zone) ?? [];
   if (Number(hours) > 23 || Number(minutes) > 59) return null;
   return {
     atMs: asUtcMs - (sign === "-" ? -1 : 1) * (60 * Number(hours) + Number(minutes)) * 60_000,
     echo: null,
+    isRelative: false,
   };
 }

@@ -1,31 +1,33 @@
 // The part of `vlot restore` that reads an archive or a stopped node's directory: `--at`, `--to-index`, and what it tells the operator.
 
+import { ArchiveError } from "../../archive/archive-error.ts";
 import { promiseOf } from "../../archive/task.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
 import { systemClock } from "../../node/system-clock.ts";
-import type { ChainPoint } from "../../storage/log/record.ts";
 import { counted } from "../check.ts";
 import { numberFlag } from "../flags.ts";
+import { printable } from "../printable.ts";
 import { megabytes, type Progress } from "../progress.ts";
-import { cutOf, stateAt, writeFile } from "./cut.ts";
+import { type CutEnd, cutOf, stateAt } from "./cut.ts";
 import { DirectoryHistory } from "./directory-history.ts";
 import type { History } from "./history.ts";
 import { parseMoment } from "./moment.ts";
-import { finishCommitted } from "./open-transactions.ts";
-import type { ReplayContext } from "./replay.ts";
+import type { LostPart } from "./open-transactions.ts";
+import { type ReplayContext, writeFile } from "./replay.ts";
 import { replayContext } from "./replay-context.ts";
 import {
   newestState,
-  notArchived,
   planOf,
+  plansOf,
   positionText,
   type RestorePlan,
   type Target,
   timeText,
 } from "./restore-plan.ts";
+import type { CutMode } from "./shard-cuts.ts";
 
-export const targetFlags = ["at", "to-index"] as const;
+export const targetFlags = ["at", "to-index", "allow-partial"] as const;
 
 /** From `targetFlags`; prints how a time was understood. Throws ConfigError. */
 export function targetOf(flags: ReadonlyMap<string, string>): Target {
@@ -37,7 +39,13 @@ export function targetOf(flags: ReadonlyMap<string, string>): Target {
     return { ...newestState, toIndex: numberFlag("to-index", toIndex, 1, Number.MAX_SAFE_INTEGER) };
   if (at === undefined) return newestState;
   const nowMs = systemClock.wallMs();
-  const { atMs, echo } = parseMoment("at", at, nowMs);
+  const { atMs, echo, isRelative } = parseMoment("at", at, nowMs);
+  if (isRelative && flags.has("shard"))
+    throw new ConfigError(
+      "BAD_VALUE",
+      `with --shard, each run needs the same time: give --at ${timeText(atMs)}`,
+      usageExitStatus,
+    );
   if (echo !== null) console.log(`${echo}.`);
   if (atMs > nowMs + clockErrorMsMax)
     throw new ConfigError(
@@ -55,6 +63,9 @@ export interface PointInTimeOptions {
   readonly target: Target;
   /** One shard is meant by itself, even if it is one of several. */
   readonly isOneShard: boolean;
+  readonly mode: CutMode;
+  /** Other runs restore the other slots, and must get the same state. */
+  readonly isShare: boolean;
   readonly scratch: string;
   readonly progress: Progress;
 }
@@ -64,6 +75,8 @@ export class PointInTime {
   readonly #options: PointInTimeOptions;
   readonly #plans: ReadonlyMap<History, RestorePlan>;
   readonly #context: ReplayContext;
+  /** After `read`; null unless the histories of several shards were compared. */
+  lostParts: readonly LostPart[] | null = null;
 
   /** Prints the plan. */
   constructor(options: PointInTimeOptions) {
@@ -74,13 +87,7 @@ export class PointInTime {
       throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
     }
     this.#options = options;
-    this.#plans = new Map(
-      histories.flatMap((history) => {
-        const plan = planOf(history, target);
-        return plan === null ? [] : [[history, plan]];
-      }),
-    );
-    if (this.#plans.size === 0) throw notArchived(histories[0]!, target);
+    this.#plans = plansOf(histories, target);
     let totalBytes = 0;
     for (const [history, plan] of this.#plans) {
       const [start] = plan.starts;
@@ -100,20 +107,48 @@ export class PointInTime {
 
   /** The state in memory where one shard has it all, and else as snapshot files. */
   async read(): Promise<ReplayedState | readonly string[]> {
-    const { histories, target, isOneShard } = this.#options;
+    const result = await this.#replay();
+    if (this.#options.isShare) await this.#checkUnchanged();
+    return result;
+  }
+
+  async #replay(): Promise<ReplayedState | readonly string[]> {
+    const { histories, target, isOneShard, mode } = this.#options;
     const [history] = histories;
     if (history !== undefined && histories.length === 1) {
       const state = await promiseOf(stateAt(this.#context, history, target));
       const runs = state.keyspace.shard?.table.runs() ?? [];
       if (isOneShard || runs.every(({ owner }) => owner === "" || owner === state.keyspace.shard?.id)) {
-        this.#report(history, state.point);
+        const { point } = state;
+        this.#report(history, {
+          point,
+          available: { last: point.index, stampMs: point.stampMs },
+          stop: null,
+        });
         return state;
       }
     }
-    const { files, points } = await promiseOf(cutOf(this.#context, histories, target));
-    finishCommitted(this.#context, files.slice(0, points.size));
-    for (const [each, point] of points) this.#report(each, point);
+    const { files, ends, lostParts } = await promiseOf(cutOf(this.#context, histories, target, mode));
+    this.lostParts = lostParts;
+    for (const [each, end] of ends) this.#report(each, end);
+    if (ends.values().some(({ point, available }) => available.last > point.index))
+      console.log(
+        "This is the newest state in which every cross-shard transaction is whole. --allow-partial also restores the entries that were left out.",
+      );
     return files;
+  }
+
+  /** Throws ArchiveError if a history that ended within the target has grown. */
+  async #checkUnchanged(): Promise<void> {
+    for (const [history, { end }] of this.#plans) {
+      if (end === null) continue;
+      await promiseOf(history.relist());
+      if ((planOf(history, this.#options.target)?.end?.last ?? Infinity) > end.last)
+        throw new ArchiveError(
+          "NOT_ARCHIVED",
+          `${history.where} is still being written, so each run with --shard would get another state. Give all runs the same earlier time with --at`,
+        );
+    }
   }
 
   /** The state as snapshot files. */
@@ -122,14 +157,22 @@ export class PointInTime {
     return "keyspace" in result ? [writeFile(this.#context, result, 0)] : result;
   }
 
-  #report(history: History, { index, stampMs }: ChainPoint): void {
+  #report(history: History, { point, available, stop }: CutEnd): void {
+    const { index, stampMs } = point;
     const { progress, target } = this.#options;
     const plan = this.#plans.get(history);
     progress.clear();
     console.log(`Shard ${history.shardId}: replayed up to ${positionText({ last: index, stampMs })}.`);
+    const isCutBack = available.last > index;
+    if (isCutBack)
+      console.log(
+        printable(
+          `  Left out: entries ${index + 1} to ${available.last}, up to ${timeText(available.stampMs)}. ${reasonText(stop)}.`,
+        ),
+      );
     if (plan?.isCutShort === true)
       this.#context.warn(`shard ${history.shardId} had later writes, which were never archived`);
-    else if (target.atMs !== Infinity && plan?.end !== null)
+    else if (!isCutBack && target.atMs !== Infinity && plan?.end !== null)
       console.log(
         "  That is the last entry in this source. Either the shard had no later writes, or the source lacks them.",
       );
@@ -138,4 +181,12 @@ export class PointInTime {
         `  The node does not know whether the entries after ${history.committedIndex} were committed, so a write that failed may be included.`,
       );
   }
+}
+
+/** Why a shard's later entries are left out. */
+function reasonText(stop: CutEnd["stop"]): string {
+  if (stop === null) return "Only a snapshot has them, so what they need of other shards cannot be checked";
+  const { kind, id, shardId } = stop.dependency;
+  const subject = kind === "fence" ? "a slot migration from" : `cross-shard transaction ${id} with`;
+  return `The first, at ${timeText(stop.stampMs)}, belongs to ${subject} shard ${shardId}, whose restored history ends before that`;
 }

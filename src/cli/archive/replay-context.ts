@@ -20,6 +20,13 @@ export function replayContext(scratch: string, progress: Progress, totalBytes: n
   const garbage = new YoungGarbage();
   let doneBytes = 0;
   const full = { dueBytes: betweenFullBytes, dueMs: 0 };
+  // A shard may be replayed several times.
+  const printed = new Set<string>();
+  const printOnce = (line: string, print: (line: string) => void): void => {
+    progress.clear();
+    if (!printed.has(line)) print(printable(line));
+    printed.add(line);
+  };
   return {
     disk: new SystemDisk(),
     readOnlyDisk: new ReadOnlyDisk(),
@@ -37,9 +44,7 @@ export function replayContext(scratch: string, progress: Progress, totalBytes: n
       progress.show(doneBytes, doneBytes <= totalBytes ? totalBytes : null);
     },
     discarded: () => void fullGC(),
-    warn: (text) => {
-      progress.clear();
-      console.error(printable(`warning: ${text}`));
-    },
+    warn: (text) => printOnce(`warning: ${text}`, console.error),
+    inform: (text) => printOnce(text, console.log),
   };
 }

@@ -8,7 +8,7 @@ import type { CommandTable } from "../../commands/table.ts";
 import { planForSkips, type Skip, skipsIn } from "../../node/replica/skipped-commands.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { StateMachine } from "../../node/replica/state-machine.ts";
-import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
+import { type ReplayedState, writeState } from "../../node/snapshots/snapshot-maker.ts";
 import { emptyMembership, type MembershipRecord } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import { bodyOf, type ChainPoint, chainStart, checksumOf } from "../../storage/log/record.ts";
@@ -29,6 +29,27 @@ export interface ReplayContext {
   readonly discarded: () => void;
   /** Something that the operator must know, although the result is complete. */
   readonly warn: (text: string) => void;
+  /** A step that the printed plan did not show. */
+  readonly inform: (text: string) => void;
+}
+
+/** Follows a replay. */
+export interface ReplayObserver {
+  /** False ends the replay before the entry. */
+  readonly admits: (entry: ArchivedEntry) => boolean;
+  readonly applied: (entry: ArchivedEntry) => void;
+}
+
+/** For the scratch files, which belong to no node. */
+export const placeholderId = "0".repeat(32);
+
+/** Writes or replaces the state at position `at` among the files of the scratch folder, and returns its path. */
+export function writeFile({ disk, scratch }: ReplayContext, state: ReplayedState, at: number): string {
+  const path = `${scratch}/${at + 1}.vlot`;
+  disk.remove(path);
+  const steps = writeState(disk, { path, owner: { clusterId: placeholderId, nodeId: 1 } }, state);
+  while (steps.next().done !== true);
+  return path;
 }
 
 /** A state that can be moved forward. Tasks throw ArchiveError, CommandFailure, and the errors of the store or the disk. */
@@ -85,16 +106,17 @@ export class Replay {
     return { keyspace: this.#machine.keyspace, point: this.#point, membership: this.#membership };
   }
 
-  /** Applies the entries up to `target`, and calls `applied` after each. */
-  *advance(target: Target, applied: (entry: ArchivedEntry) => void = () => undefined): Task<void> {
+  /** Applies the entries up to `target`. */
+  *advance(target: Target, observer?: ReplayObserver): Task<void> {
     const history = this.#history;
     const toIndex = Math.min(target.toIndex, planOf(history, target)?.end?.last ?? Infinity);
     if (this.#point.index >= toIndex) return;
     const skips = yield* this.#laterSkips();
     const hasArrived = yield* forEachEntry(history, this.#point, (entry) => {
       if (!isWithin({ last: entry.index, stampMs: entry.stampMs }, target)) return false;
+      if (observer?.admits(entry) === false) return false;
       this.#apply(entry, skips);
-      applied(entry);
+      observer?.applied(entry);
       return entry.index < toIndex;
     });
     if (hasArrived) return;

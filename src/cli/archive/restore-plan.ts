@@ -55,6 +55,17 @@ export function planOf(history: History, target: Target): RestorePlan | null {
   };
 }
 
+/** Of the histories that have begun by the target. Throws ArchiveError if none has, and as `planOf`. */
+export function plansOf(histories: readonly History[], target: Target): ReadonlyMap<History, RestorePlan> {
+  const plans = new Map<History, RestorePlan>();
+  for (const history of histories) {
+    const plan = planOf(history, target);
+    if (plan !== null) plans.set(history, plan);
+  }
+  if (plans.size === 0) throw notArchived(histories[0]!, target);
+  return plans;
+}
+
 /** Says what the history has instead. */
 export function notArchived({ catalog, where }: History, { atMs, toIndex }: Target): ArchiveError {
   if (catalog.snapshots.length === 0)

@@ -5,11 +5,11 @@ import { folderName } from "../../archive/object-names.ts";
 import type { Task } from "../../archive/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Departure } from "../../shard-state/move.ts";
-import { Shard } from "../../shard-state/shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import type { History } from "./history.ts";
-import type { Replay } from "./replay.ts";
+import type { Replay, ReplayObserver } from "./replay.ts";
 import { notArchived, type Target, timeText } from "./restore-plan.ts";
 
 /** A shard that has joined a cluster may need this long for its first snapshot to reach the archive. */
@@ -23,6 +23,40 @@ export interface Part {
   /** The oldest snapshot that has been replayed from, and the epochs in it of the slots that the shard did not own. */
   searchedIndex: LogIndex;
   foreignEpochs: Float64Array;
+  /** The entries that have released slots, as far as they have been replayed. */
+  readonly releases: (Pick<Departure, "slots" | "epoch"> & Pick<ChainPoint, "index" | "stampMs">)[];
+}
+
+/** Before anything has been replayed. */
+export function newPart(history: History): Part {
+  return { history, point: chainStart, searchedIndex: 0, foreignEpochs: new Float64Array(0), releases: [] };
+}
+
+/** Advances `replay`, which is at its snapshot, and records each release on the way in `part`. */
+export function* searchReleases(
+  part: Part,
+  replay: Replay,
+  target: Target,
+  admits: ReplayObserver["admits"] = () => true,
+): Task<void> {
+  const { keyspace } = replay.state;
+  const table = keyspace.shard?.table;
+  part.searchedIndex = replay.start.last;
+  part.foreignEpochs = Float64Array.from({ length: slotCount }, (_, slot) =>
+    table === undefined || table.isOwn(slot) ? 0 : table.epochOf(slot),
+  );
+  const fencedNow = (): Departure[] =>
+    [...(keyspace.shard?.departures.values() ?? [])].filter(({ stage }) => stage === "fenced");
+  let fenced = fencedNow();
+  let revision = keyspace.shard?.departuresRevision;
+  const applied: ReplayObserver["applied"] = ({ index, stampMs }) => {
+    if (keyspace.shard?.departuresRevision === revision) return;
+    for (const { slots, epoch, stage } of fenced)
+      if (stage === "released") part.releases.push({ slots, epoch, index, stampMs });
+    fenced = fencedNow();
+    revision = keyspace.shard?.departuresRevision;
+  };
+  yield* replay.advance(target, { admits, applied });
 }
 
 /** A state of a shard in which it owns a slot. */
@@ -41,15 +75,11 @@ export class SlotClaims {
   /** The shards that have replaced a lost one. */
   readonly #successors = new Set<string>();
 
-  /** Advances `replay`, which is at its snapshot, to the cut. */
-  *advanceToCut(history: History, replay: Replay, target: Target): Task<Part> {
-    const part: Part = { history, point: chainStart, searchedIndex: 0, foreignEpochs: new Float64Array(0) };
-    yield* this.search(part, replay, target);
-    const { keyspace, point } = replay.state;
-    const { lost, table } = keyspace.shard ?? Shard.first(history.shardId);
+  /** Adds a shard at its cut. */
+  add(part: Part, { lost, table }: Shard): void {
     for (const { successor } of lost.values())
       if (successor !== "") this.#successors.add(folderName(successor));
-    part.point = point;
+    this.addReleases(part);
     for (let slot = 0; slot < slotCount; slot++) {
       const epoch = table.epochOf(slot);
       if (table.isOwn(slot)) this.#note(slot, { epoch, part, release: null });
@@ -57,28 +87,12 @@ export class SlotClaims {
       this.#knownEpochs[slot] = epoch;
       this.#knownOwners[slot] = folderName(table.ownerOf(slot));
     }
-    return part;
   }
 
-  /** Advances `replay`, which is at its snapshot, and notes each release on the way. */
-  *search(part: Part, replay: Replay, target: Target): Task<void> {
-    const { keyspace } = replay.state;
-    const table = keyspace.shard?.table;
-    part.searchedIndex = replay.start.last;
-    part.foreignEpochs = Float64Array.from({ length: slotCount }, (_, slot) =>
-      table === undefined || table.isOwn(slot) ? 0 : table.epochOf(slot),
-    );
-    const fencedNow = (): Departure[] =>
-      [...(keyspace.shard?.departures.values() ?? [])].filter(({ stage }) => stage === "fenced");
-    let fenced = fencedNow();
-    let revision = keyspace.shard?.departuresRevision;
-    yield* replay.advance(target, ({ index, stampMs }) => {
-      if (keyspace.shard?.departuresRevision === revision) return;
-      for (const { slots, epoch } of fenced.filter(({ stage }) => stage === "released"))
-        for (const slot of slotsOf(slots)) this.#note(slot, { epoch, part, release: { index, stampMs } });
-      fenced = fencedNow();
-      revision = keyspace.shard?.departuresRevision;
-    });
+  /** To be called again when more have been found. */
+  addReleases(part: Part): void {
+    for (const { slots, epoch, index, stampMs } of part.releases)
+      for (const slot of slotsOf(slots)) this.#note(slot, { epoch, part, release: { index, stampMs } });
   }
 
   /** A release at epoch e leaves the slot at e + 1 in the shard's table. */

@@ -5,6 +5,7 @@ import { StateLoader } from "../../node/replica/state-loader.ts";
 import { inheritTransactions } from "../../shard-state/in-doubt.ts";
 import { heirOf } from "../../shard-state/lost-shard.ts";
 import { Shard } from "../../shard-state/shard.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
 import { rangesOf } from "../../shard-state/slots.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
@@ -13,19 +14,17 @@ import type { Progress } from "../progress.ts";
 import { addKeys } from "./add-keys.ts";
 import type { Takeover } from "./rejoin-steps.ts";
 
+export interface RejoinData extends Omit<FoundingData, "slots"> {
+  /** Whose state it continues. */
+  readonly shardId: ShardId;
+}
+
 /** `files` are those of `takeover.sources`. Scripts, settings, users, functions and open transactions come from the lost shard's own file, if there is one. Throws StorageError. */
-export function rejoinData(
-  files: readonly string[],
-  takeover: Takeover,
-  progress: Progress,
-): Omit<FoundingData, "slots"> {
+export function rejoinData(files: readonly string[], takeover: Takeover, progress: Progress): RejoinData {
   const { fates, lost, replaced, sources, shardedClusterId } = takeover;
   const isFrom = (at: number, slot: number): boolean =>
     fates[slot]?.owner === replaced && fates[slot].source === at;
-  const base = Math.max(
-    0,
-    sources.findLastIndex(({ id }) => heirOf(lost, id) === replaced),
-  );
+  const base = newestOwnSource(takeover);
   const reader = new SnapshotReader(new ReadOnlyDisk(), files[base] ?? "");
   const loader = new StateLoader(reader);
   while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
@@ -42,5 +41,16 @@ export function rejoinData(
     if (at !== base && fates.some((_, slot) => isFrom(at, slot)))
       addKeys(keyspace, path, (slot) => isFrom(at, slot), progress);
   progress.clear();
-  return { keyspace, point: head.point };
+  return { keyspace, point: head.point, shardId: sources[base]!.id };
+}
+
+/** The position of the lost shard's newest state; 0 if there is none. An archive may also give its predecessors, and then its states before a release. */
+export function newestOwnSource({
+  lost,
+  replaced,
+  sources,
+}: Pick<Takeover, "lost" | "replaced" | "sources">): number {
+  const own = sources.filter(({ id }) => heirOf(lost, id) === replaced);
+  const newest = own.find(({ id }) => own.every((other) => other.id === id || !other.lost.has(id)));
+  return newest === undefined ? 0 : sources.indexOf(newest);
 }

@@ -34,6 +34,7 @@ import {
   type Takeover,
   takeOver,
 } from "./rejoin-steps.ts";
+import type { RestoreSource } from "./restore-source.ts";
 import { shardOfFile } from "./shard-of-file.ts";
 
 /** The flags of `vlot restore` that belong here. */
@@ -51,15 +52,19 @@ const fateTexts: Readonly<Record<Fate, string>> = {
   aborted: "has no known commit. Its open parts will be dropped.",
 };
 
+const unlistedText =
+  "Any cross-shard transaction that has ended since then keeps its parts on the other shards, and its part on this shard is LOST. " +
+  "Only the archive of all shards can list those.";
+
 /** Longer than a node without a leader keeps a command waiting by default. */
 const timeoutMs = 15_000;
 
 /**
- * Makes the vacant `directory` the first node of the successor, from the snapshots in `files`. Reads the flags `rejoinFlags`, `quiet`
+ * Makes the vacant `directory` the first node of the successor, from `source`. Reads the flags `rejoinFlags`, `quiet`
  * and `dry-run`. Returns the exit status; throws ConfigError and StorageError.
  */
 export async function rejoin(
-  files: readonly string[],
+  source: RestoreSource,
   flags: ReadonlyMap<string, string>,
   config: Config,
   directory: DataDirectory,
@@ -70,16 +75,21 @@ export async function rejoin(
   const address = formatAddress(addressArgument(flags.get("rejoin") ?? ""));
   const named = (flags.get("lost") ?? "").split(",").filter((name) => name !== "");
   const ask = askAsNode(config);
+  const files = await source.files();
   try {
     const takeover = await prepareTakeover({ ask, address, named, sources: files.map(shardOfFile) });
     const own = takeover.fates.filter(({ owner }) => owner === takeover.replaced);
-    if (own.length > 0 && own.every(({ source }) => source < 0))
+    if (own.length > 0 && own.every((fate) => fate.source < 0))
       throw new RejoinError(`the backup has none of the slots of the lost shard ${takeover.replaced}`);
-    const { keyspace, point } = rejoinData(files, takeover, new Progress(flags.has("quiet")));
+    const { keyspace, point, shardId } = rejoinData(files, takeover, new Progress(flags.has("quiet")));
     console.log(consequences(takeover, sizeOf(keyspace), point.stampMs).join("\n"));
     const { transactions } = keyspace.shard!;
-    for (const [id, fate] of fatesOf(transactions, await openTransactions(ask, takeover)))
+    const fates = new Map(fatesOf(transactions, await openTransactions(ask, takeover)));
+    const lostParts = source.lostParts();
+    for (const part of lostParts ?? []) if (part.shardId === shardId) fates.set(part.id, "partial");
+    for (const [id, fate] of fates)
       console.log(`Cross-shard transaction ${printable(id)} ${fateTexts[fate]}`);
+    if (lostParts === null) console.log(unlistedText);
     if (flags.has("dry-run")) return 0;
     if (!flags.has("yes") && !isConfirmed("restore", "Replace the lost shard?")) return startExitStatus;
     const { pins } = keyspace;

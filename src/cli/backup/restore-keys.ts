@@ -17,6 +17,7 @@ import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
 import { backupFormatOf } from "./backup-format.ts";
 import { ClusterError, type KeyCommand, RoutedClient } from "./routed-client.ts";
+import { oneShardText } from "./slot-sources.ts";
 import { type SnapshotKey, SnapshotKeys } from "./snapshot-keys.ts";
 
 export interface KeyRestore {
@@ -64,8 +65,7 @@ export async function restoreKeys(options: KeyRestore): Promise<number> {
   try {
     client = await RoutedClient.connect(target);
     const keys = new SnapshotKeys(files);
-    if (keys.missingSlots !== "")
-      console.log(`The source is one shard of several: it has no keys of the slots ${keys.missingSlots}.`);
+    if (keys.missingSlots !== "") console.log(oneShardText(keys.missingSlots));
     await run.copy(keys, client);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

@@ -5,11 +5,13 @@ import { ArchiveError } from "../../archive/archive-error.ts";
 import type { ArchiveSettings } from "../../archive/open-archive.ts";
 import { leaveOthers } from "../../commands/shard-entries/shard-entries.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { DirectoryHistory, nodeDirectoriesIn } from "../archive/directory-history.ts";
 import { historiesIn, selectionFlags } from "../archive/history-source.ts";
+import type { LostPart } from "../archive/open-transactions.ts";
 import { PointInTime, targetFlags } from "../archive/point-in-time.ts";
 import type { Target } from "../archive/restore-plan.ts";
 import type { FoundingData } from "../founding.ts";
@@ -19,6 +21,7 @@ import type { Progress } from "../progress.ts";
 import { type BackupFormat, backupFormatOf, gzipText } from "./backup-format.ts";
 import { fetchBackup } from "./fetch-backup.ts";
 import { shardFiles } from "./shard-backups.ts";
+import { oneShardText, slotSources } from "./slot-sources.ts";
 import { unitedData } from "./united-data.ts";
 
 export type RestoredData = Omit<FoundingData, "slots">;
@@ -29,6 +32,8 @@ export interface RestoreSource {
   files(): Promise<readonly string[]>;
   /** The data of all shards in one keyspace. Null, after an error message, if vlot does not support all of it. */
   data(): Promise<RestoredData | null>;
+  /** After either: the parts of committed transactions that the source lacks; null if it cannot tell. */
+  lostParts(): readonly LostPart[] | null;
 }
 
 export interface SourceOptions {
@@ -60,6 +65,7 @@ export async function openSource(options: SourceOptions): Promise<RestoreSource>
       Promise.resolve(
         isDirectory ? unitedData(shards, progress) : (isRdb ? dataOfRdb : dataOfSnapshot)(path, progress),
       ),
+    lostParts: () => null,
   };
 }
 
@@ -77,13 +83,17 @@ async function historySource(options: SourceOptions): Promise<RestoreSource> {
   const histories = await historiesIn(settings, flags, target, "backup or archive");
   const isOneShard =
     flags.has("from-shard") || (histories.length === 1 && histories[0] instanceof DirectoryHistory);
-  const restore = new PointInTime({ ...options, histories, isOneShard });
+  // The other shards keep what they have, so a successor gains nothing from an earlier state.
+  const checked = flags.has("rejoin") ? "listed" : "whole";
+  const mode = flags.has("allow-partial") ? "unchecked" : checked;
+  const restore = new PointInTime({ ...options, histories, isOneShard, mode, isShare: flags.has("shard") });
   return {
+    lostParts: () => (mode === "unchecked" ? null : restore.lostParts),
     files: () => restore.files(),
     data: async () => {
       const result = await restore.read();
       if (!("keyspace" in result)) return unitedData(result, progress);
-      leaveOthers(result.keyspace);
+      makeStandalone(result.keyspace);
       return result;
     },
   };
@@ -95,8 +105,15 @@ function dataOfSnapshot(path: string, progress: Progress): RestoredData {
   while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
   progress.clear();
   const { keyspace, head } = loader.result;
-  leaveOthers(keyspace);
+  makeStandalone(keyspace);
   return { keyspace, point: head.point };
+}
+
+/** Says so if that leaves slots without their keys. */
+function makeStandalone(keyspace: Keyspace): void {
+  const missing = keyspace.shard === null ? null : slotSources([keyspace.shard]);
+  if (typeof missing === "string") console.log(oneShardText(missing));
+  leaveOthers(keyspace);
 }
 
 /** Null when it is not a backup of vlot's but one of Redis', with more in it than vlot has a place for. */

@@ -28,6 +28,7 @@ or - for standard input.
 
   --at TIME               the state at a time such as 2026-03-01T14:02:59Z or "10 minutes ago"; by default the newest
   --to-index N            the state after this log entry; see vlot log
+  --allow-partial         restore each shard as far as its history goes, even if cross-shard transactions then lack a part
   --dry-run               read everything and say what would be restored, but change nothing
   --quiet                 show no progress
   --shard 2/3             bootstrap the second of three shards, with its slots and their keys; repeat for each shard
@@ -91,8 +92,7 @@ export async function restore(
     // The data directory has room for the data, while the temporary directory may be small or in memory.
     return withScratchFolder(async (scratch) => {
       const source = await open(scratch);
-      if (directory !== null && flags.has("rejoin"))
-        return rejoin(await source.files(), flags, config, directory);
+      if (directory !== null && flags.has("rejoin")) return rejoin(source, flags, config, directory);
       const data = await source.data();
       if (data === null) return startExitStatus;
       console.log(

@@ -1,5 +1,5 @@
 // All data of a cluster of several shards: a folder with a snapshot of each, all begun at one moment. The folder is complete or not there.
-// Slots may be on their way between shards meanwhile: when one was handed over just so that no snapshot has it, all are taken anew.
+// Slots may be on their way between shards meanwhile: when no snapshot has one, or its target has writes that its source lacks, all are taken anew.
 // So they are when a cross-shard transaction may be in some of them only.
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
@@ -12,7 +12,7 @@ import { askNode, type Unanswered } from "../ask-node.ts";
 import { isEncrypting } from "../encryption.ts";
 import type { Progress } from "../progress.ts";
 import { shardOfFile } from "./shard-of-file.ts";
-import { slotSources } from "./slot-sources.ts";
+import { isOvertaken, slotSources } from "./slot-sources.ts";
 import { copySnapshot } from "./snapshot-copy.ts";
 import { DownloadError, type LentSnapshot } from "./snapshot-download.ts";
 
@@ -82,16 +82,18 @@ export async function backupShards({
       const snapshots = await copyAll({ nodes, login, progress }, files);
       const shards = files.map(shardOfFile);
       const missing = slotSources(shards);
+      const isMigrating =
+        typeof missing === "string" || shards.some((one) => shards.some((other) => isOvertaken(one, other)));
       const isQuiet = shards.every(({ transactions }, at) => transactions.preparedCount === counts[at]);
-      if (typeof missing !== "string" && isQuiet) {
+      if (!isMigrating && isQuiet) {
         renameSync(partial, folder);
         new SystemDisk().syncDirectory(dirname(folder));
         return snapshots;
       }
       if (attempt === attemptsMax)
         throw new DownloadError(
-          typeof missing === "string"
-            ? `slots ${missing} were migrating between shards during every attempt: try again later`
+          isMigrating
+            ? `slots ${typeof missing === "string" ? `${missing} ` : ""}were migrating between shards during every attempt: try again later`
             : "cross-shard transactions were open during every attempt: see vlot doctor, and try again later",
         );
     } catch (error) {

@@ -21,3 +21,17 @@ export function slotSources(shards: readonly Shard[]): Int16Array | string {
   }
   return missing.size === 0 ? sources : formatSlots(rangesOf((slot) => missing.has(slot)));
 }
+
+/** Whether `source` still serves a slot that `target` has accepted since. The keys in `target` may then have writes that `source` lacks. */
+export function isOvertaken(source: Shard, target: Shard): boolean {
+  for (let slot = 0; slot < slotCount; slot++) {
+    const isNewer = target.table.isOwn(slot) && target.table.epochOf(slot) > source.table.epochOf(slot);
+    if (isNewer && source.standingOf(slot) === "served") return true;
+  }
+  return false;
+}
+
+/** For a source that lacks the slots `missing`. */
+export function oneShardText(missing: string): string {
+  return `The source is one shard of several: it has no keys of the slots ${missing}.`;
+}

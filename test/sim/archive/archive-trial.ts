@@ -5,7 +5,7 @@ import { ArchiveError } from "../../../src/archive/archive-error.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { snapshotLevel } from "../../../src/base/version.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
-import { clustersOf, keysInSlot, restoredSlots, restoredState, verifyAll } from "./restores.ts";
+import { clustersOf, keysInSlot, restoredCut, restoredState, verifyAll } from "./restores.ts";
 import { VirtualStore } from "./virtual-store.ts";
 
 const archiveEvery = 3;
@@ -75,9 +75,13 @@ export class ArchiveTrial {
         else this.#checkSlots(cluster.shards, target, logs, slots);
         this.#count("archive-restore");
       } catch (error) {
-        const isExcused =
-          error instanceof ArchiveError && error.code === "NOT_ARCHIVED" && !isArchived(cluster, atMs);
-        if (!isExcused) throw error;
+        if (!(error instanceof ArchiveError && error.code === "NOT_ARCHIVED")) throw error;
+        // A source whose clock is behind may have pruned a release that its target accepts only after `atMs`.
+        const isReleasePruned =
+          atMs !== Infinity &&
+          this.#store.settings["archive-retention"] === "1" &&
+          error.message.includes("their keys are not in this source");
+        if (isArchived(cluster, atMs) && !isReleasePruned) throw error;
       }
     }
   }
@@ -140,19 +144,24 @@ export class ArchiveTrial {
 
   /** Each slot must have the keys of the last state, up to that time, in which it had an owner. */
   #checkSlots(histories, target, logs, slots) {
-    const { contents, points, earlierStates } = restoredSlots(histories, target, slots);
-    this.#count("archive-released-slot", earlierStates);
+    const { ends, files, keyspaceOf } = restoredCut(histories, target);
+    const contents = slots.map((slot) => (keyspaceOf(slot) ? keysInSlot(keyspaceOf(slot), slot) : ""));
+    this.#count("archive-released-slot", files.length - ends.size);
+    // Only a target whose clock is behind its source's is cut before the time.
+    if (target.atMs === Infinity && ends.values().some(({ stop }) => stop !== null))
+      throw new Error("archive: a restore of a complete archive leaves entries out");
     // A release in a gap or in pruned objects cannot be found.
     const isWhole =
       histories.every(({ catalog }) => catalog.gaps.length === 0) &&
       this.#store.settings["archive-retention"] !== "1";
     for (const [at, slot] of slots.entries()) {
-      const states = [...points.keys()].flatMap(({ shardId, catalog }) =>
+      const states = [...ends].flatMap(([{ shardId, catalog }, { point, stop }]) =>
         logs
           .get(shardId)
           .filter(
             ({ index, stampMs, owned }) =>
               stampMs <= target.atMs &&
+              (stop === null || index <= point.index) &&
               owned[at] !== null &&
               (index >= catalog.snapshots[0].last || !owned[at].isAlone),
           )

@@ -19,7 +19,8 @@ const commands = new CommandTable(allCommands);
 
 const ignore = () => undefined;
 
-function newContext() {
+/** Warnings are appended to `warnings`. */
+function newContext(warnings = []) {
   const disk = new MemoryDisk();
   disk.makeDirectory("/scratch");
   return {
@@ -29,7 +30,8 @@ function newContext() {
     commands,
     passed: ignore,
     discarded: ignore,
-    warn: ignore,
+    warn: (text) => warnings.push(text),
+    inform: ignore,
   };
 }
 
@@ -52,23 +54,23 @@ export function verifyAll(store) {
 }
 
 /** The state of one shard. */
-export function restoredState(history, target) {
-  return resultOf(stateAt(newContext(), history, target));
+export function restoredState(history, target, warnings = []) {
+  return resultOf(stateAt(newContext(warnings), history, target));
 }
 
-/** For each of `slots`, its keys after a restore of all shards; and how many states that took beyond one per shard. */
-export function restoredSlots(histories, target, slots) {
-  const context = newContext();
-  const { files, points } = resultOf(cutOf(context, histories, target));
-  const keyspaces = files.map((path) => {
+/** A restore of all shards. `keyspaceOf` gives the state that has a slot's keys, if any does. */
+export function restoredCut(histories, target, mode = "whole") {
+  const warnings = [];
+  const context = newContext(warnings);
+  const cut = resultOf(cutOf(context, histories, target, mode));
+  const keyspaces = cut.files.map((path) => {
     const loader = new StateLoader(new SnapshotReader(context.disk, path));
     while (loader.step());
     return loader.result.keyspace;
   });
   const sources = slotSources(keyspaces.map(({ shard }) => shard ?? Shard.first("alone")));
   if (typeof sources === "string") throw new Error(`archive: slots ${sources} are in no file of the cut`);
-  const contents = slots.map((slot) => (sources[slot] < 0 ? "" : keysInSlot(keyspaces[sources[slot]], slot)));
-  return { contents, points, earlierStates: files.length - points.size };
+  return { ...cut, warnings, keyspaceOf: (slot) => keyspaces[sources[slot]] };
 }
 
 /** Names, values and expiry times, as text. */

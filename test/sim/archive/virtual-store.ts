@@ -53,6 +53,8 @@ export class VirtualStore {
   isDown = false;
   /** The methods that nodes may not use, such as `get`. */
   denied = new Set();
+  /** The names of the machines that cannot use the store at all. */
+  cutOff = new Set();
   /** Of the nodes that start from now on, and of restores. */
   keys = [noKey];
   delayMsMax = 5;
@@ -75,7 +77,8 @@ export class VirtualStore {
       const eventual = new Eventual();
       this.#time.after(this.#delayMs(), () => {
         const sinceMs = wallMs - 1000 * process.config.get("archive-retention");
-        const refusal = this.denied.has(method) ? `${method} is denied` : null;
+        const refusal =
+          this.denied.has(method) || this.cutOff.has(process.name) ? `${method} is denied` : null;
         const value =
           refusal === null && (!this.isDown || this.#random.below(4) === 0) ? effect(sinceMs) : null;
         const failure = this.isDown ? "the store is down" : refusal;

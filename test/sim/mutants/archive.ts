@@ -95,8 +95,8 @@ export const archive = [
     edits: [
       {
         file: "cli/archive/slot-claims.ts",
-        find: 'fenced.filter(({ stage }) => stage === "released")',
-        replace: "fenced.slice(0, 0)",
+        find: 'if (stage === "released") part.releases',
+        replace: "if (epoch < 0) part.releases",
       },
     ],
   },

@@ -3,8 +3,6 @@
 
 import { resolve } from "node:path";
 import { randomHex } from "../base/random.ts";
-import { featureLevel } from "../base/version.ts";
-import { bootstrapLevel } from "../node/membership/feature-level.ts";
 import type { Config } from "../config/config.ts";
 import { ConfigError, foreignExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
@@ -29,6 +27,7 @@ import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { counted } from "./check.ts";
 import { subcommandFlags } from "./flags.ts";
+import { foundingLevel, holdAtLevel } from "./founding-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -112,9 +111,10 @@ export function founderAddress(config: Config): Address {
   throw new ConfigError("CONFLICT", "the node needs a fixed port: give --port or --addr", usageExitStatus);
 }
 
-/** The state as a node can begin with it. Another history begins there, so the replication stream ends. */
-export function stateOf(keyspace: Keyspace, point: ChainPoint): FoundingState {
+/** The state as a node can begin with it at a feature level. Another history begins there, so the replication stream ends. Throws ConfigError. */
+export function stateOf(keyspace: Keyspace, point: ChainPoint, level: number): FoundingState {
   keyspace.replicationStream = null;
+  holdAtLevel(keyspace, level);
   return { point, chunks: new YoungGarbage().withChunks(keyspaceChunks(keyspace)) };
 }
 
@@ -134,7 +134,8 @@ export function found(
 ): void {
   const identity = founderAt(founderAddress(config), config);
   if (slots !== null) keepSlots(keyspace, Shard.founder(identity.clusterId, slots));
-  directory.create(identity, bootstrapLevel({ config, featureLevel }), stateOf(keyspace, point));
+  const level = foundingLevel(config);
+  directory.create(identity, level, stateOf(keyspace, point, level));
   directory.close();
   console.log(
     `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,

@@ -3,8 +3,6 @@
 // committed. The old files are kept. It is said before what may be lost, and nothing is done without a yes.
 
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
-import { featureLevel } from "../base/version.ts";
-import { bootstrapLevel } from "../node/membership/feature-level.ts";
 import { leaveOthers } from "../commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../commands/table.ts";
@@ -23,6 +21,7 @@ import { counted, statusOf } from "./check.ts";
 import { isConfirmed } from "./confirmation.ts";
 import { withFailuresTold } from "./failures.ts";
 import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from "./founding.ts";
+import { foundingLevel } from "./founding-level.ts";
 
 const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-index N] [--yes] [--addr host:port]
 
@@ -58,6 +57,7 @@ export async function recover(
   }
   const path = namedDirectory("recover", config);
   const toIndex = indexFlag(flags.get("to-index"));
+  const level = foundingLevel(config);
   return withFailuresTold("recover", async () => {
     const report = checkDirectory(new ReadOnlyDisk(), path);
     const status = statusOf(report);
@@ -92,11 +92,7 @@ export async function recover(
     // It may lack the end of the log, and with that the word that slots have gone to other shards.
     leaveOthers(state.keyspace);
     const identity = founderAt(address ?? files.identity.address, config);
-    const { keptAt } = directory.supersede(
-      identity,
-      bootstrapLevel({ config, featureLevel }),
-      stateOf(state.keyspace, state.point),
-    );
+    const { keptAt } = directory.supersede(identity, level, stateOf(state.keyspace, state.point, level));
     directory.close();
     tellOutcome(identity, sizeOf(state.keyspace), keptAt);
     return 0;

@@ -2,12 +2,23 @@
 // users of ACL. What a text means is the affair of those who define it; whoever needs a compiled form keeps that himself and
 // makes it anew when the revision of its kind has moved.
 
+import { documentsLevel, effectsLevel, sessionsLevel } from "../base/version.ts";
 import { definitionBytes } from "./collections/data-size.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
 export type DefinitionKind = "script" | "library" | "user" | "feed" | SearchKind;
 /** `index`: by name, see search/schema.ts; `alias`: by name, the name of an index. */
 export type SearchKind = (typeof searchKinds)[number];
+
+/** The first feature level at which a cluster may have a definition of each kind. */
+export const definitionLevels: Readonly<Record<DefinitionKind, number>> = {
+  script: sessionsLevel,
+  library: sessionsLevel,
+  user: sessionsLevel,
+  feed: effectsLevel,
+  index: documentsLevel,
+  alias: documentsLevel,
+};
 
 /** The kinds in the part `indexes` of a snapshot, in its order. */
 export const searchKinds = ["index", "alias"] as const;

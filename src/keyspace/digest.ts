@@ -12,7 +12,7 @@
 import type { PartWriter } from "./collections/collection.ts";
 import type { StoredKey } from "./key-entry.ts";
 import type { Keyspace } from "./keyspace.ts";
-import { stateParts } from "./part-table.ts";
+import { presentParts } from "./part-table.ts";
 import { stringOf } from "./string-value.ts";
 import { encodingOf, isString, valueType } from "./value.ts";
 
@@ -24,8 +24,7 @@ export function digestOf(keyspace: Keyspace): string {
     writer.raw(`db ${database.index} ${database.lastSequence} ${database.size}\n`);
     for (const entry of database.storedEntries()) addEntry(writer, entry);
   }
-  for (const part of stateParts) {
-    if (!part.isPresent(keyspace)) continue;
+  for (const part of presentParts(keyspace)) {
     writer.raw(`${part.kind} `);
     if (part.digest !== undefined) part.digest(keyspace, writer);
     else for (const _ of part.write(keyspace, writer));

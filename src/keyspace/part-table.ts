@@ -1,6 +1,18 @@
 // The replicated state beside the keys, one row for each part. Snapshots and digests cover the parts in this order, each only
 // when it is present, so that a build that does not know a part can read every state that lacks it.
 
+import {
+  countedWaitersLevel,
+  crossShardLevel,
+  documentsLevel,
+  effectsLevel,
+  redis8Level,
+  replicatedLimitsLevel,
+  sessionsLevel,
+  shardsLevel,
+  sharedDefinitionsLevel,
+  sharedSettingsLevel,
+} from "../base/version.ts";
 import type { PartReader, PartSteps, PartWriter } from "./collections/collection.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../values/stream/stream-settings.ts";
 import { searchKinds } from "./definitions.ts";
@@ -41,6 +53,10 @@ import { hasTransactions, readTransactions, writeTransactions } from "./transact
 export interface StatePart {
   /** The kind of its chunks in a snapshot. */
   readonly kind: string;
+  /** The first feature level whose builds read it. A restore at a lower level refuses a state that has it. */
+  readonly level: number;
+  /** Whether that state loses nothing without it. Then it is left out below its level, instead of being refused. */
+  isDispensable?(keyspace: Keyspace): boolean;
   /** Its `write` pauses before it writes anything, and the state may change from then on. Other parts are written at once. */
   readonly freezes?: true;
   isPresent(keyspace: Keyspace): boolean;
@@ -50,92 +66,141 @@ export interface StatePart {
   read(reader: PartReader, keyspace: Keyspace): PartSteps<void>;
 }
 
+/** The parts that a snapshot or a digest of the keyspace has, at the keyspace's feature level. */
+export function presentParts(keyspace: Keyspace): readonly StatePart[] {
+  return stateParts.filter(
+    (part) =>
+      part.isPresent(keyspace) && (part.level <= keyspace.level || part.isDispensable?.(keyspace) !== true),
+  );
+}
+
 export const stateParts: readonly StatePart[] = [
   {
     kind: "definitions",
+    level: sessionsLevel,
     isPresent: ({ definitions }) => !definitions.isEmpty,
     write: writeDefinitions,
     read: readDefinitions,
   },
   // Before `editions`, which would take the loading of a definition for a change.
-  { kind: "feeds", isPresent: ({ feeds }) => feeds.all.length > 0, write: writeFeeds, read: readFeeds },
+  {
+    kind: "feeds",
+    level: effectsLevel,
+    isPresent: ({ feeds }) => feeds.all.length > 0,
+    write: writeFeeds,
+    read: readFeeds,
+  },
   {
     kind: "indexes",
+    level: documentsLevel,
     isPresent: ({ definitions }) => searchKinds.some((kind) => definitions.count(kind) > 0),
     write: (keyspace, writer) => writeDefinitions(keyspace, writer, searchKinds),
     read: (reader, keyspace) => readDefinitions(reader, keyspace, searchKinds),
   },
   {
     kind: "settings",
+    level: sharedSettingsLevel,
     isPresent: ({ settings }) => settings.size > 0,
     write: writeSettings,
     read: readSettings,
   },
   {
     kind: "waiters",
+    level: sessionsLevel,
     isPresent: ({ waiters }) => waiters.shared().next().done !== true,
     write: writeWaiters,
     read: readWaiters,
   },
   {
     kind: "claims",
+    level: redis8Level,
     isPresent: (keyspace) => claimingWaiters(keyspace).length > 0,
     write: writeClaims,
     read: readClaims,
   },
   {
     kind: "stream-settings",
+    level: redis8Level,
     isPresent: ({ streamSettings }) => !areSameStreamSettings(streamSettings, defaultStreamSettings),
     write: writeStreamSettings,
     read: readStreamSettings,
   },
   {
     kind: "following",
+    level: sharedSettingsLevel,
     isPresent: ({ following }) => following !== null,
     write: writeFollowing,
     read: readFollowing,
   },
-  { kind: "shard", isPresent: ({ shard }) => shard !== null, write: writeShard, read: readShard },
+  {
+    kind: "shard",
+    level: shardsLevel,
+    isPresent: ({ shard }) => shard !== null,
+    write: writeShard,
+    read: readShard,
+  },
   {
     kind: "editions",
+    level: sharedDefinitionsLevel,
     isPresent: ({ editions }) => editions !== null,
     write: writeEditions,
     read: readEditions,
   },
   {
     kind: "limits",
+    level: replicatedLimitsLevel,
     isPresent: ({ limits }) => !areSameLimits(limits, defaultLimits),
     write: writeLimits,
     read: readLimits,
   },
   {
     kind: "waiter-count",
+    level: countedWaitersLevel,
     isPresent: ({ waiters }) => waiters.issuedCount > 0,
     write: writeWaiterCount,
     read: readWaiterCount,
   },
   {
     kind: "refused-scripts",
+    level: replicatedLimitsLevel,
     isPresent: ({ refusedScripts }) => refusedScripts.size > 0,
     write: writeRefusedScripts,
     read: readRefusedScripts,
   },
   {
     kind: "subscribers",
+    level: redis8Level,
     isPresent: ({ subscribers }) => !subscribers.isEmpty,
     write: ({ subscribers }, writer) => subscribers.write(writer),
     read: (reader, { subscribers }) => subscribers.read(reader),
   },
   {
     kind: "replication-stream",
+    level: effectsLevel,
+    isDispensable: () => true,
     isPresent: ({ replicationStream }) => replicationStream !== null,
     write: writeStreamPosition,
     read: readStreamPosition,
   },
-  { kind: "transactions", isPresent: hasTransactions, write: writeTransactions, read: readTransactions },
-  { kind: "pins", isPresent: ({ pins }) => pins.epoch > 0, write: writePins, read: readPins },
+  {
+    kind: "transactions",
+    level: crossShardLevel,
+    isPresent: hasTransactions,
+    write: writeTransactions,
+    read: readTransactions,
+  },
+  {
+    kind: "pins",
+    level: crossShardLevel,
+    // Only other shards need to know that the last pin was removed.
+    isDispensable: ({ pins, editions }) => pins.mask === 0 && editions === null,
+    isPresent: ({ pins }) => pins.epoch > 0,
+    write: writePins,
+    read: readPins,
+  },
   {
     kind: "stagings",
+    level: crossShardLevel,
     freezes: true,
     isPresent: ({ stagings }) => stagings.size > 0,
     write: writeStagings,

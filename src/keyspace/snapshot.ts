@@ -28,7 +28,7 @@ import type { Collection, PartSteps } from "./collections/collection.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
 import { databaseCount, Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
-import { type StatePart, stateParts } from "./part-table.ts";
+import { presentParts, type StatePart, stateParts } from "./part-table.ts";
 import { isString, type Value } from "./value.ts";
 
 /** Counts up when older versions would misread a chunk of a kind that they know. */
@@ -134,8 +134,7 @@ function* contentChunks(
   const last: Iterable<Uint8Array>[] = [];
   const begun: Generator<void, void, void>[] = [];
   try {
-    for (const part of stateParts) {
-      if (!part.isPresent(keyspace)) continue;
+    for (const part of presentParts(keyspace)) {
       const steps = part.write(keyspace, writer);
       begun.push(steps);
       if (part.freezes === true) steps.next();

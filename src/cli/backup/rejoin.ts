@@ -1,15 +1,13 @@
 // `vlot restore --rejoin`: a restored shard takes the place of a lost one in its sharded cluster.
 
-import { crossShardLevel, featureLevel, takeoverLevel } from "../../base/version.ts";
+import { takeoverLevel } from "../../base/version.ts";
 import { adoptDefinitions } from "../../commands/shard-entries/definition-entries.ts";
 import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { linkEncryptionOf } from "../../config/link-encryption.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { hasTransactions } from "../../keyspace/transactions-part.ts";
 import { credentialsOf } from "../../node/configured.ts";
-import { bootstrapLevel } from "../../node/membership/feature-level.ts";
 import { type Fate, fatesOf, inheritTransactions } from "../../shard-state/in-doubt.ts";
 import { heirOf } from "../../shard-state/lost-shard.ts";
 import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
@@ -21,6 +19,7 @@ import { isConfirmed } from "../confirmation.ts";
 import { commandNetwork, encryptConnections } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
+import { foundingLevel, holdAtLevel } from "../founding-level.ts";
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoinData } from "./rejoin-data.ts";
@@ -74,6 +73,7 @@ export async function rejoin(
   const identity = founderAt(founderAddress(config), config);
   const address = formatAddress(addressArgument(flags.get("rejoin") ?? ""));
   const named = (flags.get("lost") ?? "").split(",").filter((name) => name !== "");
+  const level = foundingLevel(config, takeoverLevel);
   const ask = askAsNode(config);
   const files = await source.files();
   try {
@@ -82,6 +82,7 @@ export async function rejoin(
     if (own.length > 0 && own.every((fate) => fate.source < 0))
       throw new RejoinError(`the backup has none of the slots of the lost shard ${takeover.replaced}`);
     const { keyspace, point, shardId } = rejoinData(files, takeover, new Progress(flags.has("quiet")));
+    holdAtLevel(keyspace, level);
     console.log(consequences(takeover, sizeOf(keyspace), point.stampMs).join("\n"));
     const { transactions } = keyspace.shard!;
     const fates = new Map(fatesOf(transactions, await openTransactions(ask, takeover)));
@@ -94,6 +95,8 @@ export async function rejoin(
     if (!flags.has("yes") && !isConfirmed("restore", "Replace the lost shard?")) return startExitStatus;
     const { pins } = keyspace;
     for (const words of await currentDefinitions(ask, takeover)) adoptDefinitions(keyspace, words);
+    // Again with the other shards' definitions, before anything changes.
+    holdAtLevel(keyspace, level);
     const node = {
       id: identity.nodeId,
       address: formatAddress(identity.address),
@@ -103,15 +106,7 @@ export async function rejoin(
     inheritTransactions(keyspace.shard.transactions, transactions);
     // A database was pinned or unpinned after the backup, which may have put some of its keys into other shards' slots.
     if (keyspace.pins !== pins) keepSlots(keyspace, keyspace.shard);
-    const hasCrossShardState = hasTransactions(keyspace) || keyspace.pins.epoch > 0;
-    directory.create(
-      identity,
-      Math.max(
-        hasCrossShardState ? crossShardLevel : takeoverLevel,
-        bootstrapLevel({ config, featureLevel }),
-      ),
-      stateOf(keyspace, point),
-    );
+    directory.create(identity, level, stateOf(keyspace, point, level));
     console.log(`Shard ${identity.clusterId} has taken over, with node ${node.id} at ${node.address}.`);
     console.log(`Start it with the same options: vlot --dir ${directory.path} ...`);
     console.log("Join other nodes to it with empty directories.");

@@ -1,6 +1,7 @@
 // `vlot restore`: makes a new cluster, a lost shard's successor or some keys out of a backup, an archive or a stopped node.
 
 import { archiveSettingsOf } from "../../archive/open-archive.ts";
+import { bootstrapLevelMin, takeoverLevel } from "../../base/version.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { archiveUsage, selectionFlags } from "../archive/history-source.ts";
 import { targetFlags, targetOf } from "../archive/point-in-time.ts";
@@ -9,6 +10,7 @@ import { counted } from "../check.ts";
 import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
 import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
+import { foundingLevel, holdAtLevel } from "../founding-level.ts";
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
@@ -87,6 +89,7 @@ export async function restore(
     );
   }
   const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
+  const level = foundingLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
   return withFailuresTold("restore", () => {
     const directory = path === null ? null : openVacant(path, config);
     // The data directory has room for the data, while the temporary directory may be small or in memory.
@@ -95,6 +98,8 @@ export async function restore(
       if (directory !== null && flags.has("rejoin")) return rejoin(source, flags, config, directory);
       const data = await source.data();
       if (data === null) return startExitStatus;
+      // Before the keys of other shards are dropped, so that all runs with --shard agree.
+      holdAtLevel(data.keyspace, level);
       console.log(
         printable(
           `${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}, as of ${timeText(data.point.stampMs)}`,

@@ -6,8 +6,8 @@
 // Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, documentsLevel, effectsLevel, sharedDefinitionsLevel } from "../../base/version.ts";
-import { isSearchKind } from "../../keyspace/definitions.ts";
+import { crossShardLevel, sharedDefinitionsLevel } from "../../base/version.ts";
+import { definitionLevels, isSearchKind } from "../../keyspace/definitions.ts";
 import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -28,11 +28,6 @@ interface ToldDefinition extends Edition {
   readonly text: string | null;
 }
 
-const levelsOfKinds: Partial<Record<SharedKind, number>> = {
-  feed: effectsLevel,
-  index: documentsLevel,
-  alias: documentsLevel,
-};
 const wordsEach = 6;
 const pinsWord = "pins";
 
@@ -57,7 +52,7 @@ export const defineCommand: DataCommand = {
         keyspace.level < crossShardLevel ? { pins: noPins, rows: rest } : splitPins(rest);
       const told = word === "hear" ? toldIn(rows) : null;
       const { editions } = keyspace;
-      const isUnknown = told?.some(({ kind }) => keyspace.level < (levelsOfKinds[kind] ?? 0)) === true;
+      const isUnknown = told?.some(({ kind }) => keyspace.level < definitionLevels[kind]) === true;
       if (told === null || isUnknown) return reply.error(errors.syntax);
       if (editions === null) return reply.error(shardErrors.notListening);
       if (told.some((each) => isUnreadable(each, keyspace.level)))

@@ -103,3 +103,8 @@ test("isMatch() finds a key in any position, and commands that empty a database"
     true,
   ]);
 });
+
+test("isMatch() finds the command that deletes the documents of an index", () => {
+  const commands = listed(["FT.DROPINDEX", "i", "dd"], ["FT.DROPINDEX", "i"]);
+  expect(commands.map((command) => isMatch(command, "k", null))).toEqual([true, false]);
+});

@@ -22,7 +22,7 @@ Lists the logged commands in an archive, or in the directory of a stopped node, 
 arguments. Commands that failed are listed too. Passwords are never shown.
 
   --since, --until        a time such as 2026-03-01T14:00:00Z or "10 minutes ago"
-  --key PATTERN           only commands with a key that matches, as for KEYS; and FLUSHALL, FLUSHDB and SWAPDB
+  --key PATTERN           only commands with a key that matches, as for KEYS; and FLUSHALL, FLUSHDB, SWAPDB and FT.DROPINDEX DD
   --command NAME,NAME     only these commands
   --json                  one JSON object per line, with whole arguments
 ${archiveUsage}`;

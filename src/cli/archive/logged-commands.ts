@@ -71,7 +71,7 @@ const wholeDatabaseCommands: ReadonlySet<string> = new Set(["flushall", "flushdb
 
 /** `keyPattern` is a glob; `names` are lower case, and may name a command or a subcommand (`acl|setuser`). Null matches all. */
 export function isMatch(
-  { fullName, keys }: LoggedCommand,
+  { fullName, keys, args }: LoggedCommand,
   keyPattern: string | null,
   names: readonly string[] | null,
 ): boolean {
@@ -80,6 +80,7 @@ export function isMatch(
   return (
     keyPattern === null ||
     wholeDatabaseCommands.has(fullName) ||
+    (fullName === "ft.dropindex" && args[2]?.toLowerCase() === "dd") ||
     keys.some((key) => key === keyPattern || matchesGlob(keyPattern, key))
   );
 }

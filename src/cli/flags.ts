@@ -56,6 +56,7 @@ const switches: ReadonlySet<string> = new Set([
   "help",
   "insecure",
   "json",
+  "keys-only",
   "leader",
   "once",
   "pause-source",

@@ -17,6 +17,11 @@ export function pinsIn(chunks: Iterable<Uint8Array>): Pins {
   return withParts(chunks, ["pins"]).pins;
 }
 
+/** A keyspace with only the feeds, indexes and aliases of that state, and the versions of its definitions. Throws a SnapshotFormatError. */
+export function definitionsIn(chunks: Iterable<Uint8Array>): Keyspace {
+  return withParts(chunks, ["feeds", "indexes", "editions"]);
+}
+
 function withParts(chunks: Iterable<Uint8Array>, kinds: readonly string[]): Keyspace {
   const keyspace = new Keyspace(0);
   const begun = new Map<string, PartSteps<void>>();

@@ -98,8 +98,8 @@ export function definitionOf(args: readonly string[], extended: string = "[]"): 
   return JSON.stringify(lists);
 }
 
-/** None if the text is something else. */
-function listsIn(definition: string): ArgumentLists {
+/** The arguments of FT.CREATE and of each FT.ALTER; none if the text is something else. */
+export function listsIn(definition: string): ArgumentLists {
   try {
     const lists: unknown = JSON.parse(definition);
     return Array.isArray(lists) && lists.every(isTextList) ? lists : [];

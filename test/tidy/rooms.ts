@@ -185,6 +185,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "object-store",
       "archive",
       "raft/types.ts",
+      "search/schema.ts",
       "server/messaging/shown-arguments.ts",
     ],
     // Subcommands that read all data collect garbage more often than the runtime would.

@@ -5,6 +5,7 @@
 
 import { matchesGlob } from "../../base/glob.ts";
 import { startExitStatus } from "../../config/config-error.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
 import { stringBytesMax } from "../../keyspace/value.ts";
 import { systemClock } from "../../node/system-clock.ts";
 import { dumpOf } from "../../rdb/dump.ts";
@@ -16,7 +17,8 @@ import type { NodeTarget } from "../connection-flags.ts";
 import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
 import { backupFormatOf } from "./backup-format.ts";
-import { ClusterError, type KeyCommand, RoutedClient } from "./routed-client.ts";
+import { RelatedRestore } from "./restore-related.ts";
+import { ClusterError, type KeyCommand, RefusalError, RoutedClient } from "./routed-client.ts";
 import { oneShardText } from "./slot-sources.ts";
 import { type SnapshotKey, SnapshotKeys } from "./snapshot-keys.ts";
 
@@ -29,6 +31,8 @@ export interface KeyRestore {
   readonly target: NodeTarget;
   /** Overwrites keys that exist. */
   readonly replace: boolean;
+  /** Restores no index or alias, and treats the stream of a change feed as any other key. */
+  readonly keysOnly: boolean;
   /** Writes nothing; the cluster is still asked which keys exist. */
   readonly dryRun: boolean;
   readonly progress: Progress;
@@ -75,7 +79,7 @@ export async function restoreKeys(options: KeyRestore): Promise<number> {
     progress.clear();
   }
   if (client !== null) for (const line of run.summary(failure === null)) console.log(printable(line));
-  const problems = [...run.oversized(), ...(failure === null ? [] : [failure])];
+  const problems = [...run.oversized(), ...run.relatedProblems, ...(failure === null ? [] : [failure])];
   for (const problem of problems) console.error(printable(`vlot restore: ${problem}`));
   return problems.length === 0 ? 0 : startExitStatus;
 }
@@ -99,22 +103,55 @@ class KeyRun {
   readonly #examples: string[] = [];
   readonly #oversized: string[] = [];
   #payloadBytesMax = stringBytesMax;
+  #related: RelatedRestore | null = null;
 
   constructor(options: KeyRestore) {
     this.#options = options;
   }
 
+  /** The error messages about indexes and feeds. */
+  get relatedProblems(): readonly string[] {
+    return this.#related?.problems ?? [];
+  }
+
   async copy(keys: SnapshotKeys, client: RoutedClient): Promise<void> {
-    const { progress } = this.#options;
+    const { dryRun, keysOnly, replace } = this.#options;
     const pattern = Buffer.from(this.#options.pattern).toString("latin1");
     // As in KEYS, `*` alone also matches the empty name.
     const isWanted = (key: string): boolean => pattern === "*" || matchesGlob(pattern, key);
     for (const limit of ["proto-max-bulk-len", "client-query-buffer-limit"])
       this.#payloadBytesMax = Math.min(this.#payloadBytesMax, (await client.option(limit)) ?? Infinity);
+    const source = keysOnly ? new Keyspace(0) : keys.definitions();
+    const related = new RelatedRestore({ client, source, pattern, replace, dryRun });
+    this.#related = related;
+    const isStream = (key: string, dbIndex: number): boolean =>
+      dbIndex === 0 && source.feeds.ownerOf(key) !== undefined;
+    // The streams come first, because each restored key appends to them, and would create a missing one.
+    const streams =
+      source.feeds.all.length === 0
+        ? []
+        : this.#read(
+            keys,
+            (key, dbIndex) => isStream(key, dbIndex) && (isWanted(key) || related.isRecording(key)),
+          );
+    for (const found of streams)
+      if (!(await related.mergeStream(found)) && isWanted(found.key)) await this.#copyKeys([found], client);
+    await this.#copyKeys(
+      this.#read(keys, (key, dbIndex) => isWanted(key) && !isStream(key, dbIndex)),
+      client,
+    );
+    await related.defineIndexes();
+  }
+
+  #read(keys: SnapshotKeys, isWanted: (key: string, dbIndex: number) => boolean): Iterable<SnapshotKey> {
+    return keys.matching(isWanted, (done, total) => this.#options.progress.show(done, total));
+  }
+
+  async #copyKeys(keys: Iterable<SnapshotKey>, client: RoutedClient): Promise<void> {
     const batch: DumpedKey[] = [];
     let batchBytes = 0;
     let dbIndex = 0;
-    for (const found of keys.matching(isWanted, (done, total) => progress.show(done, total))) {
+    for (const found of keys) {
       const dumped = this.#dump(found);
       if (dumped === null) continue;
       const sizeBytes = dumped.key.length + dumped.payload.length;
@@ -148,6 +185,7 @@ class KeyRun {
       ...(replaced > 0 ? [`Existing keys ${dryRun ? "to be " : ""}overwritten: ${replaced}.`] : []),
       ...(kept > 0 ? [`Existing keys left unchanged: ${kept}. Use --replace to overwrite them.`] : []),
       ...(expired > 0 ? [`Keys left out because their TTL has passed: ${expired}.`] : []),
+      ...(this.#related?.lines ?? []),
     ];
   }
 
@@ -186,7 +224,7 @@ class KeyRun {
     const { replace, dryRun } = this.#options;
     const counts = this.#counts;
     const writes: KeyCommand[] = [];
-    const refusals: string[] = [];
+    const refusals: RefusalError[] = [];
     const plan = ({ key, payload, expireAt }: DumpedKey, exists: boolean): void => {
       const done = (): void => {
         counts.written++;
@@ -218,7 +256,7 @@ class KeyRun {
     }));
     await client.run(dbIndex, lookups);
     if (refusals.length === 0) await client.run(dbIndex, writes);
-    if (refusals.length > 0) throw new ClusterError(refusals[0]);
+    if (refusals.length > 0) throw refusals[0];
   }
 }
 
@@ -228,7 +266,6 @@ const advice: readonly (readonly [code: string, text: string])[] = [
   ["ERR Protocol error", "Raise proto-max-bulk-len on the cluster, then run this command again."],
 ];
 
-function refusal(command: string, key: string, error: string): string {
-  const next = advice.find(([code]) => error.startsWith(code))?.[1];
-  return `the cluster refused ${command} ${shownKey(key)}: ${error.replace(/\.$/, "")}.${next === undefined ? "" : ` ${next}`}`;
+function refusal(command: string, key: string, error: string): RefusalError {
+  return new RefusalError([command, key], error, advice.find(([code]) => error.startsWith(code))?.[1]);
 }

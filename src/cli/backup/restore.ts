@@ -38,9 +38,10 @@ ${rejoinUsage}
   --keys PATTERN          the keys that match, as for KEYS, in all databases
   --into NODE             any node of the cluster, with --user, --password and --tls as for vlot status
   --replace               overwrite keys that exist; by default they are left as they are
+  --keys-only             do not restore the keys' search indexes and aliases, or the consumer groups of their change feeds
 ${archiveUsage}`;
 
-const keyFlags = ["keys", "into", "replace", ...connectionFlags] as const;
+const keyFlags = ["keys", "into", "replace", "keys-only", ...connectionFlags] as const;
 const ownFlags = [
   "shard",
   "quiet",
@@ -78,6 +79,7 @@ export async function restore(
       pattern,
       target: nodeTarget(flags.get("into") ?? "", flags, env),
       replace: flags.has("replace"),
+      keysOnly: flags.has("keys-only"),
       dryRun,
       progress,
     };

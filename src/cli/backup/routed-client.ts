@@ -9,6 +9,7 @@ import { tlsAdvice } from "../../health/access-problems.ts";
 import { redirectionOf } from "../../node/membership/join.ts";
 import { systemClock } from "../../node/system-clock.ts";
 import type { Credentials } from "../../peer/hello.ts";
+import { shownKey } from "../../rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { askNode, otherAddresses, reportOf } from "../ask-node.ts";
 import type { NodeTarget } from "../connection-flags.ts";
@@ -18,8 +19,18 @@ import { pause } from "../pause.ts";
 /** The cluster cannot be reached, or has refused a command. */
 export class ClusterError extends Error {}
 
+/** The cluster has answered a command with an error. */
+export class RefusalError extends ClusterError {
+  /** `advice` is a sentence. */
+  constructor([command, key = ""]: readonly string[], error: string, advice?: string) {
+    const refusal = `the cluster refused ${command} ${shownKey(key)}: ${error.replace(/\.$/, "")}.`;
+    super(advice === undefined ? refusal : `${refusal} ${advice}`);
+  }
+}
+
 export interface KeyCommand {
-  /** The key is the second argument. */
+  /** It decides the node; the second argument if it is left out. */
+  readonly key?: string;
   readonly args: readonly string[];
   /** Gets the final reply. `isRepeated`: an earlier attempt had an unknown outcome, and may have been executed. */
   readonly answered: (reply: ReplyValue, isRepeated: boolean) => void;
@@ -84,7 +95,7 @@ export class RoutedClient {
   async run(dbIndex: number, commands: readonly KeyCommand[]): Promise<void> {
     let pending = commands.map((command): Pending => ({
       ...command,
-      slot: keySlot(command.args[1]!),
+      slot: keySlot(command.key ?? command.args[1]!),
       isRepeated: false,
     }));
     let stalledSinceMs: number | null = null;
@@ -109,6 +120,18 @@ export class RoutedClient {
         );
       pending = left;
     }
+  }
+
+  /** Runs one command in database 0. The result is as for `KeyCommand.answered`. Throws ClusterError. */
+  async ask(
+    key: string,
+    args: readonly string[],
+  ): Promise<{ readonly reply: ReplyValue; readonly isRepeated: boolean }> {
+    const answers: { reply: ReplyValue; isRepeated: boolean }[] = [];
+    await this.run(0, [
+      { key, args, answered: (reply, isRepeated) => void answers.push({ reply, isRepeated }) },
+    ]);
+    return answers[0]!;
   }
 
   close(): void {

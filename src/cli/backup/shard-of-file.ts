@@ -1,6 +1,7 @@
 // Which slots the snapshot in a file has.
 
-import { pinsIn, shardIn } from "../../keyspace/shard-in-snapshot.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { definitionsIn, pinsIn, shardIn } from "../../keyspace/shard-in-snapshot.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { storageErrorOf } from "../../node/replica/state-loader.ts";
 import type { Pins } from "../../shard-state/pins.ts";
@@ -16,6 +17,11 @@ export function shardOfFile(path: string): Shard {
 /** A snapshot has them behind its keys, whose slots depend on them. Throws StorageError. */
 export function pinsOfFile(path: string): Pins {
   return readFile(path, pinsIn);
+}
+
+/** As `definitionsIn`. Throws StorageError. */
+export function definitionsOfFile(path: string): Keyspace {
+  return readFile(path, definitionsIn);
 }
 
 function readFile<Result>(path: string, read: (chunks: Iterable<Uint8Array>) => Result): Result {

@@ -9,8 +9,9 @@ import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";
-import { chunksOf, pinsOfFile, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
+import { chunksOf, definitionsOfFile, pinsOfFile, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
 import { slotSources } from "./slot-sources.ts";
+import { adoptRest } from "./united-data.ts";
 
 export interface SnapshotKey extends Pick<StoredKey, "key" | "value" | "expireAtMs"> {
   readonly dbIndex: number;
@@ -43,9 +44,23 @@ export class SnapshotKeys {
     this.#sources = typeof sources === "string" ? Int16Array.from({ length: slotCount }, ownSource) : sources;
   }
 
+  /** A keyspace with only the feeds, indexes and aliases of the files. */
+  definitions(): Keyspace {
+    const keyspace = new Keyspace(0);
+    adoptRest(
+      keyspace,
+      this.#files.map((path, at) => ({
+        rest: definitionsOfFile(path),
+        stampMs: 0,
+        hasSlots: this.#sources.includes(at),
+      })),
+    );
+    return keyspace;
+  }
+
   /** The keys that `isWanted` accepts, each from the file that has its slot. Memory is bounded by the largest value. */
   *matching(
-    isWanted: (key: string) => boolean,
+    isWanted: (key: string, dbIndex: number) => boolean,
     progress: (doneBytes: number, totalBytes: number) => void,
   ): Generator<SnapshotKey, void, undefined> {
     const garbage = new YoungGarbage();
@@ -54,7 +69,7 @@ export class SnapshotKeys {
       const found: SnapshotKey[] = [];
       const pins = pinsOfFile(path);
       const isTaken = (dbIndex: number, key: string): boolean =>
-        isWanted(key) && this.#sources[slotOfKey(pins, dbIndex, key)] === at;
+        isWanted(key, dbIndex) && this.#sources[slotOfKey(pins, dbIndex, key)] === at;
       const loader = new KeyspaceLoader(new Keyspace(0), receivers(isTaken, found));
       const reader = new SnapshotReader(new ReadOnlyDisk(), path);
       try {

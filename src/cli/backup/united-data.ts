@@ -1,7 +1,7 @@
 // The data of a whole cluster out of the snapshots of its shards.
 
 import { adoptPins } from "../../commands/shard-entries/definition-entries.ts";
-import { definitionKinds } from "../../keyspace/definitions.ts";
+import { definitionKinds, type Definitions } from "../../keyspace/definitions.ts";
 import { Editions } from "../../keyspace/editions.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { StorageError } from "../../storage/errors.ts";
@@ -38,13 +38,12 @@ export function unitedData(files: readonly string[], progress: Progress): Omit<F
   }
   progress.clear();
   adoptRest(keyspace, states);
-  adoptNewestDefinitions(keyspace, states);
   keyspace.beginEntry(clockMs);
   return { keyspace, point: { index: 1, term: 1, stampMs: clockMs, crc: 0 } };
 }
 
-/** Definitions and settings: those of the newest state that has them. */
-function adoptRest({ definitions, settings }: Keyspace, states: readonly StateBesideKeys[]): void {
+/** Gives the keyspace the definitions and settings of several shards: those of the newest state that has them. */
+export function adoptRest({ definitions, settings }: Keyspace, states: readonly StateBesideKeys[]): void {
   const current = states.filter(({ hasSlots }) => hasSlots);
   for (const { rest } of current.toSorted((one, other) => other.stampMs - one.stampMs)) {
     for (const kind of definitionKinds)
@@ -52,10 +51,11 @@ function adoptRest({ definitions, settings }: Keyspace, states: readonly StateBe
         if (definitions.get(kind, name) === undefined) definitions.set(kind, name, text);
     for (const [name, text] of rest.settings) if (!settings.has(name)) settings.set(name, text);
   }
+  adoptNewestVersions(definitions, states);
 }
 
 /** A change or deletion of a user, for example, may not have reached all shards. Its newest version counts, as in gossip. */
-function adoptNewestDefinitions({ definitions }: Keyspace, states: readonly StateBesideKeys[]): void {
+function adoptNewestVersions(definitions: Definitions, states: readonly StateBesideKeys[]): void {
   const newest = new Editions();
   for (const { rest } of states)
     for (const edition of rest.editions?.after(0) ?? []) {

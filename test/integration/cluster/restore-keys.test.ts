@@ -35,6 +35,7 @@ async function restore(
       pattern: "*",
       target,
       replace: false,
+      keysOnly: false,
       dryRun: false,
       progress,
       ...options,
@@ -43,6 +44,12 @@ async function restore(
   } finally {
     for (const spy of spies) spy.mockRestore();
   }
+}
+
+function relatedLines(verb: string): string {
+  return ["entries and consumer groups of the feed stream 'changes'", "index 'users'", "alias 'people'"]
+    .map((what) => `${verb} the ${what}.\n`)
+    .join("");
 }
 
 scenario("matching keys come back with their TTLs, and refusals are explained", 60, async (place) => {
@@ -106,6 +113,77 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
   expect((await restore(files, node, { replace: true })).output).toMatch(/Existing keys overwritten: \d+/);
   expect(await contentsOf(node.port)).toEqual(contents);
 });
+
+scenario(
+  "after a FLUSHALL, the keys come back with their indexes and their feed's groups",
+  60,
+  async (place) => {
+    const node = (await Cluster.form(place, 1)).nodes[0]!;
+    const client = await node.connect();
+    const ask = (line: string): Promise<unknown> => client.ask(...line.split(" "));
+    const askAll = (...lines: readonly string[]): Promise<unknown[]> => Promise.all(lines.map(ask));
+    /** As `seq event`, of a reply of XREADGROUP. */
+    const eventsFor = async (group: string, from: string): Promise<string[]> => {
+      const reply = (await ask(`XREADGROUP GROUP ${group} c STREAMS changes ${from}`)) as [
+        string,
+        [string, string[]][],
+      ][];
+      return reply[0]![1].map(([, fields]) => `${fields[1]} ${fields[3]}`);
+    };
+    await askAll(
+      "FT.CREATE users PREFIX 1 user: SCHEMA name TEXT",
+      "FT.ALTER users SCHEMA ADD weight NUMERIC",
+      "FT.ALIASADD people users",
+      "FT.CREATE orders PREFIX 1 order: SCHEMA item TAG",
+      "CHANGEFEED CREATE changes MATCH user:*",
+      "XGROUP CREATE changes mail 0",
+      "XGROUP CREATE changes audit 0",
+      "HSET user:1 name ada weight 1",
+      "HSET user:2 name bob weight 2",
+      "XREADGROUP GROUP mail c COUNT 1 STREAMS changes >",
+      "ACL SETUSER limited on >secret +exists +restore +select ~user:*",
+    );
+    expect((await runVlot(place, ["backup", node.address, "b.vlot"])).status).toBe(0);
+    const files = [join(place.folder, "b.vlot")];
+    // One consumer has created its group again.
+    await askAll("FLUSHALL", "XGROUP CREATE changes audit 0", "XREADGROUP GROUP audit c STREAMS changes >");
+
+    expect((await restore(files, node, { pattern: "user:*", dryRun: true })).output).toEndWith(
+      relatedLines("Would restore"),
+    );
+    expect(await askAll("FT._LIST", "XLEN changes")).toEqual([[], 1]);
+    const target = {
+      address: { host: "127.0.0.1", port: node.port },
+      login: { user: "limited", password: "secret" },
+    };
+    expect(await restore(files, node, { pattern: "user:1", target })).toMatchObject({
+      status: 1,
+      output: "Restored 1 of 1 key matching user:1.\n",
+      errors: expect.stringMatching(/stream 'changes'.*NOPERM[^]*index 'users'.*NOPERM.*--keys-only/),
+    });
+    expect(await restore(files, node, { pattern: "user:1", target, keysOnly: true })).toMatchObject({
+      status: 0,
+      errors: "",
+    });
+
+    expect(await restore(files, node, { pattern: "user:*" })).toEqual({
+      status: 0,
+      output: expect.stringContaining(relatedLines("Restored")),
+      errors: "",
+    });
+    expect(await client.ask("FT.SEARCH", "people", "@weight:[2 2]", "NOCONTENT")).toEqual([1, "user:2"]);
+    expect(await ask("FT._LIST")).toEqual(["users"]);
+    expect(await eventsFor("mail", "0")).toEqual(["1 hset"]);
+    expect(await eventsFor("mail", ">")).toEqual(["2 hset", "3 flushall", "4 restore", "5 restore"]);
+    expect(await eventsFor("audit", "0")).toEqual(["3 flushall"]);
+    expect(await eventsFor("audit", ">")).toEqual(["4 restore", "5 restore"]);
+
+    const again = (await restore(files, node)).output;
+    expect(again.match(/^Restored the .*/gm)).toEqual(["Restored the index 'orders'."]);
+    expect(again).toContain("The index 'users' exists, and is left unchanged.");
+    expect(await ask("XLEN changes")).toBe(5);
+  },
+);
 
 long(scenario)(
   "keys are restored into two shards while slots migrate and a leader dies",

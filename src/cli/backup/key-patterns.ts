@@ -1,0 +1,12 @@
+// Whether a pattern of `vlot restore --keys` concerns an index or a change feed.
+
+/** What every key that matches the glob `pattern` begins with. */
+export function literalPrefixOf(pattern: string): string {
+  return pattern.split(/[*?[\\]/, 1)[0]!;
+}
+
+/** False only if no key both matches `pattern` and begins with `prefix`. */
+export function mayOverlap(pattern: string, prefix: string): boolean {
+  const literal = literalPrefixOf(pattern);
+  return literal.startsWith(prefix) || (literal !== pattern && prefix.startsWith(literal));
+}

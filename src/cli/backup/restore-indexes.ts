@@ -1,0 +1,55 @@
+// The search indexes and aliases that `vlot restore --keys` creates again: a flush drops them with the keys.
+
+import type { Definitions } from "../../keyspace/definitions.ts";
+import { shownKey } from "../../rdb/rdb-error.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
+import { listsIn, schemaOf } from "../../search/schema.ts";
+import { mayOverlap } from "./key-patterns.ts";
+import { RefusalError, type RoutedClient } from "./routed-client.ts";
+
+/** An index or an alias of the source. */
+export interface SearchDefinition {
+  /** Such as `index 'people'`. */
+  readonly title: string;
+  readonly name: string;
+  /** They create it. */
+  readonly commands: readonly (readonly string[])[];
+}
+
+/** The replies to a command that has already taken effect. */
+const repeatedErrors = /^(Index already exists|Alias already exists|Duplicate field)/;
+
+/** The indexes that can cover a key that matches `pattern`, each followed by its aliases. */
+export function searchDefinitionsFor(definitions: Definitions, pattern: string): readonly SearchDefinition[] {
+  const found: SearchDefinition[] = [];
+  for (const [index, text] of definitions.entries("index")) {
+    if (schemaOf(text)?.prefixes.some((prefix) => mayOverlap(pattern, prefix)) !== true) continue;
+    const commands = listsIn(text).map((list, at) =>
+      (at === 0 ? ["FT.CREATE", index] : ["FT.ALTER", index, "SCHEMA", "ADD"]).concat(list),
+    );
+    found.push({ title: `index ${shownKey(index)}`, name: index, commands });
+    for (const [name, target] of definitions.entries("alias"))
+      if (target === index)
+        found.push({ title: `alias ${shownKey(name)}`, name, commands: [["FT.ALIASADD", name, index]] });
+  }
+  return found;
+}
+
+/** Whether the cluster has no index and no alias of that name. Throws ClusterError. */
+export async function isUndefined(client: RoutedClient, { name }: SearchDefinition): Promise<boolean> {
+  const args = ["FT.INFO", name];
+  const { reply } = await client.ask(name, args);
+  if (reply.kind !== "error") return false;
+  if ([searchErrors.unknownIndex, searchErrors.noSuchIndex(name)].includes(reply.text)) return true;
+  throw new RefusalError(args, reply.text);
+}
+
+/** Throws ClusterError. */
+export async function define(client: RoutedClient, { name, commands }: SearchDefinition): Promise<void> {
+  for (const [at, args] of commands.entries()) {
+    const { reply, isRepeated } = await client.ask(name, args);
+    if (reply.kind !== "error" || (isRepeated && repeatedErrors.test(reply.text))) continue;
+    const advice = "The index lacks fields: drop it with FT.DROPINDEX before the next run.";
+    throw new RefusalError(args, reply.text, at === 0 ? undefined : advice);
+  }
+}

@@ -140,7 +140,7 @@ class EntryReader {
     const at = logs.findIndex(({ stampMs }) => stampMs >= period.sinceMs);
     this.history = history;
     this.#period = period;
-    this.#index = at === -1 ? null : (logs[at - 1]?.last ?? logs[at]!.first - 1);
+    this.#index = at === -1 ? (logs.at(-1)?.last ?? 0) : (logs[at - 1]?.last ?? logs[at]!.first - 1);
   }
 
   /** Infinity if `fill` must be called first, or has found no more. */
@@ -156,7 +156,7 @@ class EntryReader {
     const { history } = this;
     while (this.#entries.length === 0 && this.#index !== null) {
       const next = history.catalog.logs[history.catalog.positionAfter(this.#index)];
-      if (next === undefined) break;
+      if (next === undefined) return this.#end(this.#index);
       if (next.first > this.#index + 1) this.#skip(this.#index + 1, next.first - 1);
       const from = { index: Math.max(this.#index, next.first - 1), crc: null };
       await promiseOf(forEachEntry(history, from, (entry) => this.#add(entry) && entry.index < next.last));
@@ -167,10 +167,22 @@ class EntryReader {
   /** False at the end of the period. */
   #add(entry: ArchivedEntry): boolean {
     const { sinceMs, untilMs } = this.#period;
+    const isOldest = entry.index > 1 && entry.index === this.history.catalog.logs[0]?.first;
+    if (isOldest && sinceMs > 0 && entry.stampMs > sinceMs)
+      console.error(
+        printable(
+          `vlot log: the log of shard ${this.history.shardId} begins only at ${timeText(entry.stampMs)}`,
+        ),
+      );
     this.#index = entry.stampMs > untilMs ? null : entry.index;
     if (this.#index !== null && entry.kind === "command" && entry.stampMs >= sinceMs)
       this.#entries.push(entry);
     return this.#index !== null;
+  }
+
+  #end(lastIndex: number): void {
+    this.#index = null;
+    for (const { first, last } of this.history.catalog.gaps) if (last > lastIndex) this.#skip(first, last);
   }
 
   #skip(first: number, last: number): void {

@@ -64,7 +64,8 @@ export function* cutOf(
   const parts = cuts.all.map(({ part }) => part);
   const files = cuts.all.map(({ file }) => file);
   yield* searchEarlier(context, claims, parts);
-  for (const warning of claims.check(histories, parts, target)) context.warn(warning);
+  const newestMs = Math.max(...available.map(({ stampMs }) => stampMs));
+  for (const warning of claims.check(histories, parts, target, newestMs)) context.warn(warning);
   const lost = lostParts(cuts);
   if (mode === "whole") checkWhole(context, cuts, lost);
   else if (mode === "unchecked") for (const fault of faultsOf(cuts, lost)) context.warn(fault);

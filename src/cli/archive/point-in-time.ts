@@ -135,7 +135,21 @@ export class PointInTime {
       console.log(
         "This is the newest state in which every cross-shard transaction is whole. --allow-partial also restores the entries that were left out.",
       );
+    this.#reportEnds(ends);
     return files;
+  }
+
+  /** Writes that no transaction connects are kept on each shard, whatever the others lack. */
+  #reportEnds(ends: ReadonlyMap<History, CutEnd>): void {
+    const endsMs = [...ends].map(([history, { point, available }]) =>
+      this.#plans.get(history)?.end === null && available.last === point.index ? Infinity : point.stampMs,
+    );
+    const firstMs = Math.min(...endsMs);
+    if (this.#options.mode === "whole" && endsMs.some((endMs) => endMs > firstMs))
+      console.log(
+        `The shards end at different times, the first at ${timeText(firstMs)}. Unless that shard was idle, its later writes are lost while those of the others are restored. ` +
+          "--at with that time gives one moment on all shards.",
+      );
   }
 
   /** Throws ArchiveError if a history that ended within the target has grown. */

@@ -120,9 +120,13 @@ export class SlotClaims {
     );
   }
 
-  /** Warnings about slots that are taken from a former owner. Throws ArchiveError if a shard that the cut needs has no history at that time. */
-  check(histories: readonly History[], parts: readonly Part[], target: Target): readonly string[] {
-    const atMs = Math.min(target.atMs, Math.max(...parts.map(({ point }) => point.stampMs)));
+  /** Warnings about slots that are taken from a former owner. Throws ArchiveError if a shard that the cut needs has no history at `atMs`, the time of the newest entry within the target. */
+  check(
+    histories: readonly History[],
+    parts: readonly Part[],
+    target: Target,
+    atMs: number,
+  ): readonly string[] {
     const owners = this.#knownOwners;
     const sourceOf = (slot: number): string | undefined => this.#claims[slot]?.part.history.shardId;
     const untaken = new Set(slotsOf(this.untaken(parts)));

@@ -1,12 +1,14 @@
 // The format and the names of an archive's objects, and what follows from a listing.
 
 import { expect, test } from "bun:test";
+import { createHmac } from "node:crypto";
 import { ArchiveError } from "../../src/archive/archive-error.ts";
 import { Catalog } from "../../src/archive/catalog.ts";
 import { seal, unseal } from "../../src/archive/envelope.ts";
 import { noKey, parseKeyRing } from "../../src/archive/key-ring.ts";
 import { mergeGroups } from "../../src/archive/merging.ts";
 import { folderName, gapName, logName, snapshotName } from "../../src/archive/object-names.ts";
+import { archiveExitStatuses } from "../../src/cli/failures.ts";
 import { fillRandom } from "../../src/node/system-random.ts";
 
 const contents = Buffer.from("the contents of an object");
@@ -120,4 +122,19 @@ test("mergeGroups() leaves a day of writes in fewer than 150 objects", () => {
 test("mergeGroups() leaves large objects alone, and does not reach over a hole", () => {
   const logs = [log(1, 1), log(2, 2), log(3, 3, 3, 2e6), log(4, 4), log(6, 6), log(7, 7)];
   expect(mergeGroups(logs, 1e9, 60_000)).toEqual([logs.slice(0, 2), logs.slice(4)]);
+});
+
+test("a key's id is the one that the documented openssl command prints", () => {
+  const hmac = createHmac("sha256", Buffer.from("ab".repeat(32), "hex")).update("vlot archive key id");
+  expect(keys[0].id).toBe(hmac.digest("hex").slice(0, 16));
+});
+
+test("unseal() refuses an object of a newer format", () => {
+  const object = Buffer.from(sealed(noKey));
+  object.writeUInt32LE(2, 8);
+  object.writeUInt32LE(
+    Bun.hash.crc32(Buffer.concat([Buffer.from("a/b"), object.subarray(0, 36), object.subarray(40)])),
+    36,
+  );
+  expect(archiveExitStatuses[codeOf(() => unseal("a/b", object, [noKey], "x"))]).toBe(3);
 });

@@ -2,7 +2,8 @@
 
 import { expect } from "bun:test";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { gapName } from "../../../src/archive/object-names.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { contentsOf, writeSamples } from "../../support/contents.ts";
 import { foundedNode } from "../../support/founded-node.ts";
@@ -34,10 +35,15 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   await writeSamples(node.port);
   await node.ask("SET", "user:\x1b[2J\xff", "kept");
   await node.ask("ACL", "SETUSER", "ann", "on", ">hunter2");
+  await node.ask("CONFIG", "SET", "maxmemory", "123456789");
+  expect(await node.ask("CONFIG", "SET", "archive-url", `${url}-2`)).toStartWith("-ERR");
   const contents = await contentsOf(node.port);
   await archived();
+  const writtenMs = Date.now();
+  await until("the next millisecond", () => Date.now() > writtenMs);
   await node.ask("FLUSHALL");
   await node.ask("SET", "later", "1");
+  await node.ask("LREM", "missing", "0", "x".repeat(129));
   await archived();
 
   const listed = await vlot("log", url, "--key", "user:*", "--since", "5 minutes ago", "--json");
@@ -51,6 +57,11 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
     /^\d+ \S+Z db0 default ACL SETUSER( \(redacted\)){3}\n\d+ \S+Z db0 default FLUSHALL\n$/i,
   );
 
+  const since = (await vlot("log", url, "--since", flush.time)).output;
+  expect(since).toStartWith(`${flush.index} `);
+  expect(since).toEndWith(` LREM missing 0 "${"x".repeat(128)}"...(129 bytes)\n`);
+  expect((await vlot("log", url, "--until", set.time)).output).not.toContain("FLUSHALL");
+
   const before = ["--to-index", String(flush.index - 1)];
   expect((await vlot("restore", url, ...before, "--keys", "user:*", "--into", node.address)).status).toBe(0);
   expect(await node.ask("MGET", "user:\x1b[2J\xff", "later")).toEqual(["kept", "1"]);
@@ -58,6 +69,7 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   expect(readdirSync(place.folder)).not.toContain("dry");
   const restored = await foundedNode(place, "restored", ["restore", url, ...before]);
   expect(await contentsOf(restored.port)).toEqual(contents);
+  expect(await restored.ask("CONFIG", "GET", "maxmemory")).toEqual(["maxmemory", "123456789"]);
 
   // The restored cluster archives beside the old one.
   await restored.stop();
@@ -133,6 +145,12 @@ scenario(
         expect([run.status, run.errors]).toEqual([status, expect.stringContaining(text)]);
       expect(readdirSync(join(place.folder, `r${at}`))).toEqual(["LOCK"]);
     }
+
+    rmSync(join(sound, objects[0]));
+    writeFileSync(join(sound, dirname(log), "..", gapName({ first: 900, last: 999 })), "");
+    expect((await runVlot(place, ["log", sound, "--since", "2020-01-01T00:00Z", ...key])).errors).toMatch(
+      /begins only at .*\n.*entries 900 to 999 of shard \w+ were never archived\n$/,
+    );
   },
 );
 
@@ -187,6 +205,8 @@ scenario("a wrong source, period or target is refused before anything is read", 
     [["restore", "notes", "--dry-run"], 4, "notes is not a backup"],
     [["restore", missing, "--dry-run"], 1, `there is no backup or archive at ${missing}\n`],
     [["restore", missing, "--keys", "*", "--into", `127.0.0.1:${closing.port}`], 1, "add --tls"],
+    [["restore", missing, "--dry-run", "--shard", "1/2", "--at", "1 hour ago"], 2, "needs the same time"],
+    [["archive", "verify", `file://${place.folder}/notes/archive`], 1, "notes"],
     [["log", missing, "--since", "1 hour ago", "--until", "2 hours ago"], 2, "is later than --until"],
   ];
   for (const [args, status, text] of cases)

@@ -1,7 +1,10 @@
 // Cross-shard transactions in backups, in restores to a point in time, and when a lost shard rejoins.
 
 import { expect } from "bun:test";
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
+import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
@@ -123,7 +126,8 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
   const { status, errors, output } = await runVlot(place, ["restore", url, ...rejoin]);
   expect({ status, errors }).toEqual({ status: 0, errors: "" });
   expect(output).toMatch(/^Cross-shard transaction \S+ /m);
-  expect(output).not.toContain("LOST");
+  expect(output).not.toContain("That part is LOST");
+  expect(output).toContain("Only the archive of all shards can list those");
   const successor = new VlotProcess(place, { name: "new", port, flags: ["--follower-mode", "standalone"] });
   await successor.start();
   for (const node of [survivor, successor])
@@ -138,3 +142,79 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
   expect(lefts).toEqual(rights);
   expect(lefts).not.toContain(null);
 });
+
+long(scenario)(
+  "an archive that ends early cuts a restore back, and is reported by a rejoin",
+  90,
+  async (place) => {
+    const folder = join(place.folder, "archive");
+    const url = `file://${folder}`;
+    const shards = await StandaloneShards.form(place, [1, 1, 1], {
+      flags: ["--archive-url", url, "--archive-interval", "1000"],
+    });
+    const [survivor, lost] = shards.nodes as [VlotProcess, VlotProcess];
+    const keys = [shards.keyOn(0, "k"), shards.keyOn(1, "k"), shards.keyOn(0, "alone")] as const;
+    const logObjects = (): readonly string[] =>
+      readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) => name.includes("/log/"));
+    const write = async (value: string): Promise<void> => {
+      expect(await survivor.ask("MSET", keys[0], value, keys[1], value)).toBe("OK");
+      for (const node of [survivor, lost])
+        await until("the end of the transaction", async () =>
+          /_prepared:0\r[^]*_decisions:0\r/.test(String(await node.ask("INFO", "crossshard"))),
+        );
+      await archived(shards.nodes);
+    };
+    await write("whole");
+    const before = new Set(logObjects());
+    await survivor.ask("SET", keys[2], "kept");
+    await write("partial");
+    const lostId = String(await lost.ask("CLUSTER", "MYSHARDID")).slice(0, 32);
+    await lost.kill();
+    for (const name of logObjects())
+      if (name.includes(`/${lostId}/`) && !before.has(name)) rmSync(join(folder, name));
+
+    const dry = await runVlot(place, ["restore", url, "--dry-run"]);
+    expect(dry.output.match(/Left out: entries .*/g)).toEqual([
+      expect.stringContaining(`with shard ${lostId}`),
+    ]);
+    expect(dry.output).toContain("The shards end at different times");
+    const restored = await foundedNode(place, "restored", ["restore", url]);
+    expect(await restored.ask("MGET", ...keys)).toEqual(["whole", "whole", "kept"]);
+    expect(await restored.ask("MSET", keys[0], "unlocked", keys[1], "unlocked")).toBe("OK");
+    const partial = ["--allow-partial", "--keys", "*", "--into", restored.address, "--replace"];
+    expect(await runVlot(place, ["restore", url, ...partial])).toMatchObject({
+      status: 0,
+      errors: expect.stringMatching(
+        new RegExp(`^warning: cross-shard transaction \\S+ lacks its part on shard ${lostId}\n$`),
+      ),
+    });
+    expect(await restored.ask("MGET", ...keys)).toEqual(["partial", "whole", "kept"]);
+    const rejoin = await runVlot(place, [
+      "restore",
+      url,
+      "--dir",
+      "new",
+      "--rejoin",
+      survivor.address,
+      "--dry-run",
+    ]);
+    expect(rejoin.output.match(/^.*LOST.*$/gm)).toEqual([
+      expect.stringMatching(/^Cross-shard transaction \S+ was committed/),
+    ]);
+
+    const alone = await runVlot(place, ["restore", url, "--from-shard", lostId, "--dry-run"]);
+    expect(alone.output).toContain(`it has no keys of the slots 0-${shards.slotsOf(0)[1]},`);
+    rmSync(
+      join(
+        folder,
+        readdirSync(folder).find((name) => name[0] !== ".")!,
+        lostId,
+      ),
+      { recursive: true },
+    );
+    expect(await runVlot(place, ["archive", "verify", url, "--deep"])).toMatchObject({
+      status: 4,
+      errors: expect.stringContaining(`shard ${lostId} owns slots`),
+    });
+  },
+);

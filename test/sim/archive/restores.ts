@@ -41,12 +41,12 @@ export function clustersOf(store, target) {
 }
 
 /** Throws the first problem that `vlot archive verify --deep` would report. Returns how many snapshots it has compared. */
-export function verifyAll(store) {
+export function verifyAll(store, table = commands) {
   let count = 0;
   for (const history of resultOf(archivedClusters(store.archive)).flatMap(({ shards }) => shards)) {
     // A shard may join another cluster before its first snapshot is complete.
     if (history.catalog.snapshots.length === 0) continue;
-    const { problems, comparedCount } = resultOf(verify(newContext(), history, true));
+    const { problems, comparedCount } = resultOf(verify({ ...newContext(), commands: table }, history, true));
     if (problems.length > 0) throw problems[0];
     count += comparedCount;
   }

@@ -1,7 +1,7 @@
 // Restores of several shards whose archives end at different times.
 
 import { expect, test } from "bun:test";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { ArchivedBank, total } from "../archive/archived-bank.ts";
 import { testHistories } from "../histories.ts";
 
@@ -133,4 +133,32 @@ test("a snapshot that is ahead of its log is passed over if it may need another 
   expect(
     [...restored.ends.values()].filter(({ point, available }) => available.last > point.index),
   ).toHaveLength(1);
+});
+
+long(test)("a shard without an archive cuts the others back while it is new, and is an error later", () => {
+  const bank = new ArchivedBank(1, { "archive-interval": "1000" });
+  const { objects, cutOff } = bank.store;
+  const { clusterId } = bank.shards[2]!.leader!.process!.node;
+  cutOff.add("cn1");
+  for (const key of objects.keys()) if (key.includes(`/${clusterId}/`)) objects.delete(key);
+  bank.transfer("a", "c", 100);
+  bank.catchUp();
+  expect(bank.restored()).toMatchObject({ total, stops: { length: 1 } });
+  bank.world.run(11 * 60_000);
+  bank.transfer("a", "d");
+  bank.catchUp();
+  expect(() => bank.restored()).toThrow("their keys are not in this source");
+});
+
+long(test)("a shard without an archive cuts nothing once all its slots have left it", () => {
+  const bank = new ArchivedBank(1);
+  const { objects, cutOff } = bank.store;
+  const { clusterId } = bank.shards[2]!.leader!.process!.node;
+  cutOff.add("cn1");
+  for (const key of objects.keys()) if (key.includes(`/${clusterId}/`)) objects.delete(key);
+  bank.transfer("a", "c", 100);
+  for (const account of ["c", "f"]) bank.move(account, 0);
+  bank.catchUp();
+  expect(bank.restored()).toMatchObject({ total, stops: [], warnings: [] });
+  expect(bank.restored().balanceOf("c")).toBe(1100);
 });

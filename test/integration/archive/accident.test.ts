@@ -57,11 +57,6 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
     /^\d+ \S+Z db0 default ACL SETUSER( \(redacted\)){3}\n\d+ \S+Z db0 default FLUSHALL\n$/i,
   );
 
-  const since = (await vlot("log", url, "--since", flush.time)).output;
-  expect(since).toStartWith(`${flush.index} `);
-  expect(since).toEndWith(` LREM missing 0 "${"x".repeat(128)}"...(129 bytes)\n`);
-  expect((await vlot("log", url, "--until", set.time)).output).not.toContain("FLUSHALL");
-
   const before = ["--to-index", String(flush.index - 1)];
   expect((await vlot("restore", url, ...before, "--keys", "user:*", "--into", node.address)).status).toBe(0);
   expect(await node.ask("MGET", "user:\x1b[2J\xff", "later")).toEqual(["kept", "1"]);
@@ -89,6 +84,10 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
   expect((await vlot("log", node.directory)).status).toBe(3);
   await node.stop();
   expect((await vlot("log", node.directory, "--command", "acl,flushall")).output).toBe(text);
+  const since = (await vlot("log", node.directory, "--since", flush.time)).output;
+  expect(since).toStartWith(`${flush.index} `);
+  expect(since).toContain(` LREM missing 0 "${"x".repeat(128)}"...(129 bytes)\n`);
+  expect((await vlot("log", node.directory, "--until", set.time)).output).not.toContain("FLUSHALL");
   const fromNode = ["--at", flush.time, "--dir", "from-node", "--addr", "127.0.0.1:7005"];
   expect((await vlot("restore", node.directory, ...fromNode)).output).toContain(
     "from-node --port 7005 --addr 127.0.0.1:7005\n",

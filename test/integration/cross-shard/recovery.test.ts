@@ -189,32 +189,29 @@ long(scenario)(
       ),
     });
     expect(await restored.ask("MGET", ...keys)).toEqual(["partial", "whole", "kept"]);
-    const rejoin = await runVlot(place, [
-      "restore",
-      url,
-      "--dir",
-      "new",
-      "--rejoin",
-      survivor.address,
-      "--dry-run",
-    ]);
+    const port = freePorts(1)[0]!;
+    const asSuccessor = ["--dir", "new", "--port", String(port), "--rejoin", survivor.address, "--yes"];
+    const rejoin = await runVlot(place, ["restore", url, ...asSuccessor]);
     expect(rejoin.output.match(/^.*LOST.*$/gm)).toEqual([
       expect.stringMatching(/^Cross-shard transaction \S+ was committed/),
     ]);
 
+    // Once the shard is replaced, what it never archived cuts nothing.
+    const successor = new VlotProcess(place, { name: "new", port, flags: ["--archive-url", url] });
+    await successor.start();
+    await archived([survivor, successor]);
+    const later = await foundedNode(place, "later", ["restore", url]);
+    expect(await later.ask("MGET", ...keys)).toEqual(["partial", "whole", "kept"]);
+
     const alone = await runVlot(place, ["restore", url, "--from-shard", lostId, "--dry-run"]);
     expect(alone.output).toContain(`it has no keys of the slots 0-${shards.slotsOf(0)[1]},`);
-    rmSync(
-      join(
-        folder,
-        readdirSync(folder).find((name) => name[0] !== ".")!,
-        lostId,
-      ),
-      { recursive: true },
-    );
+    const successorId = String(await successor.ask("CLUSTER", "MYSHARDID")).slice(0, 32);
+    await successor.kill();
+    const clusterId = readdirSync(folder).find((name) => name[0] !== ".")!;
+    rmSync(join(folder, clusterId, successorId), { recursive: true });
     expect(await runVlot(place, ["archive", "verify", url, "--deep"])).toMatchObject({
       status: 4,
-      errors: expect.stringContaining(`shard ${lostId} owns slots`),
+      errors: expect.stringContaining(`shard ${successorId} owns slots`),
     });
   },
 );

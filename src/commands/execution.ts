@@ -5,7 +5,7 @@
 import { assert } from "../base/assert.ts";
 import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
-import type { CallWithValue, ValueBytes } from "../base/value-bytes.ts";
+import type { ValueBytes } from "../base/value-bytes.ts";
 import { countedWaitersLevel, crossShardLevel, guaranteesLevel, redis8Level } from "../base/version.ts";
 import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
@@ -35,6 +35,7 @@ import {
   reportDenial,
   reportMessage,
 } from "./call-report.ts";
+import { type Call, nobody, type ReadOptions } from "./call.ts";
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
@@ -48,20 +49,11 @@ import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { refusalOfAllKeys } from "./scripting/all-keys.ts";
 import { runWatched } from "./shard-entries/departure-watcher.ts";
-import { refusalByShard, refusalOfInnerCall, type SlottedCall } from "./shard-entries/ownership.ts";
+import { refusalByShard, refusalOfInnerCall } from "./shard-entries/ownership.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable, FoundCommand } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
-
-/** A data command as it is to run. */
-export interface Call extends SlottedCall, ReportedCall, CallWithValue {
-  readonly dbIndex: number;
-  readonly caller: Caller;
-}
-
-/** The caller of what the node does by itself, and of commands that run no others: all is allowed. */
-export const nobody: Caller = { user: "", noMemory: false, mayRunLong: false };
 
 const ownLink = {};
 
@@ -591,12 +583,4 @@ export class Execution implements DataContext {
     this.#events.waiting.denied(id, { context: "toplevel", denial, found, args });
     return this.end(id, (reply) => reply.error(denial.text));
   }
-}
-
-export interface ReadOptions {
-  readonly nowMs: number;
-  /** Keys that are read are not noted as accessed. */
-  readonly noTouch?: boolean;
-  /** Whose permissions count if the read has to wait; the default user's when left out. */
-  readonly user?: string;
 }

@@ -1,7 +1,7 @@
 // What a node does with the data that it has itself, past the log, for diagnosis.
 
 import type { Clock } from "../base/clock.ts";
-import { nobody } from "../commands/execution.ts";
+import { nobody } from "../commands/call.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";

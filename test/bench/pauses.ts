@@ -3,7 +3,8 @@
 // is time of the processor on the main thread, where other work does not count; some systems tell it in steps of 4 ms. Of all
 // rounds the best counts.
 
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { MomentLostError } from "../../src/keyspace/frozen-keys.ts";

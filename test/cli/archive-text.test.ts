@@ -5,7 +5,7 @@ import { commandsIn, escapedBytes, isMatch } from "../../src/cli/archive/logged-
 import { parseMoment } from "../../src/cli/archive/moment.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { openingWriter } from "../../src/commands/cross-shard/messages.ts";
-import { nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
 
@@ -102,4 +102,9 @@ test("isMatch() finds a key in any position, and commands that empty a database"
     false,
     true,
   ]);
+});
+
+test("isMatch() finds the command that deletes the documents of an index", () => {
+  const commands = listed(["FT.DROPINDEX", "i", "dd"], ["FT.DROPINDEX", "i"]);
+  expect(commands.map((command) => isMatch(command, "k", null))).toEqual([true, false]);
 });

@@ -9,7 +9,8 @@
 
 import { assert } from "../../src/base/assert.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import type { EffectRecorder } from "../../src/commands/effects/recorder.ts";
 import { CommandTable } from "../../src/commands/table.ts";

@@ -2,7 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { transactionArgs } from "../../src/commands/transactions/execute.ts";

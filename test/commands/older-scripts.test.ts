@@ -2,7 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";

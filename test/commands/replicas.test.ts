@@ -3,7 +3,8 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";

@@ -5,7 +5,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
 import { makeSnapshot } from "../../src/node/snapshots/snapshot-maker.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";

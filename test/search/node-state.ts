@@ -1,7 +1,8 @@
 // A keyspace with its commands and a clock that the test moves. Reads run as reads, and replies are plain values.
 
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { noEvents } from "../../src/commands/execution-events.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";

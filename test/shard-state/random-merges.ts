@@ -3,7 +3,8 @@
 
 import { SeededRandom } from "../../src/base/random.ts";
 import { type Party, unite } from "../../src/commands/cluster/merging.ts";
-import { Execution, nobody } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/commands/call.ts";
+import { Execution } from "../../src/commands/execution.ts";
 import { introductionEntry } from "../../src/commands/shard-entries/introduction.ts";
 import { mayJoin, gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";

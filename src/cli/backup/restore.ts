@@ -1,6 +1,7 @@
 // `vlot restore`: makes a new cluster, a lost shard's successor or some keys out of a backup, an archive or a stopped node.
 
 import { archiveSettingsOf } from "../../archive/open-archive.ts";
+import { bootstrapLevelMin, takeoverLevel } from "../../base/version.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { archiveUsage, selectionFlags } from "../archive/history-source.ts";
 import { targetFlags, targetOf } from "../archive/point-in-time.ts";
@@ -9,6 +10,7 @@ import { counted } from "../check.ts";
 import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
 import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
+import { foundingLevel, holdAtLevel } from "../founding-level.ts";
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
@@ -28,6 +30,7 @@ or - for standard input.
 
   --at TIME               the state at a time such as 2026-03-01T14:02:59Z or "10 minutes ago"; by default the newest
   --to-index N            the state after this log entry; see vlot log
+  --allow-partial         restore each shard as far as its history goes, even if cross-shard transactions then lack a part
   --dry-run               read everything and say what would be restored, but change nothing
   --quiet                 show no progress
   --shard 2/3             bootstrap the second of three shards, with its slots and their keys; repeat for each shard
@@ -35,9 +38,10 @@ ${rejoinUsage}
   --keys PATTERN          the keys that match, as for KEYS, in all databases
   --into NODE             any node of the cluster, with --user, --password and --tls as for vlot status
   --replace               overwrite keys that exist; by default they are left as they are
+  --keys-only             do not restore the keys' search indexes and aliases, or the consumer groups of their change feeds
 ${archiveUsage}`;
 
-const keyFlags = ["keys", "into", "replace", ...connectionFlags] as const;
+const keyFlags = ["keys", "into", "replace", "keys-only", ...connectionFlags] as const;
 const ownFlags = [
   "shard",
   "quiet",
@@ -75,6 +79,7 @@ export async function restore(
       pattern,
       target: nodeTarget(flags.get("into") ?? "", flags, env),
       replace: flags.has("replace"),
+      keysOnly: flags.has("keys-only"),
       dryRun,
       progress,
     };
@@ -86,15 +91,17 @@ export async function restore(
     );
   }
   const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
+  const level = foundingLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
   return withFailuresTold("restore", () => {
     const directory = path === null ? null : openVacant(path, config);
     // The data directory has room for the data, while the temporary directory may be small or in memory.
     return withScratchFolder(async (scratch) => {
       const source = await open(scratch);
-      if (directory !== null && flags.has("rejoin"))
-        return rejoin(await source.files(), flags, config, directory);
+      if (directory !== null && flags.has("rejoin")) return rejoin(source, flags, config, directory);
       const data = await source.data();
       if (data === null) return startExitStatus;
+      // Before the keys of other shards are dropped, so that all runs with --shard agree.
+      holdAtLevel(data.keyspace, level);
       console.log(
         printable(
           `${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}, as of ${timeText(data.point.stampMs)}`,

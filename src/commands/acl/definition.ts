@@ -10,6 +10,7 @@ import { documentsLevel, guaranteesLevel, redis8Level, sessionsLevel } from "../
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { DataCommand, Forwarded } from "../command.ts";
+import type { DataContext } from "../context.ts";
 import { isErrorReply } from "../cross-shard/encoded-replies.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "./password.ts";
@@ -53,11 +54,18 @@ const setUser: DataCommand = {
     // A node may see only the state after DELUSER and SETUSER: in a transaction, a snapshot or gossip.
     if (keyspace.level < guaranteesLevel) user.creation = "";
     else if (name !== defaultUserName && definitions.get("user", name) === undefined)
-      user.creation = `${context.nowMs}-${context.random.below(2 ** 32)}`;
+      user.creation = creationOf(context, name);
     definitions.set("user", name, user.keptText);
     reply.ok();
   },
 };
+
+/** It differs from that of any earlier user of the name, and is the same on all shards that run the command in one transaction. */
+function creationOf(context: DataContext, name: string): string {
+  const { editions } = context.keyspace;
+  const number = editions === null ? context.random.below(2 ** 32) : (editions.of("user", name)?.atMs ?? 0);
+  return `${context.nowMs}-${number}`;
+}
 
 /** Replicas with an older build refuse a rule about a command or a category that they do not have. */
 function laterCommandProblem(rules: readonly string[], commands: CommandTable, level: number): string | null {

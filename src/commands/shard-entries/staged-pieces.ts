@@ -17,7 +17,8 @@ import { noReply } from "../../resp/no-reply.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { streamSettingsOf } from "../../values/stream/stream-settings.ts";
 import type { DataContext } from "../context.ts";
-import { Execution, nobody } from "../execution.ts";
+import { nobody } from "../call.ts";
+import { Execution } from "../execution.ts";
 import { readPiece } from "./key-copies.ts";
 import { isReplayable } from "./replayed-calls.ts";
 

@@ -19,7 +19,7 @@ import { feedErrors } from "../../resp/feed-errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import { nobody } from "../execution.ts";
+import { nobody } from "../call.ts";
 import { pendingCountLeft } from "../feeds/memory-share.ts";
 import { readCollection } from "../typed-entry.ts";
 import { deadlineAfter } from "../waiting/timeout.ts";

@@ -3,7 +3,7 @@
 import { takeArguments, type ValueBytes } from "../../base/value-bytes.ts";
 import type { CallReport } from "../../commands/call-report.ts";
 import type { DataCommand } from "../../commands/command.ts";
-import { type Call, nobody } from "../../commands/execution.ts";
+import { type Call, nobody } from "../../commands/call.ts";
 import type { CallSlot } from "../../commands/shard-entries/ownership.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -1,7 +1,8 @@
 // What a command has taken for a client that had gone comes back, whatever has become of the key.
 
 import { expect, test } from "bun:test";
-import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/commands/call.ts";
+import { Execution } from "../../../src/commands/execution.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";

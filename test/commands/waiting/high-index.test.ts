@@ -1,7 +1,8 @@
 // Waiter ids and random seeds at log indexes where `index * 2^20 + ordinal` is no longer exact.
 
 import { expect, test } from "bun:test";
-import { Execution, isFutureWaiter, nobody } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/commands/call.ts";
+import { Execution, isFutureWaiter } from "../../../src/commands/execution.ts";
 import { noEvents } from "../../../src/commands/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";

@@ -2,7 +2,8 @@
 
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { Effect } from "../../../src/commands/effects/effect.ts";
-import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/commands/call.ts";
+import { Execution } from "../../../src/commands/execution.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { Reply } from "../../../src/resp/reply.ts";

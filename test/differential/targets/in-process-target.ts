@@ -2,7 +2,8 @@
 // entry of its own, stamped with the time of the exchange.
 
 import { byteStringOf } from "../../../src/base/byte-strings.ts";
-import { Execution, nobody } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/commands/call.ts";
+import { Execution } from "../../../src/commands/execution.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";

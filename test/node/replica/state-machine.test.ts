@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { type Call, nobody } from "../../../src/commands/execution.ts";
+import { type Call, nobody } from "../../../src/commands/call.ts";
 import { BatchBuilder } from "../../../src/node/requests/batch.ts";
 import { type EntryHead, StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";

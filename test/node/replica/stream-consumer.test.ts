@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { DataCommand } from "../../../src/commands/command.ts";
-import { nobody } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/commands/call.ts";
 import { renewalArgs } from "../../../src/commands/server/stream-renewal.ts";
 import { CommandTable, type FoundCommand } from "../../../src/commands/table.ts";
 import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";

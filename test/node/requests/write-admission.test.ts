@@ -5,7 +5,7 @@ import {
   sessionsLevel,
   sharedSettingsLevel,
 } from "../../../src/base/version.ts";
-import { nobody } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/commands/call.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { refusalOfWrite } from "../../../src/node/requests/write-admission.ts";
 import { commands, RecordingRequester } from "../recording-requester.ts";

@@ -309,7 +309,7 @@ export class Router {
     const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
       const isRelayed = request.command === publishCommand && this.#routing.spansShards(client);
-      if (!isRelayed && !this.#isForOtherShards(client, request)) return null;
+      if (!isRelayed && known?.wantsCommand !== true && !this.#isForOtherShards(client, request)) return null;
       if (pendingCount(client) > 0) return false;
     } else if (this.#isCrossSlot(client, request)) return false;
     const queues = known ?? this.#newQueues(client);

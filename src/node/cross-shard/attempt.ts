@@ -17,6 +17,8 @@ export interface Attempt {
   readonly checked: readonly InnerCall[];
   /** On the monotonic clock. */
   readonly untilMs: number;
+  /** From then on, replies to reads and PREPAREs are not waited for either. */
+  readonly abortAtMs?: number;
 }
 
 /** The reply of EXEC; or nothing has happened, and another attempt can follow at once or after a pause. */

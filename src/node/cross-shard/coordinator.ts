@@ -34,7 +34,7 @@ import { PipelineBatches } from "./pipeline-batches.ts";
 import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
-import { patienceEndOf, type Session } from "./session.ts";
+import { patienceEndOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
@@ -165,7 +165,7 @@ export class Coordinator {
     requester.answeredByLeader(request, bytesOf(reply));
   }
 
-  #sessionOf(requester: Requester, reported: ReportedCall): Session {
+  #sessionOf(requester: SessionClient, reported: ReportedCall): Session {
     return {
       ...this.#options,
       requester,

@@ -1,6 +1,6 @@
 // Runs a series of pipelined commands of one connection, which go to several shards, as one transaction. The series of all connections
-// that have the same user, protocol and shards share a transaction, one at a time, so they do not wait for each other's locks. A series
-// that only reads first tries a read without locks. What cannot be done this way is handed back, to be sent shard after shard.
+// that have the same user and protocol, and need no further shard, share a transaction, one at a time, so they do not wait for each other's locks. Series
+// that only read first try a read without locks. What cannot be done this way is handed back, to be sent shard after shard.
 
 import { callback, startTask, type Task } from "../../archive/task.ts";
 import { unconditional } from "../../commands/cross-shard/conditions.ts";
@@ -9,9 +9,8 @@ import { type Plan, type Share, shareOf, sortedShares } from "../../commands/cro
 import type { Step } from "../../commands/cross-shard/splits.ts";
 import type { NamedKey } from "../../commands/cross-shard/text-lists.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import type { Requester } from "../requests/request.ts";
 import type { AttemptResult } from "./attempt.ts";
-import type { Session } from "./session.ts";
+import type { Session, SessionClient } from "./session.ts";
 import { isUnknownOutcome } from "./shard-calls.ts";
 import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
@@ -24,8 +23,11 @@ export interface PipelinedCall extends FoundCall {
 }
 
 export interface Series {
-  readonly requester: Requester;
+  readonly user: string;
+  readonly protocol: 2 | 3;
   readonly calls: readonly PipelinedCall[];
+  /** Of all calls. */
+  readonly shardIds: readonly ShardId[];
   readonly isWrite: boolean;
   /** Of all arguments. */
   readonly sizeBytes: number;
@@ -39,71 +41,69 @@ export const batchBytesMax = 1024 * 1024;
 
 /** While a shard cannot be reached, locks on the others are held for this long at most. */
 const sendingMsMax = 50;
+/** A shard that hangs, or has locked a key, holds up the series of other connections for this share of `election-timeout` at most. */
+const preparingShare = 1 / 4;
 const attemptsMax = 3;
 
 /** The replies; "refused" if the cause may be one of the commands; "unavailable" if it is a shard. */
 type BatchResult = readonly string[] | "refused" | "unavailable";
 
-export class PipelineBatches {
-  readonly #sessionOf: (requester: Requester) => Session;
-  /** For each group with a transaction under way, the series that wait for the next. */
-  readonly #waiting = new Map<string, Series[]>();
+interface Group {
+  /** The series that the group began with. */
+  readonly first: Series;
+  /** Those that wait for the next transaction. */
+  readonly waiting: Series[];
+}
 
-  constructor(sessionOf: (requester: Requester) => Session) {
-    this.#sessionOf = sessionOf;
+export class PipelineBatches {
+  readonly #sessionOf: (series: Series) => Session;
+  /** Each has a transaction under way. */
+  readonly #groups = new Set<Group>();
+
+  constructor(sessionOf: (client: SessionClient) => Session) {
+    this.#sessionOf = ({ protocol, user }) =>
+      sessionOf({ user, reply: { protocol }, noTouch: false, isClosed: false });
   }
 
   /** Transactions under way. */
   get openCount(): number {
-    return this.#waiting.size;
+    return this.#groups.size;
   }
 
   submit(series: Series): void {
-    if (series.isWrite) this.#enqueue(series);
-    else startTask(this.#read(series));
+    for (const { first, waiting } of this.#groups)
+      if (mayJoin(series, first)) return void waiting.push(series);
+    const group = { first: series, waiting: [series] };
+    this.#groups.add(group);
+    startTask(this.#drain(group, this.#sessionOf(series)));
   }
 
-  *#read(series: Series): Task<void> {
-    const session = this.#sessionOf(series.requester);
-    const { plan, replies } = planOf(series.calls);
-    const result = yield* validatedRead({ session, plan, checked: [], untilMs: sendingEndOf(session) });
-    if (result === "again") this.#enqueue(series);
-    else series.done(replies());
-  }
-
-  #enqueue(series: Series): void {
-    const { calls, requester } = series;
-    const shardIds = [...new Set(calls.flatMap((call) => call.shardIds))].sort();
-    const group = `${requester.reply.protocol} ${shardIds.join()} ${requester.user}`;
-    const waiting = this.#waiting.get(group);
-    if (waiting !== undefined) return void waiting.push(series);
-    this.#waiting.set(group, [series]);
-    startTask(this.#drain(group, this.#sessionOf(requester)));
-  }
-
-  *#drain(group: string, { clock }: Session): Task<void> {
-    const waiting = this.#waiting.get(group)!;
+  *#drain(group: Group, { clock }: Session): Task<void> {
+    const { waiting } = group;
     while (waiting.length > 0) {
       // Other connections may have series in this turn.
       yield* callback<null>((done) => clock.endOfTurn(() => done(null)));
       const batch = takeBatch(waiting);
-      const result = yield* this.#commit(batch);
+      const result = yield* this.#run(batch);
       if (result !== "refused" || batch.length === 1) answer(batch, result);
-      else for (const series of batch) answer([series], yield* this.#commit([series]));
+      else for (const series of batch) answer([series], yield* this.#run([series]));
     }
-    this.#waiting.delete(group);
+    this.#groups.delete(group);
   }
 
-  *#commit(batch: readonly Series[]): Task<BatchResult> {
-    const session = this.#sessionOf(batch[0]!.requester);
+  *#run(batch: readonly Series[]): Task<BatchResult> {
+    const session = this.#sessionOf(batch[0]!);
     const calls = batch.flatMap((series) => series.calls);
-    const { plan, replies } = planOf(calls);
+    const { plan, replies } = planOf(calls, session.keyspace().shard?.id ?? "");
     const findings: Findings = { clockMs: 0, home: null, owners: new Set() };
     let result: AttemptResult = "again";
     for (let count = 0; count < attemptsMax && result === "again"; count++) {
       if (count > 0) session.counts.retries++;
-      const attempt = { session, plan, checked: [], untilMs: sendingEndOf(session) };
-      result = yield* new TwoPhaseCommit(attempt, findings).run();
+      const nowMs = session.clock.monotonicMs();
+      const abortAtMs = nowMs + session.config.get("election-timeout") * preparingShare;
+      const attempt = { session, plan, checked: [], untilMs: nowMs + sendingMsMax, abortAtMs };
+      const needsLocks = count > 0 || batch[0]!.isWrite;
+      result = yield* needsLocks ? new TwoPhaseCommit(attempt, findings).run() : validatedRead(attempt);
     }
     if (typeof result === "string") return "unavailable";
     const { reply } = result;
@@ -111,8 +111,10 @@ export class PipelineBatches {
   }
 }
 
-function sendingEndOf({ clock }: Session): number {
-  return clock.monotonicMs() + sendingMsMax;
+function mayJoin(series: Series, first: Series): boolean {
+  if (series.isWrite !== first.isWrite || series.user !== first.user || series.protocol !== first.protocol)
+    return false;
+  return series.shardIds.every((shardId) => first.shardIds.includes(shardId));
 }
 
 /** Removes the oldest series from `waiting`: at least one, and as many as fit. */
@@ -132,8 +134,11 @@ function answer(batch: readonly Series[], result: BatchResult): void {
     done(typeof result === "string" ? null : result.slice(end, (end += calls.length)));
 }
 
-/** `replies` gives those of the calls once the plan has run, and null until then. */
-function planOf(calls: readonly PipelinedCall[]): { plan: Plan; replies(): readonly string[] | null } {
+/** `replies` gives those of the calls once the plan has run, and null until then. The own shard is the home if it can be, which saves a round trip. */
+function planOf(
+  calls: readonly PipelinedCall[],
+  own: ShardId,
+): { plan: Plan; replies(): readonly string[] | null } {
   const unsorted = new Map<ShardId, Share>();
   const steps: Step[] = [];
   const firstSteps: number[] = [];
@@ -152,7 +157,7 @@ function planOf(calls: readonly PipelinedCall[]): { plan: Plan; replies(): reado
   };
   const shares = sortedShares(unsorted);
   const facts = {
-    home: shares.keys().next().value!,
+    home: shares.has(own) ? own : shares.keys().next().value!,
     isClusterWide: false,
     gathering: null,
     isPipeline: true,

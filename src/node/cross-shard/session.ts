@@ -14,9 +14,14 @@ import type { ScriptPlaces } from "./scripts.ts";
 import type { ShardCall, ShardCalls, ShardReply } from "./shard-calls.ts";
 import type { CrossShardCounts } from "./status.ts";
 
+/** What a session needs to know of the client. */
+export interface SessionClient extends Pick<Requester, "hasGone" | "isClosed" | "noTouch" | "user"> {
+  readonly reply: { readonly protocol: 2 | 3 };
+}
+
 export interface Session extends Pick<ClusterMemberOptions, "clock" | "commands" | "config" | "random"> {
   readonly calls: ShardCalls;
-  readonly requester: Requester;
+  readonly requester: SessionClient;
   /** The client's command. */
   readonly reported: ReportedCall;
   readonly counts: CrossShardCounts;

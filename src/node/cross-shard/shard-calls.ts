@@ -6,6 +6,7 @@ import type { Timer } from "../../base/clock.ts";
 import { assert } from "../../base/assert.ts";
 import { type ReportedCall, reportMessage } from "../../commands/call-report.ts";
 import { slotsOfCall } from "../../commands/shard-entries/ownership.ts";
+import { errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { ClusterMember } from "../cluster-member.ts";
@@ -22,6 +23,8 @@ export interface ShardCall {
   readonly args: readonly string[];
   /** On the monotonic clock. */
   readonly untilMs: number;
+  /** From then on the reply is not waited for, and is an unknown outcome. */
+  readonly abortAtMs?: number | undefined;
   readonly dbIndex?: number;
   /** Whose permissions count; the node's own without one. */
   readonly user?: string;
@@ -36,6 +39,7 @@ export interface ShardCall {
 /** The encoded reply as a byte string. Null if the time is up or the keys are another shard's by now, and nothing was executed. */
 export type ShardReply = string | null;
 
+const noReply = `-${errors.timeoutNoReply}\r\n`;
 const retryMs = 10;
 const idlePerShardMax = 64;
 const unknownOutcome = /^-TIMEOUT /;
@@ -68,12 +72,17 @@ export class ShardCalls {
   /** `done` is called once, after this has returned, unless the returned function is called before. */
   ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
     const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
-    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0 };
+    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0, timer: null };
     client.user = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
     client.reported = call.reported ?? null;
     client.reply.protocol = call.protocol ?? 2;
     client.heard = (request, reply) => this.#heard(open, request, reply);
+    const { clock } = this.#options;
+    if (call.abortAtMs !== undefined)
+      open.timer = clock.after(Math.max(0, call.abortAtMs - clock.monotonicMs()), () =>
+        this.#finish(open, noReply),
+      );
     this.#send(open);
     return () => this.#close(open);
   }
@@ -158,6 +167,7 @@ export class ShardCalls {
   }
 
   #finish(open: OpenCall, reply: ShardReply): void {
+    open.timer?.cancel();
     if (open.isClosed || this.#isStopped) return;
     if (reply === null || reply.startsWith("-") || !this.#keepClient(open)) this.#close(open);
     open.done(reply);
@@ -199,6 +209,7 @@ interface OpenCall {
   lostReply: string | null;
   /** How many nodes in a row have sent it back. A follower names its leader only for a command with keys. */
   skipped: number;
+  timer: Timer | null;
 }
 
 /** What a leader sees as the client of a call. It makes one call at a time. */

@@ -99,7 +99,8 @@ export class TwoPhaseCommit {
   }
 
   #callOf(shardId: ShardId, prepare: Prepare): ShardCall {
-    return { shardId, args: prepareArgs(this.#findings.clockMs, prepare), untilMs: this.#attempt.untilMs };
+    const { abortAtMs, untilMs } = this.#attempt;
+    return { shardId, args: prepareArgs(this.#findings.clockMs, prepare), untilMs, abortAtMs };
   }
 
   /** Null when the shard is prepared. */

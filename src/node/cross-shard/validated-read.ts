@@ -9,14 +9,14 @@ import { askAll, decoded } from "./session.ts";
 
 /** The plan has no probes, no writes and no share that is whole. */
 export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
-  const { session, plan, untilMs } = attempt;
+  const { session, plan, untilMs, abortAtMs } = attempt;
   const openings = Array.from(plan.shares.keys(), (shardId) => ({
     shardId,
     opening: openingOf(attempt, shardId),
   }));
   const replies = yield* askAll(
     session,
-    openings.map(({ shardId, opening }) => ({ shardId, args: readArgs(opening), untilMs })),
+    openings.map(({ shardId, opening }) => ({ shardId, args: readArgs(opening), untilMs, abortAtMs })),
   );
   const results = replies.map((reply) => decoded(reply, readResultOf));
   if (!results.every((result) => result !== null)) return afterRefusal(replies[results.indexOf(null)]!);
@@ -29,6 +29,7 @@ export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
         shardId,
         args: validateArgs(opening, results[at]!.position),
         untilMs,
+        abortAtMs,
       })),
     );
     if (verdicts.some((verdict) => verdict !== integerReply(1))) return "again";

@@ -35,6 +35,8 @@ const pauseMs = 250;
 export class OrderedSender {
   /** The commands that have yet to be sent, oldest first. */
   unsent: Place[] = [];
+  /** The newest commands went as a transaction, so the next pipeline is likely to, with its first commands for the own shard. */
+  usesTransactions = false;
   readonly #options: OrderedSenderOptions;
   #isInTransaction = false;
   /** The newest command under way is a PUBLISH. */
@@ -54,7 +56,10 @@ export class OrderedSender {
   advance(): Place | null {
     const { isBusy, send } = this.#options;
     if (this.#isInTransaction) return null;
-    if (!isBusy() && this.#beginTransaction()) return null;
+    if (!isBusy() && this.unsent.length > 0) {
+      this.usesTransactions = this.#beginTransaction();
+      if (this.usesTransactions) return null;
+    }
     for (let place = this.unsent[0]; place !== undefined; place = this.unsent[0]) {
       const isPublish = place.call.command === publishCommand;
       // A message reaches the other shards after its commit, and the next command must not overtake it.
@@ -78,7 +83,8 @@ export class OrderedSender {
     if (roundCount < roundsPerTransaction || !coordinator.takesPipelines) return false;
     const places = this.unsent.splice(0, calls.length);
     const isWrite = places.some(({ request }) => request.isWrite);
-    for (const shardId of isWrite ? new Set(calls.flatMap(({ shardIds }) => shardIds)) : [])
+    const shardIds = [...new Set(calls.flatMap((call) => call.shardIds))];
+    for (const shardId of isWrite ? shardIds : [])
       if (shardId !== node.clusterId) node.remoteShards?.writesTo(client, shardId);
     const done = (replies: readonly string[] | null): void => {
       this.#isInTransaction = false;
@@ -89,8 +95,10 @@ export class OrderedSender {
     };
     this.#isInTransaction = true;
     coordinator.pipelines.submit({
-      requester: places[0]!.request.requester,
+      user: client.user,
+      protocol: client.protocol,
       calls,
+      shardIds,
       isWrite,
       sizeBytes,
       done,

@@ -110,6 +110,11 @@ export class ShardQueues {
     return this.#places.length > 0;
   }
 
+  /** The command at hand is to be taken even if it is for this node's shard. */
+  get wantsCommand(): boolean {
+    return this.#sender.usesTransactions && !this.client.connection.hasSentAll && this.#options.keepsOrder();
+  }
+
   get isStalled(): boolean {
     return this.#returnedCount > 0;
   }

@@ -110,6 +110,18 @@ test("writes behind one that found no shard are not executed, and the next pipel
   expect(talk.ask("LPUSH {c}queue id", "LPUSH {a}queue id")).toEqual(["1", "1"]);
 });
 
+test("a shard that hangs holds up the pipelines that do not use it only briefly", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const [affected, other] = [0, 1].map(() => world.connect("an1", "SET {b}k 0", "SET {c}k 0"));
+  world.whole.network.cut("cn1", "an1");
+  affected.send(...["a", "b", "a", "c", "b", "a"].map((tag) => `INCR {${tag}}k`));
+  world.whole.run(5);
+  const startMs = world.whole.time.nowMs;
+  const replies = other.ask(...["b", "a", "b", "a", "b"].map((tag) => `INCR {${tag}}other`));
+  expect(replies).toEqual(["1", "1", "2", "2", "3"]);
+  expect(world.whole.time.nowMs - startMs).toBeLessThan(300);
+});
+
 test("the commands of a client that has gone are still executed", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const client = world.whole.connect("an1");

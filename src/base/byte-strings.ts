@@ -29,6 +29,14 @@ export function bytesOf(text: string): Buffer {
   return bytes;
 }
 
+const scratch = Buffer.allocUnsafeSlow(16 * 1024);
+
+/** An equal byte string in memory of its own. A slice keeps the whole string that it was cut from, and a concatenation all its parts. */
+export function flatCopyOf(text: string): string {
+  if (text.length > scratch.length) return bytesOf(text).latin1Slice();
+  return scratch.latin1Slice(0, scratch.latin1Write(text, 0, text.length));
+}
+
 /** The text that a byte string holds as UTF-8, for messages. */
 export function textOf(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString("utf8");
@@ -37,6 +45,5 @@ export function textOf(bytes: string): string {
 /** `text`, or of a longer one the first `bytesMax` bytes with a word on how many are missing; those are not kept in memory. */
 export function shortened(text: string, bytesMax: number): string {
   if (text.length <= bytesMax) return text;
-  // Copied through a buffer: a slice alone would keep the whole text.
-  return `${byteStringOf(bytesOf(text.slice(0, bytesMax)))}... (${text.length - bytesMax} more bytes)`;
+  return `${flatCopyOf(text.slice(0, bytesMax))}... (${text.length - bytesMax} more bytes)`;
 }

@@ -11,6 +11,8 @@
 // Only the last star reached is ever tried at another place: what stands before it matched as early as could be, so a later
 // match of it can only leave less text. The cost is then O(text x pattern) at worst, for `a*a*a*a*b` too.
 
+import type { Budget } from "./budget.ts";
+
 const star = 0x2a;
 const question = 0x3f;
 const openBracket = 0x5b;
@@ -21,26 +23,42 @@ const dash = 0x2d;
 
 const starsMax = 1000;
 
-/** Whether `text` as a whole matches `pattern`; both are byte strings. `ignoreCase` is for ASCII letters. */
-export function matchesGlob(pattern: string, text: string, ignoreCase = false): boolean {
+/** Comparisons that are part of visiting a name, and are not taken from the budget: for each name, and for each of its bytes. */
+const freeComparisons = 256;
+const freeComparisonsPerByte = 16;
+
+/**
+ * Whether `text` as a whole matches `pattern`; both are byte strings. `ignoreCase` is for ASCII letters. A pattern from a command's
+ * arguments needs `budget`, and may then throw BudgetError.
+ */
+export function matchesGlob(
+  pattern: string,
+  text: string,
+  ignoreCase = false,
+  budget: Budget | null = null,
+): boolean {
   if (text.length === 0) return pattern.length === 0;
   let at = 0;
   let place = 0;
   let stars = 0;
   let retryAt = -1;
   let retryPlace = 0;
+  let freeLeft = freeComparisons + freeComparisonsPerByte * text.length;
   while (place < text.length) {
-    if (pattern.charCodeAt(at) === star) {
-      at = skipStars(pattern, at);
-      if (at === pattern.length) return true;
-      stars += 1;
-      if (stars > starsMax) return false;
-      retryAt = at;
-      retryPlace = place;
-      continue;
+    const from = at;
+    const isStar = pattern.charCodeAt(at) === star;
+    const next = isStar ? skipStars(pattern, at) : matchOne(pattern, at, text.charCodeAt(place), ignoreCase);
+    freeLeft -= (next < 0 ? ~next : next) - from;
+    if (freeLeft < 0) {
+      budget?.spend(-freeLeft);
+      freeLeft = 0;
     }
-    const next = matchOne(pattern, at, text.charCodeAt(place), ignoreCase);
-    if (next >= 0) {
+    if (isStar) {
+      if (next === pattern.length) return true;
+      if (++stars > starsMax) return false;
+      at = retryAt = next;
+      retryPlace = place;
+    } else if (next >= 0) {
       at = next;
       place += 1;
     } else {
@@ -50,7 +68,9 @@ export function matchesGlob(pattern: string, text: string, ignoreCase = false): 
       place = retryPlace;
     }
   }
-  return skipStars(pattern, at) === pattern.length;
+  const end = skipStars(pattern, at);
+  if (end - at > freeLeft) budget?.spend(end - at - freeLeft);
+  return end === pattern.length;
 }
 
 /** The position after the stars that stand at `at`, if any. */
@@ -59,16 +79,16 @@ function skipStars(pattern: string, at: number): number {
   return at;
 }
 
-/** The position after the element at `at` if it matches the byte `code`; -1 if it does not, or the pattern has ended. */
+/** The position after the element at `at` if it matches the byte `code`; its complement if it does not, or the pattern has ended. */
 function matchOne(pattern: string, at: number, code: number, ignoreCase: boolean): number {
-  if (at >= pattern.length) return -1;
+  if (at >= pattern.length) return ~at;
   const element = pattern.charCodeAt(at);
   if (element === question) return at + 1;
   if (element === openBracket) return matchClass(pattern, at + 1, code, ignoreCase);
   if (element === backslash && at + 1 < pattern.length) {
-    return isSame(pattern.charCodeAt(at + 1), code, ignoreCase) ? at + 2 : -1;
+    return isSame(pattern.charCodeAt(at + 1), code, ignoreCase) ? at + 2 : ~(at + 2);
   }
-  return isSame(element, code, ignoreCase) ? at + 1 : -1;
+  return isSame(element, code, ignoreCase) ? at + 1 : ~(at + 1);
 }
 
 /** As {@link matchOne}, for the class whose bracket was opened before `at`. */
@@ -93,7 +113,7 @@ function matchClass(pattern: string, at: number, code: number, ignoreCase: boole
       at += 1;
     }
   }
-  return found === negated ? -1 : at;
+  return found === negated ? ~at : at;
 }
 
 function isWithin(from: number, to: number, code: number, ignoreCase: boolean): boolean {

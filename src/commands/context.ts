@@ -6,6 +6,7 @@ import type { ChangesPort } from "./cross-shard/changes.ts";
 import type { FoundCall } from "./cross-shard/named-keys.ts";
 import type { DatabaseFigures } from "./cross-shard/other-shards.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
+import type { Budget } from "../base/budget.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
 import type { LogLevel } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
@@ -48,6 +49,8 @@ export interface DataContext {
   readonly user: string;
   /** This node's monotonic clock, by which a read limits its time. A logged command must not use it. */
   monotonicMs(): number;
+  /** The command's limits on work and temporary memory. A BudgetError that leaves `run` becomes its reply. */
+  readonly budget: Budget;
   readonly commands: CommandTable;
   /** For a command whose `effects` are a function or "from-handler". */
   readonly effects: EffectRecorder;

@@ -53,7 +53,9 @@ export function scanElements<Value extends Collection & Positioned>(
   const positions =
     pattern === null
       ? step.positions
-      : step.positions.filter((at) => matchesGlob(pattern, elements.nameAt(value, at)));
+      : step.positions.filter((at) =>
+          matchesGlob(pattern, elements.nameAt(value, at), false, context.budget),
+        );
   reply.array(2);
   reply.bulk(String(step.cursor));
   reply.array(positions.length * (options.namesOnly ? 1 : elements.width));

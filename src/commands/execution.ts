@@ -3,6 +3,7 @@
 // same entries in the same order do the same on every replica. Commands may run others (transactions, scripts).
 
 import { assert } from "../base/assert.ts";
+import { type Budget, BudgetError } from "../base/budget.ts";
 import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
@@ -24,9 +25,6 @@ import { errors } from "../resp/errors.ts";
 import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { noReply } from "../resp/no-reply.ts";
 import type { Reply } from "../resp/reply.ts";
-import { denialFor } from "./acl/permission.ts";
-import { defaultUserName } from "./acl/user.ts";
-import { restrictedUser, usersOf } from "./acl/users.ts";
 import { refusalOfCalls } from "./call-refusal.ts";
 import {
   type CallReport,
@@ -39,6 +37,7 @@ import { type Call, nobody, type ReadOptions } from "./call.ts";
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
+import { CommandBudgets } from "./costs/command-budget.ts";
 import { isLocked } from "./cross-shard/footprint.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
 import { EffectRecorder } from "./effects/recorder.ts";
@@ -50,9 +49,10 @@ import { MemoryGuard, needsMemory } from "./memory-guard.ts";
 import { refusalOfAllKeys } from "./scripting/all-keys.ts";
 import { runWatched } from "./shard-entries/departure-watcher.ts";
 import { refusalByShard, refusalOfInnerCall } from "./shard-entries/ownership.ts";
+import { denialOfWaiter } from "./waiting/denial.ts";
 import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
-import type { CommandTable, FoundCommand } from "./table.ts";
+import type { CommandTable } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
 
 const ownLink = {};
@@ -71,6 +71,7 @@ export class Execution implements DataContext {
   value: ValueBytes | null = null;
   readonly #events: ExecutionEvents;
   readonly #memory: MemoryGuard;
+  readonly #budgets: CommandBudgets;
   /** The running command is logged, and there is a memory limit. */
   #isLimited = false;
   #index = 0;
@@ -116,6 +117,7 @@ export class Execution implements DataContext {
     this.#events = events;
     this.effects = new EffectRecorder(keyspace, commands);
     this.#memory = new MemoryGuard(keyspace);
+    this.#budgets = new CommandBudgets(keyspace);
     this.db = keyspace.db(0);
     this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args));
     this.effects.consumers.push(this.feedWriter);
@@ -213,17 +215,25 @@ export class Execution implements DataContext {
     this.#begin(call, reply);
     this.#reader = user;
     this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
-    const refusal = this.#shardRefusal(call);
+    const refusal = this.#shardRefusal(call) ?? refusalOfWork(this, call);
     if (refusal !== null) reply.error(refusal);
     else {
       if (this.#readsReport !== null) this.#trackKeys(call.command, call.args);
-      call.command.run(this, call.args);
+      try {
+        call.command.run(this, call.args);
+      } catch (error) {
+        reply.error(refusalFor(error));
+      }
     }
     this.#endReport();
     return this.#waiterId;
   }
 
   // ── What commands see ───────────────────────────────────────────────────────────────────────────────────────────
+
+  get budget(): Budget {
+    return this.#budgets.current(!this.#isRead);
+  }
 
   get mayWait(): boolean {
     return this.#depth === 0;
@@ -281,6 +291,7 @@ export class Execution implements DataContext {
     this.innerCalls.began(command, args, dbIndex, outerIsScript);
     if (this.#readsReport !== null) this.#trackKeys(command, args);
     this.#depth++;
+    this.#budgets.next();
     this.#isScript = command.group === "scripting";
     this.#isOfScript = outerIsScript;
     try {
@@ -417,9 +428,11 @@ export class Execution implements DataContext {
       else runWatched(this, command, args);
       if (isRecorded) this.effects.endCommand(this, command, args);
     } catch (error) {
-      if (!(error instanceof CollectionFullError)) throw error;
-      if (isRecorded) this.effects.abortCommand(this, command, args);
-      this.reply.error(errors.collectionTooLarge);
+      const refusal = refusalFor(error);
+      // Only a full collection stops a command after it has changed something.
+      if (isRecorded && error instanceof BudgetError) this.effects.endCommand(this, command, args);
+      else if (isRecorded) this.effects.abortCommand(this, command, args);
+      this.reply.error(refusal);
     }
     if (this.feedWriter.isOn && !this.#isRead) this.feedWriter.write(command, args);
   }
@@ -516,6 +529,7 @@ export class Execution implements DataContext {
     const hasHeardCalls = command.runsOthers === true && this.#isHeard;
     this.keyspace.observer?.commandBegins(command, reply);
     this.#seeded = false;
+    this.#budgets.next();
     this.#isScript = command.group === "scripting";
     this.#isOfScript = false;
     this.innerCalls = hasHeardCalls ? this.#events.innerCalls() : unheardCalls;
@@ -554,7 +568,11 @@ export class Execution implements DataContext {
     const { wait, dbIndex, caller } = waiter;
     const found = this.commands.lookup(wait.args);
     if (found.kind === "error" || found.command.scope !== "data") return;
-    if (this.#endIfDenied(waiter, found)) return;
+    const denial = denialOfWaiter(this.keyspace, this.commands, waiter, found);
+    if (denial !== null) {
+      this.#events.waiting.denied(waiter.id, { context: "toplevel", denial, found, args: wait.args });
+      if (this.end(waiter.id, (reply) => reply.error(denial.text))) return;
+    }
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
     // The destination of a move may have been locked, or have migrated, while the command waited for its source.
     const hasMigrated = this.keyspace.level >= crossShardLevel && this.#shardRefusal(call) !== null;
@@ -571,16 +589,11 @@ export class Execution implements DataContext {
     this.keyspace.waiters.remove(waiter);
     this.#events.waiting.resolved(waiter.id);
   }
+}
 
-  /** The user may have lost permissions while the command waited. Decided from replicated state, so alike on all replicas. */
-  #endIfDenied({ id, isShared, caller, wait: { args } }: Waiter, found: FoundCommand): boolean {
-    if (isShared && this.keyspace.level < redis8Level) return false;
-    // The log does not name the default user.
-    const name = caller.user || defaultUserName;
-    const user = restrictedUser(name, usersOf(this.keyspace.definitions, this.commands));
-    const denial = user === null ? null : denialFor(user, found, args);
-    if (denial === null) return false;
-    this.#events.waiting.denied(id, { context: "toplevel", denial, found, args });
-    return this.end(id, (reply) => reply.error(denial.text));
-  }
+/** The error reply for an exception by which a limit has stopped a command. Any other is thrown again. */
+function refusalFor(error: unknown): string {
+  if (error instanceof BudgetError) return error.message;
+  if (error instanceof CollectionFullError) return errors.collectionTooLarge;
+  throw error;
 }

@@ -13,7 +13,7 @@ import type { ValueBytes } from "../base/value-bytes.ts";
 import { type FieldDeadlines, fieldsExpireBefore } from "../values/hash/field-deadlines.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import { FrozenKeys, type Moment } from "./frozen-keys.ts";
-import { KeyEntry, type StoredKey } from "./key-entry.ts";
+import { KeyEntry, type ScanStep, type StoredKey } from "./key-entry.ts";
 import { KeyStore } from "./key-store.ts";
 import type { KeyChange } from "./keyspace-observer.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
@@ -28,12 +28,6 @@ const randomTriesMax = 100;
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
-
-export interface ScanStep {
-  /** Where the next step goes on; 0 = the scan is complete. */
-  readonly cursor: number;
-  readonly entries: readonly KeyEntry[];
-}
 
 /** A key to come back to, also when it has another row by then. */
 export interface KeySight {
@@ -73,6 +67,11 @@ export class Database {
   /** See `Keyspace.dataBytes`. */
   get dataBytes(): number {
     return this.#keys.dataBytes;
+  }
+
+  /** See `Collection.overheadBytes`. */
+  get overheadBytes(): number {
+    return this.#keys.records.overheadBytes;
   }
 
   /** What keys and values take of memory, but for objects. */

@@ -136,8 +136,19 @@ export class KeyEntry implements WrittenKey {
     return this.store.records.dataBytesOf(this.row);
   }
 
+  /** See `Collection.overheadBytes`. */
+  get overheadBytes(): number {
+    return this.store.records.overheadBytesOf(this.row);
+  }
+
   /** Whether both stand for the same key. */
   is(other: KeyEntry): boolean {
     return this.row === other.row && this.store === other.store;
   }
+}
+
+export interface ScanStep {
+  /** Where the next step goes on; 0 = the scan is complete. */
+  readonly cursor: number;
+  readonly entries: readonly KeyEntry[];
 }

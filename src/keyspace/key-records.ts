@@ -32,7 +32,14 @@ import { Objects } from "./objects.ts";
 import { RowQueue } from "./row-queue.ts";
 import { classFor, placeBytesMax } from "./size-classes.ts";
 import { lengthOf, type StoredString, StringBuffer, type StringValue } from "./string-value.ts";
-import { dataBytesOf, type NewValue, type Value, type ValueType, valueType } from "./value.ts";
+import {
+  dataBytesOf,
+  type NewValue,
+  overheadBytesOf,
+  type Value,
+  type ValueType,
+  valueType,
+} from "./value.ts";
 
 /** A value that is no text or number. */
 export type ObjectValue = Exclude<Value, string | number>;
@@ -66,7 +73,7 @@ const loopCharsMax = 16;
 export class KeyRecords {
   readonly rows = new KeyRows();
   readonly #blocks = new Blocks();
-  readonly #objects = new Objects<Value>(dataBytesOf);
+  readonly #objects = new Objects<Value>(dataBytesOf, overheadBytesOf);
   readonly #packedTexts = new PackedTexts();
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
@@ -78,6 +85,11 @@ export class KeyRecords {
   /** The sum of {@link dataBytesOf} all keys. Not to be read while a command is changing a value. */
   get dataBytes(): number {
     return this.#recordBytes + this.#objects.dataBytes + this.#packedTexts.totalBytes;
+  }
+
+  /** The same for {@link overheadBytesOf}. */
+  get overheadBytes(): number {
+    return this.#objects.overheadBytes;
   }
 
   /** What names and values take, but for objects. */
@@ -295,6 +307,12 @@ export class KeyRecords {
     if ((head & kindMask) === longTextKind) return bytes + this.stringLengthOf(row);
     if ((head & kindMask) !== objectKind) return bytes;
     return bytes + dataBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
+  }
+
+  overheadBytesOf(row: number): number {
+    const record = this.rows.recordOf(row);
+    if ((this.#headOf(record) & kindMask) !== objectKind) return 0;
+    return overheadBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
   }
 
   /** Measures the objects that were used since `dataBytes` was last read, so that no single read has many to measure. */

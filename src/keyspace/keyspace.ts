@@ -9,7 +9,7 @@
 // clock, so that the leader proposes clock entries until all are freed.
 
 import { assert } from "../base/assert.ts";
-import { featureLevel } from "../base/version.ts";
+import { featureLevel, guaranteesLevel } from "../base/version.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { someBlocksAreScarce } from "./blocks.ts";
@@ -157,8 +157,10 @@ export class Keyspace {
    */
   get dataBytes(): number {
     let bytes = this.definitions.dataBytes;
-    for (let index = 0; index < this.#timeline.usedDatabases; index++)
-      bytes += this.databases[index]!.dataBytes;
+    for (let index = 0; index < this.#timeline.usedDatabases; index++) {
+      const database = this.databases[index]!;
+      bytes += database.dataBytes + (this.level >= guaranteesLevel ? database.overheadBytes : 0);
+    }
     return bytes;
   }
 

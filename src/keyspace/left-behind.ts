@@ -2,7 +2,7 @@
 // keyspace, but this only by a full collection, for which the runtime sees no reason in a process that shrinks. Like that memory the count
 // is the whole process's, and nothing that replicas share depends on it.
 
-import { dataBytesOf, type Value } from "./value.ts";
+import { dataBytesOf, overheadBytesOf, type Value } from "./value.ts";
 
 let totalBytes = 0;
 
@@ -13,5 +13,10 @@ export function bytesLeftBehind(): number {
 
 /** A value that lay in no block is its key's no more. */
 export function leaveValue(value: Value): void {
-  totalBytes += dataBytesOf(value);
+  totalBytes += dataBytesOf(value) + overheadBytesOf(value);
+}
+
+/** A command has used so much temporary memory. */
+export function leaveBytes(bytes: number): void {
+  totalBytes += bytes;
 }

@@ -12,19 +12,24 @@ const unmeasured = -1;
 
 export class Objects<Value> {
   readonly #sizeOf: (value: Value) => number;
+  readonly #overheadOf: (value: Value) => number;
   readonly #pages: (Value | number)[][] = [];
   /** What each value adds to `#measuredBytes`, in pages like the values. */
   readonly #sizes: number[][] = [];
   /** The numbers whose size is `unmeasured`, each once. Some may have been freed since. */
   readonly #unmeasured: number[] = [];
   #measuredBytes = 0;
+  /** The same for a second size, which few values have. */
+  readonly #overheads = new Map<number, number>();
+  #measuredOverheadBytes = 0;
   #fresh = 0;
   /** The first number that was given back; in its place stands the next. -1 for none. */
   #free = -1;
   #used = 0;
 
-  /** `sizeOf` takes O(1). No value is a number. */
-  constructor(sizeOf: (value: Value) => number) {
+  /** Both functions take O(1). No value is a number. */
+  constructor(sizeOf: (value: Value) => number, overheadOf: (value: Value) => number = () => 0) {
+    this.#overheadOf = overheadOf;
     this.#sizeOf = sizeOf;
   }
 
@@ -32,6 +37,12 @@ export class Objects<Value> {
   get dataBytes(): number {
     if (this.#unmeasured.length > 0) this.measure();
     return this.#measuredBytes;
+  }
+
+  /** The same for `overheadOf`. */
+  get overheadBytes(): number {
+    if (this.#unmeasured.length > 0) this.measure();
+    return this.#measuredOverheadBytes;
   }
 
   add(value: Value): number {
@@ -76,6 +87,9 @@ export class Objects<Value> {
       const size = typeof value === "number" ? 0 : this.#sizeOf(value);
       this.#sizes[at >>> pageShift]![at & pageMask] = size;
       this.#measuredBytes += size;
+      const overheadBytes = typeof value === "number" ? 0 : this.#overheadOf(value);
+      if (overheadBytes > 0) this.#overheads.set(at, overheadBytes);
+      this.#measuredOverheadBytes += overheadBytes;
     }
   }
 
@@ -93,6 +107,9 @@ export class Objects<Value> {
     sizes[at & pageMask] = unmeasured;
     this.#measuredBytes -= size;
     this.#unmeasured.push(at);
+    if (this.#overheads.size === 0) return;
+    this.#measuredOverheadBytes -= this.#overheads.get(at) ?? 0;
+    this.#overheads.delete(at);
   }
 
   /** Nothing is left: once all collections are packed, nobody needs the pages. */

@@ -1,6 +1,7 @@
 // How many clients of each node subscribe to which channels. It is replicated, so that PUBLISH and PUBSUB give the same answer on every
 // replica, also within a script. Each node reports its own counts through the log (RAFT.SUBSCRIBERS).
 
+import type { Budget } from "../base/budget.ts";
 import { matchesGlob } from "../base/glob.ts";
 import { more, type PartReader, type PartSteps, type PartWriter } from "./collections/collection.ts";
 
@@ -37,11 +38,11 @@ export class SubscriberCounts {
   }
 
   /** How many times a message to `channel` is delivered. O(number of patterns). */
-  receiverCount(channel: string, isSharded: boolean): number {
+  receiverCount(channel: string, isSharded: boolean, budget: Budget | null = null): number {
     if (isSharded) return this.listenerCount("shard", channel);
     let count = this.listenerCount("channel", channel);
     for (const [pattern, listeners] of this.#totals.pattern)
-      if (matchesGlob(pattern, channel)) count += listeners;
+      if (matchesGlob(pattern, channel, false, budget)) count += listeners;
     return count;
   }
 

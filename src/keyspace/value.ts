@@ -47,6 +47,11 @@ export function dataBytesOf(value: Value): number {
   return typeof value === "string" || value instanceof StringBuffer ? value.length : value.dataBytes;
 }
 
+/** What it adds to that from feature level 15 on. O(1). */
+export function overheadBytesOf(value: Value): number {
+  return isString(value) ? 0 : (value.overheadBytes ?? 0);
+}
+
 /** A value of its own that equals `value`, for COPY. O(n) but for strings. */
 export function copyOf(value: Value): Value {
   if (typeof value !== "object") return value;

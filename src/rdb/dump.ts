@@ -2,6 +2,7 @@
 //
 //   form: 1   the value, as in an RDB file   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
+import { Budget } from "../base/budget.ts";
 import { featureLevel, redis8Level } from "../base/version.ts";
 import { isString, stringBytesMax, type Value } from "../keyspace/value.ts";
 import { recordOf } from "../values/table.ts";
@@ -72,19 +73,24 @@ export function laterValue(payload: Buffer): Value | null {
   return versionIn(payload) > versionMax && isIntact(payload) ? restoredValue(payload) : null;
 }
 
-/** The value of an intact payload; null when there is none, or one that only a module can read. */
-export function restoredValue(payload: Buffer, level: number = featureLevel): Value | null {
-  if (level < redis8Level) return valueIn(payload, valueFormats, level);
+/** The value of an intact payload; null when there is none, or one that only a module can read. Throws BudgetError. */
+export function restoredValue(
+  payload: Buffer,
+  level: number = featureLevel,
+  budget: Budget = new Budget(),
+): Value | null {
+  if (level < redis8Level) return valueIn(payload, valueFormats, level, budget);
   const writer = versionIn(payload) < valkeyVersionMin ? "redis" : "valkey";
-  const value = valueIn(payload, payloadFormats[writer], level);
+  const value = valueIn(payload, payloadFormats[writer], level, budget);
   return value !== null && recordOf(value).level <= level ? value : null;
 }
 
-function valueIn(payload: Buffer, formats: ValueFormats, level: number): Value | null {
+function valueIn(payload: Buffer, formats: ValueFormats, level: number, budget: Budget): Value | null {
   const format = formats[payload[0]!];
   if (format === undefined) return null;
   const input = new RdbInput();
   input.level = level;
+  input.budget = budget;
   input.unpackedBytesLeft = unpackedBytesMax;
   input.push(payload.subarray(1, -versionBytes - checksumBytes));
   input.end();

@@ -5,6 +5,7 @@
 // all is there, so nothing is written twice for speed. Only the part of a token that a chunk's end has cut is copied, and
 // nothing is allocated for a length before its bytes have come: a lying one costs no memory.
 
+import { Budget } from "../base/budget.ts";
 import { featureLevel } from "../base/version.ts";
 import { Crc64 } from "./crc64.ts";
 import { RdbError, shownKey } from "./rdb-error.ts";
@@ -29,6 +30,8 @@ export class RdbInput {
   unpackedBytes = 0;
   /** How many bytes compressed strings may still stand for, all together. */
   unpackedBytesLeft = Infinity;
+  /** For what takes more memory than its bytes: that of the command for RESTORE. */
+  budget = new Budget();
   readonly #checksum = new Crc64();
   #window: Buffer = noBytes;
   #position = 0;

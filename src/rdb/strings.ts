@@ -112,6 +112,7 @@ function* readCompressed(input: RdbInput): Steps<Buffer> {
   input.unpackedBytes += length;
   if (input.unpackedBytesLeft < 0)
     throw new RdbError("UNSUPPORTED", input.offset, "too much compressed text");
+  input.budget.reserve(Math.max(0, length - packedLength));
   const offset = input.offset;
   const unpacked = decompressLzf(yield* input.bytes(packedLength), length);
   if (unpacked === null) throw input.damage(`a compressed string of ${length} bytes`, offset);

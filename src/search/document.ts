@@ -1,28 +1,34 @@
 // The value of a key as an index sees it: a hash or a JSON document, read by field names or JSONPaths. Valid until the keyspace changes.
 
+import type { Budget } from "../base/budget.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
-import { formatJson } from "../values/json/format.ts";
+import { compact, formatJson } from "../values/json/format.ts";
 import { JsonValue } from "../values/json/json-value.ts";
 import { isNumber, type Json, numericOf } from "../values/json/json.ts";
-import { selectValues } from "../values/json/path-selection.ts";
+import { selectValues, type Tree } from "../values/json/path-selection.ts";
 import { parsePath } from "../values/json/path-syntax.ts";
+import { valueBytes } from "../values/json/sizes.ts";
 import type { Schema } from "./schema.ts";
 
-/** Methods that take a JSONPath throw JsonError if it is invalid or takes too many steps. */
+const stepsPerPathByte = 10;
+
+/** Methods that take a JSONPath throw JsonError if it is invalid or takes too many steps, and BudgetError. */
 export class Document {
   readonly #value: HashValue | JsonValue;
-  #root: Json | undefined;
+  readonly #budget: Budget;
+  #tree: Tree | undefined;
 
-  constructor(value: HashValue | JsonValue) {
+  constructor(value: HashValue | JsonValue, budget: Budget) {
+    this.#budget = budget;
     this.#value = value;
   }
 
   /** Null for a key of another type. */
-  static of(entry: KeyEntry, keyType: Schema["keyType"]): Document | null {
+  static of(entry: KeyEntry, keyType: Schema["keyType"], budget: Budget): Document | null {
     if (!hasType(entry, keyType)) return null;
     const { value } = entry;
-    return value instanceof HashValue || value instanceof JsonValue ? new Document(value) : null;
+    return value instanceof HashValue || value instanceof JsonValue ? new Document(value, budget) : null;
   }
 
   /** The value of a hash's field, or all that a JSONPath selects. */
@@ -32,8 +38,14 @@ export class Document {
       const text = value.get(identifier);
       return text === undefined ? [] : [text];
     }
-    this.#root ??= value.transientRoot;
-    return selectValues(parsePath(identifier), this.#root);
+    const budget = this.#budget;
+    this.#tree ??= { root: value.transientRoot, bytes: value.bytes };
+    // A long path is parsed each time.
+    budget.spend(stepsPerPathByte * identifier.length);
+    const values = selectValues(parsePath(identifier), this.#tree, budget);
+    // They are not kept beyond this document.
+    budget.release(values.length * valueBytes);
+    return values;
   }
 
   /** The same as a reply has it; null if there is none. Of JSON that is the first value, and from dialect 3 on an array of all. */
@@ -42,11 +54,11 @@ export class Document {
     if (value instanceof HashValue) return value.get(identifier) ?? null;
     if (identifier === "$") return dialect >= 3 ? `[${value.text}]` : value.text;
     const values = this.select(identifier);
-    if (dialect >= 3 && values.length > 0) return formatJson([...values]);
+    if (dialect >= 3 && values.length > 0) return this.#formatted([...values]);
     const [first = null] = values;
     if (first === null || typeof first === "string") return first;
     if (typeof first === "boolean") return first ? "1" : "0";
-    return isNumber(first) ? String(numericOf(first)) : formatJson(first);
+    return isNumber(first) ? String(numericOf(first)) : this.#formatted(first);
   }
 
   /** Names and values in turn: all fields of a hash, or `$` and the JSON text. */
@@ -57,6 +69,15 @@ export class Document {
     for (let position = value.first(); position >= 0; position = value.next(position))
       content.push(value.fieldAt(position), value.valueAt(position));
     return content;
+  }
+
+  /** The caller reserves what it keeps. */
+  #formatted(json: Json): string {
+    const budget = this.#budget;
+    const { reservedBytes } = budget;
+    const text = formatJson(json, compact, budget);
+    budget.release(budget.reservedBytes - reservedBytes);
+    return text;
   }
 }
 

@@ -1,15 +1,17 @@
 // The documents of one index and the indexes of their fields, as of the keys that were last given to `update`.
 
+import { Budget, BudgetError } from "../base/budget.ts";
 import { keySlot } from "../base/key-slot.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
-import { type Json, JsonError, sizeOf } from "../values/json/json.ts";
+import { type Json, JsonError } from "../values/json/json.ts";
+import { sizeOf } from "../values/json/sizes.ts";
 import { Document } from "./document.ts";
 import { elementsOf, type FieldIndex } from "./fields/field-index.ts";
 import { newFieldIndex } from "./fields/field-types.ts";
 import { numberIn } from "./fields/numeric-index.ts";
 import { TextIndex } from "./fields/text-index.ts";
 import { VectorFieldIndex } from "./fields/vector-field-index.ts";
-import { indexedBytesMax, SearchError } from "./limits.ts";
+import { documentLimits, indexedBytesMax, SearchError } from "./limits.ts";
 import type { Field, Schema } from "./schema.ts";
 import { FloatColumn, IntColumn } from "./storage/columns.ts";
 import { Dictionary } from "./storage/dictionary.ts";
@@ -25,6 +27,9 @@ export interface IndexedField {
   /** For INDEXMISSING: 1 for each document without the field. */
   readonly missing: IntColumn | null;
 }
+
+/** Of the document that is being indexed. */
+const budget = new Budget();
 
 /** Documents are dense ids, which are used again when their keys go. */
 export class IndexContents {
@@ -87,7 +92,8 @@ export class IndexContents {
 
   /** `key` has one of the prefixes; `entry` is undefined if it does not exist. As in Redis, a document with an invalid value is left out. */
   update(key: string, entry: KeyEntry | undefined): void {
-    const source = entry === undefined ? null : Document.of(entry, this.schema.keyType);
+    budget.begin(documentLimits);
+    const source = entry === undefined ? null : Document.of(entry, this.schema.keyType, budget);
     let document = this.keys.idOf(key);
     if (entry === undefined || source === null) return document === 0 ? undefined : this.#remove(document);
     if (document === 0) {
@@ -98,7 +104,8 @@ export class IndexContents {
     try {
       this.#setFields(document, source);
     } catch (error) {
-      if (!(error instanceof SearchError || error instanceof JsonError)) throw error;
+      if (!(error instanceof SearchError || error instanceof JsonError || error instanceof BudgetError))
+        throw error;
       this.failureCount++;
       this.lastFailure = { key, message: error.message };
       this.#remove(document);

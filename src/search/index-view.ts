@@ -1,5 +1,6 @@
 // An index as one query sees it: complete, and without the documents whose keys are stored but not visible.
 
+import type { Budget } from "../base/budget.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isPinned, slotOfKey } from "../shard-state/pins.ts";
 import { shown } from "./arguments.ts";
@@ -7,7 +8,7 @@ import { Document } from "./document.ts";
 import { elementsOf } from "./fields/field-index.ts";
 import { NumericIndex } from "./fields/numeric-index.ts";
 import { type IndexContents, sortTextOf } from "./index-contents.ts";
-import { type Budget, SearchError } from "./limits.ts";
+import { SearchError } from "./limits.ts";
 import type { Matcher } from "./query/matcher.ts";
 import type { SearchIndex } from "./search-index.ts";
 
@@ -58,7 +59,7 @@ export class IndexView {
   load(document: number): Document {
     const entry = this.#keyspace.db(0).peekStored(this.keyOf(document))!;
     this.budget.spend(stepsPerLoad + (entry.recordBytes >>> 4));
-    return Document.of(entry, this.contents.schema.keyType)!;
+    return Document.of(entry, this.contents.schema.keyType, this.budget)!;
   }
 
   /** What a name in a query stands for: the identifier of the field with that name, or else itself. */

@@ -1,5 +1,7 @@
 // The limits of indexes and queries, and the error by which anything about them is refused. docs/search.md has the table.
 
+import type { Budget, BudgetLimits } from "../base/budget.ts";
+
 /** A definition, a query or a document that is invalid or beyond a limit. The message is the error reply. */
 export class SearchError extends Error {}
 
@@ -32,33 +34,14 @@ export const defaultTimeoutMs = 1000;
 /** Far below the time for which the heartbeat thread speaks for a busy leader. */
 export const timeoutMsMax = 10_000;
 
-/** A step is about 10 ns, and reading the clock 25 ns. */
-const stepsBetweenChecks = 10_000;
+/** What one index may use to take the values from one document; the same on every node. Beyond it the document is an indexing failure. */
+export const documentLimits: BudgetLimits = { stepsMax: 125_000_000, bytesMax: 64 * 1024 * 1024 };
 
-/** The time and the expansions that a query may take. Every loop whose length depends on the data reports its steps. */
-export class Budget {
-  readonly #monotonicMs: () => number;
-  readonly #timeoutMs: number;
-  readonly #untilMs: number;
-  #stepsLeft = stepsBetweenChecks;
-  expansionsLeft = expansionsMax;
-
-  constructor(monotonicMs: () => number, timeoutMs: number) {
-    this.#monotonicMs = monotonicMs;
-    this.#timeoutMs = timeoutMs;
-    this.#untilMs = monotonicMs() + timeoutMs;
-  }
-
-  /** Throws SearchError when the time is up. */
-  spend(steps: number): void {
-    this.#stepsLeft -= steps;
-    if (this.#stepsLeft > 0) return;
-    this.#stepsLeft = stepsBetweenChecks;
-    if (this.#monotonicMs() >= this.#untilMs)
-      throw new SearchError(
-        `Timeout limit was reached: the query took more than ${this.#timeoutMs} ms. Narrow it, or raise TIMEOUT up to ${timeoutMsMax}`,
-      );
-  }
+/** Gives a query `timeoutMs` from now. Every loop whose length depends on the data reports its steps to the budget. */
+export function limitQueryTime(budget: Budget, monotonicMs: () => number, timeoutMs: number): Budget {
+  const error = `Timeout limit was reached: the query took more than ${timeoutMs} ms. Narrow it, or raise TIMEOUT up to ${timeoutMsMax}`;
+  budget.limitTime({ monotonicMs, durationMs: timeoutMs, error });
+  return budget;
 }
 
 /** The refusal of something that Redis has and vlot does not. */

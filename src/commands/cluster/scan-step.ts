@@ -2,7 +2,8 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import { redis8Level } from "../../base/version.ts";
-import type { Database, ScanStep } from "../../keyspace/database.ts";
+import type { Database } from "../../keyspace/database.ts";
+import type { ScanStep } from "../../keyspace/key-entry.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
 import type { Shard } from "../../shard-state/shard.ts";

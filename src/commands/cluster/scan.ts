@@ -33,7 +33,7 @@ const clusterScan = {
   ],
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   routedBy: (args) => (args[1] === "0" ? undefined : args[1]),
-  run({ reply, keyspace, db }, args) {
+  run({ budget, reply, keyspace, db }, args) {
     const plan = planScan(args, keyspace.shard, db.pinnedSlot);
     if (plan.kind !== "walk")
       return plan.kind === "error" ? reply.error(plan.text) : answerStep(reply, plan.text, []);
@@ -42,7 +42,8 @@ const clusterScan = {
     const names = step.entries
       .filter(
         (entry) =>
-          (pattern === null || matchesGlob(pattern, entry.key)) && (type === null || entry.type === type),
+          (pattern === null || matchesGlob(pattern, entry.key, false, budget)) &&
+          (type === null || entry.type === type),
       )
       .map(({ key }) => key);
     const cursor =

@@ -1,4 +1,4 @@
-// Bounds the work of logged commands outside scripts. Most commands take time by the size of their request or of one value. A few multiply
+// Bounds the work of commands outside scripts. Most commands take time by the size of their request or of one value. A few multiply
 // sizes (`Work.multiplies`): SORT with many GET, or a union that names one large set a million times, would hold up every replica for
 // hours, and again at each restart. They are refused when what is known of their work before the call exceeds the limit. A transaction
 // multiplies too, so its commands are charged like those of a script.
@@ -12,7 +12,7 @@ import type { Invocation } from "../call-refusal.ts";
 import type { DataContext } from "../context.ts";
 import { CountingReply } from "./counting-reply.ts";
 import { WorkMeter } from "./meter.ts";
-import { argumentSteps, replySteps } from "./work.ts";
+import { argumentSteps, bytesOfArguments, replySteps } from "./work.ts";
 
 /** The limit as a multiple of `script-max-steps`, or of its default if that is larger: a charge may be too high by about so much. */
 const scriptsPerLimit = 4;
@@ -24,6 +24,7 @@ const meter = new WorkMeter(32);
 export function refusalOfWork(context: DataContext, { command: { work }, args }: Invocation): string | null {
   if (work === undefined || work.multiplies === false || work.before === null || !isLimited(context))
     return null;
+  if (!context.isLogged && isShort(args)) return null;
   if (work.multiplies !== true && !work.multiplies(args)) return null;
   const budget = { stepsLeft: stepsMaxOf(context) };
   meter.begin(context, context.dbIndex, args, budget);
@@ -62,8 +63,13 @@ export class TransactionBudget implements Budget {
   }
 }
 
+/** So few arguments multiply by little, and for a read the estimate is not worth its time. */
+function isShort(args: readonly string[]): boolean {
+  return args.length <= 16 && bytesOfArguments(args, 0) <= 1024;
+}
+
 function isLimited({ isLogged, keyspace }: DataContext): boolean {
-  return isLogged && keyspace.level >= replicatedLimitsLevel;
+  return !isLogged || keyspace.level >= replicatedLimitsLevel;
 }
 
 function stepsMaxOf({ keyspace }: DataContext): number {

@@ -51,7 +51,7 @@ export class WorkMeter {
     while (this.#walked.length > 0) this.#walked.pop();
   }
 
-  get context(): Pick<DataContext, "keyspace" | "nowMs" | "random"> {
+  get context(): Pick<DataContext, "budget" | "keyspace" | "nowMs" | "random"> {
     return this.#context!;
   }
 

@@ -83,7 +83,7 @@ export function countInSlots(db: Database, covers: (slot: number) => boolean): n
 
 /** What KEYS or RANDOMKEY with these arguments finds in the slots. */
 export function namesInSlots(
-  { db, dbIndex, keyspace, random }: DataContext,
+  { budget, db, dbIndex, keyspace, random }: DataContext,
   [name = "", pattern = ""]: readonly string[],
   coversSlot: (slot: number) => boolean,
 ): readonly string[] {
@@ -91,7 +91,7 @@ export function namesInSlots(
   const names: string[] = [];
   if (name.toLowerCase() === "keys") {
     for (const { key } of db.entries())
-      if ((pattern === "*" || matchesGlob(pattern, key)) && covers(key)) names.push(key);
+      if ((pattern === "*" || matchesGlob(pattern, key, false, budget)) && covers(key)) names.push(key);
   } else if (name.toLowerCase() === "randomkey") {
     for (let draws = 0; draws < drawsMax; draws++) {
       const key = db.randomEntry(random)?.key;

@@ -88,7 +88,10 @@ export const scanStepCommand: DataCommand = {
     const step = stepOf(context, request);
     const texts = [String(step.to), String(step.passedCount)];
     for (const entry of entriesOfStep(db, step))
-      if ((pattern === null || matchesGlob(pattern, entry.key)) && (type === null || entry.type === type))
+      if (
+        (pattern === null || matchesGlob(pattern, entry.key, false, context.budget)) &&
+        (type === null || entry.type === type)
+      )
         texts.push(entry.key);
     answerTexts(reply, texts);
   },

@@ -1,5 +1,6 @@
 // COMMAND and its subcommands: what the command table says about itself. Shapes are those of Redis 7.2.
 
+import type { Budget } from "../../base/budget.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, fitsArity, type LocalCommand } from "../command.ts";
@@ -9,6 +10,7 @@ import { categoriesOf } from "./categories.ts";
 import { describeCommand, fullName } from "./describe.ts";
 import { documentCommand } from "./docs.ts";
 import { type KeyAccess, keyAccesses } from "./key-access.ts";
+import { answerWithinBudget } from "../costs/command-budget.ts";
 
 /** What all of them have in common. */
 const shared = {
@@ -98,29 +100,30 @@ const list: LocalCommand = {
     },
   ],
   tips: ["nondeterministic_output_order"],
-  run: runList,
+  run: (context, args) => answerWithinBudget(context.reply, (budget) => runList(context, args, budget)),
 };
 
-function runList(context: LocalContext, args: readonly string[]): void {
+function runList(context: LocalContext, args: readonly string[], budget: Budget): void {
   const { reply } = context;
   let found = everyCommand(context);
   if (args.length > 2) {
     const isFilter = args.length === 5 && (args[2] as string).toLowerCase() === "filterby";
     const select = isFilter ? filters.get((args[3] as string).toLowerCase()) : undefined;
     if (select === undefined) return reply.error(errors.syntax);
-    found = found.filter((entry) => select(entry, args[4] as string));
+    found = found.filter((entry) => select(entry, args[4] as string, budget));
   }
   reply.array(found.length);
   for (const { command, parent } of found) reply.bulk(fullName(command, parent));
 }
 
-const filters: ReadonlyMap<string, (entry: Named, wanted: string) => boolean> = new Map([
+const filters: ReadonlyMap<string, (entry: Named, wanted: string, budget: Budget) => boolean> = new Map([
   // vlot has no modules.
   ["module", () => false],
   ["aclcat", ({ command }: Named, wanted: string) => categoriesOf(command).includes(wanted.toLowerCase())],
   [
     "pattern",
-    ({ command, parent }: Named, wanted: string) => matchesGlob(wanted, fullName(command, parent), true),
+    ({ command, parent }: Named, wanted: string, budget: Budget) =>
+      matchesGlob(wanted, fullName(command, parent), true, budget),
   ],
 ]);
 

@@ -2,9 +2,11 @@
 
 import { errorFor } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
-import { formatJson } from "../../values/json/format.ts";
-import { depthOf, type Json, JsonError, sizeOf } from "../../values/json/json.ts";
-import { parseJson } from "../../values/json/parse.ts";
+import { compact, formatJson } from "../../values/json/format.ts";
+import { depthOf, type Json, JsonError } from "../../values/json/json.ts";
+import { parseWithin } from "../../values/json/parse.ts";
+import type { Match } from "../../values/json/path-selection.ts";
+import { Size } from "../../values/json/sizes.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { jsonCommand, key, legacyRoot, path, value } from "./definition.ts";
@@ -39,14 +41,19 @@ const insert = jsonCommand({
 
 /** At the end if `at` is null. */
 function insertValues(context: DataContext, args: readonly string[], at: number | null): void {
-  const values = args.slice(at === null ? 3 : 4).map((text) => parseJson(text));
+  const values = args.slice(at === null ? 3 : 4).map((text) => parseWithin(context.budget, text).value);
   const placeIn = ({ length }: readonly Json[]): number => (at === null ? length : at < 0 ? length + at : at);
   const outcome = changeValues(context, args[1]!, args[2]!, {
     ...ofArrays,
     check(edit, matches) {
       if (matches.some((match) => placeIn(match.value) < 0 || placeIn(match.value) > match.value.length))
         throw new JsonError(jsonErrors.indexOutOfBounds);
-      edit.admit(matches.length * sizeOf(values), depthOf(values), matches);
+      const size = Size.of(values);
+      edit.admit(matches.length * size.bytes, depthOf(values), matches);
+      edit.admitCopies(size, matches.length);
+      // An array that is selected many times grows meanwhile.
+      const grownLength = at === null ? 0 : repeatCountOf(matches) * values.length;
+      edit.admitMoves(matches, (match) => 2 * (match.value.length + grownLength - placeIn(match.value)));
     },
     apply(edit, match) {
       edit.splice(match.value, placeIn(match.value), 0, values);
@@ -54,6 +61,10 @@ function insertValues(context: DataContext, args: readonly string[], at: number 
     },
   });
   answerEach(context.reply, outcome);
+}
+
+function repeatCountOf(matches: readonly Match[]): number {
+  return matches.length < 2 ? 0 : matches.length - new Set(matches.map((match) => match.value)).size;
 }
 
 const pop = jsonCommand({
@@ -75,10 +86,12 @@ const pop = jsonCommand({
     const outcome = changeValues(context, args[1]!, args[2] ?? legacyRoot, {
       ...ofArrays,
       // The reply must not turn out to be too long after the first change.
-      check: (_, matches) =>
-        matches.forEach(
-          (match) => match.value.length > 0 && formatJson(match.value[nearestIn(match.value, wanted)]!),
-        ),
+      check(edit, matches) {
+        const budget = matches.length > 1 ? context.budget : null;
+        edit.admitMoves(matches, ({ value: array }) => array.length - nearestIn(array, wanted));
+        for (const { value: array } of matches)
+          if (array.length > 0) formatJson(array[nearestIn(array, wanted)]!, compact, budget);
+      },
       apply(edit, { value: array }) {
         if (array.length === 0) return null;
         const at = nearestIn(array, wanted);
@@ -103,6 +116,7 @@ const trim = jsonCommand({
     const [start, stop] = [indexArgument(args[3]!), indexArgument(args[4]!)];
     const outcome = changeValues(context, args[1]!, args[2]!, {
       ...ofArrays,
+      check: (edit, matches) => edit.admitMoves(matches, (match) => (start === 0 ? 0 : match.value.length)),
       apply(edit, { value: array }) {
         const first = start >= array.length ? array.length : nearestIn(array, start);
         edit.splice(array, nearestIn(array, stop) + 1, array.length);

@@ -7,7 +7,6 @@ import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Edit } from "../../values/json/editing.ts";
 import { JsonValue, packedBytesMax } from "../../values/json/json-value.ts";
 import { JsonError } from "../../values/json/json.ts";
-import { selectionSteps } from "../../values/json/path-selection.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import type { WorkMeter } from "../costs/meter.ts";
@@ -23,9 +22,10 @@ export const value: ArgumentSpec = { name: "value", type: "string" };
 /** The path of a command that is given none. */
 export const legacyRoot = ".";
 
-const stepsPerSelectionStep = 12;
 /** For parsing or formatting, by the length of the text. */
 const stepsPerTextByte = 2;
+/** The largest document stays below the limit of a command. */
+const stepsPerDocumentByte = 1.5;
 
 /** What is not the same for all JSON commands. */
 export type JsonCommand = Pick<
@@ -37,7 +37,7 @@ export type JsonCommand = Pick<
     readonly walksDocument?: true;
   };
 
-/** The whole definition. `run` may throw JsonError until it has changed something or begun its reply. */
+/** The whole definition. `run` may throw JsonError or BudgetError until it has changed something or begun its reply. */
 export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): DataCommand {
   const isWrite = facts.flags.includes("write");
   return {
@@ -63,15 +63,13 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
 
 /** A small document is charged as if it had to be unpacked. Values that come or go are charged by how much the data's size changes. */
 export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work {
-  let dataBytesBefore = 0;
   return plainWith({
     perCall: 150,
     perArgumentByte: stepsPerTextByte,
     perReplyValue: 10,
     perReplyByte: stepsPerTextByte,
     before(call: WorkMeter): number {
-      call.noted = selectionSteps.count;
-      dataBytesBefore = call.db.dataBytes;
+      call.noted = call.db.dataBytes;
       let steps = 0;
       for (let at = 1; at < call.args.length; at += keyStep) {
         const bytes = call.collectionAt(at)?.dataBytes ?? 0;
@@ -79,9 +77,7 @@ export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work
       }
       return steps;
     },
-    after: (call) =>
-      (selectionSteps.count - call.noted) * stepsPerSelectionStep +
-      Math.abs(call.db.dataBytes - dataBytesBefore) * scannedByte,
+    after: (call) => call.context.budget.spentSteps + Math.abs(call.db.dataBytes - call.noted) * scannedByte,
   });
 }
 
@@ -99,6 +95,11 @@ export function readDocument({ db }: DataContext, name: string): JsonValue | und
 export function existing<Found>(found: Found | undefined): Found {
   if (found === undefined) throw new JsonError(jsonErrors.noKey);
   return found;
+}
+
+/** For a command on several documents, which may search each of them once or twice. `bytes` is the size of the different ones so far. */
+export function allowForDocuments({ budget }: DataContext, bytes: number): void {
+  budget.allowSteps(bytes * stepsPerDocumentByte);
 }
 
 /** To be called after the document of `entry` was changed. */

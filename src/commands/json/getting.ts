@@ -1,5 +1,6 @@
 // Commands that return values of documents: JSON.GET, MGET and RESP.
 
+import type { Budget } from "../../base/budget.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -10,22 +11,25 @@ import {
   outputBytesMax,
   outputTooLarge,
 } from "../../values/json/format.ts";
+import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
-import {
-  isNumber,
-  type Json,
-  JsonError,
-  type JsonNumber,
-  numericOf,
-  sizeOf,
-} from "../../values/json/json.ts";
+import { isNumber, type Json, JsonError, type JsonNumber, numericOf } from "../../values/json/json.ts";
 import { selectMatches, selectValues } from "../../values/json/path-selection.ts";
-import { type JsonPath, parsePath } from "../../values/json/path-syntax.ts";
+import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
+import { sizeOf } from "../../values/json/sizes.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
 import { keyRange } from "../key-specs.ts";
-import { jsonCommand, key, legacyRoot, optionalPath, path, readDocument, workOf } from "./definition.ts";
+import {
+  allowForDocuments,
+  jsonCommand,
+  key,
+  legacyRoot,
+  optionalPath,
+  path,
+  readDocument,
+  workOf,
+} from "./definition.ts";
 
-/** Each has its own limit of steps. */
 const pathsMax = 1024;
 const layoutOptions = ["indent", "newline", "space"] as const;
 
@@ -48,13 +52,16 @@ const get = jsonCommand({
   run(context, args) {
     const isPlain = args.length === 3 && args[2]!.startsWith("$");
     const { layout, texts } = isPlain ? { layout: compact, texts: [args[2]!] } : optionsIn(args);
-    const paths = texts.map(parsePath);
+    const { budget, reply } = context;
+    // The reply has a repeated path once.
+    const different = texts.length > 1 && budget.isLimited ? [...new Set(texts)] : texts;
+    const paths = different.map((text) => parsePathWithin(budget, text));
     const document = readDocument(context, args[1]!);
-    if (document === undefined) return context.reply.nil();
-    if (paths.length === 1) return context.reply.bulk(textAt(document, paths[0]!, layout));
+    if (document === undefined) return reply.nil();
+    if (texts.length === 1) return reply.bulk(textAt(document, paths[0]!, layout, budget));
     const isLegacy = paths.every((each) => each.isLegacy);
-    const byPath = new Map(paths.map((each, at) => [texts[at]!, selected(document, each, isLegacy)]));
-    context.reply.bulk(formatJson(byPath, layout));
+    const members = paths.flatMap((each, at) => [different[at]!, selected(document, each, isLegacy, budget)]);
+    reply.bulk(formatJson(new JsonObject(members), layout, budget));
   },
 });
 
@@ -76,18 +83,19 @@ function optionsIn(args: readonly string[]): { readonly layout: Layout; readonly
   return { layout: isCompact ? compact : layout, texts: texts.length === 0 ? [legacyRoot] : texts };
 }
 
-function textAt(document: JsonValue, wanted: JsonPath, layout: Layout): string {
+function textAt(document: JsonValue, wanted: JsonPath, layout: Layout, budget: Budget): string {
   if (layout === compact && wanted.segments.length === 0)
     return wanted.isLegacy ? document.text : `[${document.text}]`;
-  if (layout !== compact || wanted.steps === null || wanted.isLegacy)
-    return formatJson(selected(document, wanted, wanted.isLegacy), layout);
-  const [match] = selectMatches(wanted, document.root);
+  if (layout !== compact || wanted.steps === null)
+    return formatJson(selected(document, wanted, wanted.isLegacy, budget), layout, budget);
+  if (wanted.isLegacy) return formatJson(selected(document, wanted, true, budget));
+  const [match] = selectMatches(wanted, document, budget);
   return match === undefined ? "[]" : `[${formatJson(match.value)}]`;
 }
 
 /** The first value for a legacy path, and else an array of all. */
-function selected(document: JsonValue, wanted: JsonPath, isLegacy: boolean): Json {
-  const values = selectValues(wanted, document.root);
+function selected(document: JsonValue, wanted: JsonPath, isLegacy: boolean, budget: Budget): Json {
+  const values = selectValues(wanted, document, budget);
   if (isLegacy && values.length === 0) throw new JsonError(jsonErrors.noPath);
   return isLegacy ? values[0]! : values;
 }
@@ -101,17 +109,26 @@ const getMany = jsonCommand({
   keySpecs: [keyRange(1, -2, "RO", "access")],
   work: workOf(false, 1),
   arguments: [{ ...key, multiple: true }, path],
-  run({ db, reply }, args) {
+  run(context, args) {
+    const { budget, db, reply } = context;
     const wanted = parsePath(args.at(-1)!);
-    let bytes = 0;
+    const seen = new Set<JsonValue>();
+    let [bytes, documentBytes] = [0, 0];
     const texts = args.slice(1, -1).map((name) => {
       const document = db.read(name)?.object;
       if (!(document instanceof JsonValue)) return null;
-      if (wanted.isLegacy && wanted.segments.length > 0 && selectMatches(wanted, document.root).length === 0)
+      const isRepeated = seen.size === seen.add(document).size;
+      if (!isRepeated) allowForDocuments(context, (documentBytes += document.bytes));
+      if (
+        wanted.isLegacy &&
+        wanted.segments.length > 0 &&
+        selectValues(wanted, document, budget).length === 0
+      )
         return null;
-      const text = textAt(document, wanted, compact);
+      const text = textAt(document, wanted, compact, budget);
       bytes += text.length;
       if (bytes > outputBytesMax) throw new JsonError(outputTooLarge);
+      if (isRepeated && budget.isLimited) chargeRepeated(budget, text);
       return text;
     });
     reply.array(texts.length);
@@ -122,6 +139,12 @@ const getMany = jsonCommand({
   },
 });
 
+/** The data bound the text of different documents, but not that of one which is named again. */
+function chargeRepeated(budget: Budget, { length }: string): void {
+  budget.reserve(2 * length);
+  budget.spend(4 * length);
+}
+
 const resp = jsonCommand({
   name: "json.resp",
   summary: "Returns the values at a path of a JSON document, as nested replies.",
@@ -130,15 +153,21 @@ const resp = jsonCommand({
   flags: ["readonly"],
   arguments: [key, optionalPath],
   run(context, args) {
-    const { reply } = context;
+    const { budget, reply } = context;
     if (args.length > 3) throw new JsonError(errors.syntax);
     const wanted = parsePath(args[2] ?? legacyRoot);
     const document = readDocument(context, args[1]!);
     if (document === undefined) return reply.nil();
-    const values = wanted.isLegacy ? [selected(document, wanted, true)] : selectValues(wanted, document.root);
+    const values = wanted.isLegacy
+      ? [selected(document, wanted, true, budget)]
+      : selectValues(wanted, document, budget);
     let bytes = 0;
     for (const each of values)
       if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
+    if (values.length > 1 && budget.isLimited) {
+      budget.reserve(bytes);
+      budget.spend(bytes);
+    }
     if (!wanted.isLegacy) reply.array(values.length);
     for (const each of values) answerNested(reply, each);
   },
@@ -149,12 +178,10 @@ function answerNested(reply: Reply, json: Json): void {
   if (typeof json === "string") return reply.bulk(json);
   if (typeof json === "boolean") return reply.simple(String(json));
   if (isNumber(json)) return answerNumber(reply, json);
-  reply.array(1 + (Array.isArray(json) ? json.length : 2 * json.size));
+  const children = Array.isArray(json) ? json : json.members();
+  reply.array(1 + children.length);
   reply.simple(Array.isArray(json) ? "[" : "{");
-  for (const [name, child] of json.entries()) {
-    if (typeof name === "string") reply.bulk(name);
-    answerNested(reply, child);
-  }
+  for (const child of children) answerNested(reply, child);
 }
 
 /** As an integer if it is one that a reply can hold, and else as a float. */

@@ -5,10 +5,12 @@ import { errorFor } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { outputBytesMax, outputTooLarge } from "../../values/json/format.ts";
-import { areEqual, type Json, JsonError, sizeOf, typeNameOf } from "../../values/json/json.ts";
-import { parseJson } from "../../values/json/parse.ts";
-import { selectionSteps, selectValues } from "../../values/json/path-selection.ts";
+import { JsonObject } from "../../values/json/json-object.ts";
+import { areEqual, type Json, JsonError, typeNameOf } from "../../values/json/json.ts";
+import { parseWithin } from "../../values/json/parse.ts";
+import { budgetStepsPerStep, selectValues } from "../../values/json/path-selection.ts";
 import { parsePath } from "../../values/json/path-syntax.ts";
+import { nameSizeOf, sizeOf } from "../../values/json/sizes.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
@@ -43,17 +45,17 @@ function selectedBy(context: DataContext, args: readonly string[], at = 1): Sele
   if (args.length > at + 2) throw new JsonError(errorFor.wrongArity(args[0]!.toLowerCase()));
   const wanted = parsePath(args[at + 1] ?? legacyRoot);
   const document = readDocument(context, args[at]!);
-  const values = document === undefined ? undefined : selectValues(wanted, document.root);
+  const values = document === undefined ? undefined : selectValues(wanted, document, context.budget);
   return { isLegacy: wanted.isLegacy, values: wanted.isLegacy ? values?.slice(0, 1) : values };
 }
 
 /** Throws JsonError if the values are larger than any reply may be; a path can select a large value many times. */
-function limited(values: readonly Json[]): readonly Json[] {
+function limited({ budget }: DataContext, values: readonly Json[]): readonly Json[] {
   let bytes = 0;
   if (values.length > 1)
     for (const each of values)
       if ((bytes += sizeOf(each)) > outputBytesMax) throw new JsonError(outputTooLarge);
-  selectionSteps.count += Math.floor(bytes / bytesPerStep);
+  budget.spend(Math.floor(bytes / bytesPerStep) * budgetStepsPerStep);
   return values;
 }
 
@@ -103,17 +105,20 @@ const memberNames = jsonCommand({
     const { reply } = context;
     const { isLegacy, values } = selectedBy(context, args);
     if (isLegacy && (values === undefined || values.length === 0)) return reply.nil();
-    const objects = limited(existing(values));
-    if (isLegacy && !(objects[0] instanceof Map)) throw new JsonError(jsonErrors.noPathOr("not an object"));
+    const objects = limited(context, existing(values));
+    if (isLegacy && !(objects[0] instanceof JsonObject))
+      throw new JsonError(jsonErrors.noPathOr("not an object"));
+    for (const object of objects.length > 1 ? objects : [])
+      if (object instanceof JsonObject) object.forEach((_, name) => context.budget.reserve(nameSizeOf(name)));
     if (!isLegacy) reply.array(objects.length);
     for (const object of objects) answerNames(reply, object);
   },
 });
 
 function answerNames(reply: Reply, object: Json): void {
-  if (!(object instanceof Map)) return reply.nil();
+  if (!(object instanceof JsonObject)) return reply.nil();
   reply.array(object.size);
-  for (const name of object.keys()) reply.bulk(name);
+  object.forEach((_, name) => reply.bulk(name));
 }
 
 const position = jsonCommand({
@@ -140,11 +145,11 @@ const position = jsonCommand({
   run(context, args) {
     if (args.length > 6) throw new JsonError(errorFor.wrongArity("json.arrindex"));
     const [start, stop] = [indexArgument(args[4] ?? "0"), indexArgument(args[5] ?? "0")];
-    const wanted = parseJson(args[3]!);
+    const wanted = parseWithin(context.budget, args[3]!).value;
     const { isLegacy, values } = selectedBy(context, args.slice(0, 3));
     if (values === undefined || (isLegacy && values.length === 0)) throw new JsonError(jsonErrors.noPath);
     if (isLegacy && !Array.isArray(values[0])) throw new JsonError(jsonErrors.wrongValue("array"));
-    const results = limited(values).map((array) => {
+    const results = limited(context, values).map((array) => {
       if (!Array.isArray(array)) return null;
       const end = stop > 0 ? Math.min(stop, array.length) : array.length + stop;
       for (let at = nearestIn(array, start); at < end; at++) if (areEqual(array[at]!, wanted)) return at;
@@ -167,7 +172,7 @@ const memory = jsonCommand({
     const { isLegacy, values = isLegacy ? undefined : [] } = selectedBy(context, args, 2);
     if (values === undefined) return context.reply.integer(0);
     if (isLegacy && values.length === 0) throw new JsonError(jsonErrors.noPath);
-    answerEach(context.reply, { isLegacy, results: limited(values).map(sizeOf) });
+    answerEach(context.reply, { isLegacy, results: limited(context, values).map(sizeOf) });
   },
 });
 
@@ -204,7 +209,7 @@ export const jsonInspectionCommands: readonly Command[] = [
     wrongType: jsonErrors.noPathOr("not an array"),
   }),
   lengthCommand("json.objlen", "objects", {
-    of: (json) => (json instanceof Map ? json.size : null),
+    of: (json) => (json instanceof JsonObject ? json.size : null),
     wrongType: jsonErrors.wrongValue("object"),
     mayBeMissing: true,
   }),

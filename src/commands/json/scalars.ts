@@ -1,5 +1,6 @@
 // Commands that change numbers, booleans and strings inside documents.
 
+import { flatCopyOf } from "../../base/byte-strings.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { formatNumber } from "../../values/json/format.ts";
@@ -13,7 +14,8 @@ import {
   type JsonNumber,
   numericOf,
 } from "../../values/json/json.ts";
-import { parseJson } from "../../values/json/parse.ts";
+import { parseWithin } from "../../values/json/parse.ts";
+import { Size } from "../../values/json/sizes.ts";
 import type { DataCommand } from "../command.ts";
 import { jsonCommand, key, legacyRoot, optionalPath, path, value } from "./definition.ts";
 import { answerNumber } from "./getting.ts";
@@ -35,7 +37,7 @@ function arithmeticCommand(name: string, summary: string, arithmetic: Arithmetic
     arguments: [key, path, { name: "value", type: "double" }],
     run(context, args) {
       const { reply } = context;
-      const operand = parseJson(args[3]!);
+      const operand = parseWithin(context.budget, args[3]!).value;
       if (!isNumber(operand)) throw new JsonError(jsonErrors.badNumber);
       const { isLegacy, results } = changeValues<JsonNumber, JsonNumber>(context, args[1]!, args[2]!, {
         accepts: isNumber,
@@ -102,20 +104,32 @@ const appendText = jsonCommand({
   arguments: [key, optionalPath, value],
   run(context, args) {
     if (args.length > 4) throw new JsonError(errorFor.wrongArity("json.strappend"));
-    const suffix = parseJson(args.at(-1)!);
+    const suffix = parseWithin(context.budget, args.at(-1)!).value;
     if (typeof suffix !== "string") throw new JsonError(jsonErrors.wrongValue("string"));
     const outcome = changeValues(context, args[1]!, args.length === 4 ? args[2]! : legacyRoot, {
       accepts: (json: Json): json is string => typeof json === "string",
       problem: "not a string",
-      check: (edit, matches) => edit.admit(matches.length * suffix.length, 0, matches),
+      check(edit, matches) {
+        edit.admit(matches.length * suffix.length, 0, matches);
+        edit.admitCopies(new Size(suffix.length), matches.length);
+        edit.admitMoves(matches, (match) => match.value.length >>> 4);
+      },
       apply(edit, match) {
-        edit.replace(match, match.value + suffix);
+        edit.replace(match, appended(match.value, suffix));
         return match.value.length + suffix.length;
       },
     });
     answerEach(context.reply, outcome);
   },
 });
+
+/** A concatenation takes 80 bytes until it is copied. So the whole is copied each time it has grown by a 512th, which takes amortized O(suffix). */
+function appended(text: string, suffix: string): string {
+  if (suffix === "") return text;
+  const whole = text + suffix;
+  const shift = Math.max(0, 23 - Math.clz32(whole.length));
+  return whole.length >>> shift === text.length >>> shift ? whole : flatCopyOf(whole);
+}
 
 export const jsonScalarCommands: readonly DataCommand[] = [
   arithmeticCommand("json.numincrby", "Adds a number to the numbers at a path of a JSON document.", {

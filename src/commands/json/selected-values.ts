@@ -7,7 +7,7 @@ import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { Edit, innermostFirst } from "../../values/json/editing.ts";
 import { type Json, JsonError } from "../../values/json/json.ts";
-import { type Match, selectMatches } from "../../values/json/path-selection.ts";
+import type { Match } from "../../values/json/path-selection.ts";
 import { parsePath } from "../../values/json/path-syntax.ts";
 import type { DataContext } from "../context.ts";
 import { existing, findDocument, keepEdit } from "./definition.ts";
@@ -40,8 +40,8 @@ export function changeValues<Value extends Json, Result>(
 ): Outcome<Result> {
   const path = parsePath(pathText);
   const entry = existing(findDocument(context, name));
-  const edit = new Edit(entry.value);
-  const all = selectMatches(path, edit.root);
+  const edit = new Edit(entry.value, context.budget);
+  const all = edit.select(path);
   const matches = all.filter((match): match is TypedMatch<Value> => change.accepts(match.value));
   if (path.isLegacy && matches.length === 0) throw new JsonError(jsonErrors.noPathOr(change.problem));
   change.check?.(edit, matches);

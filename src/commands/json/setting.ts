@@ -1,8 +1,10 @@
 // Commands that put values into documents and take them out: JSON.SET, MSET, MERGE, DEL and CLEAR.
 
+import type { Budget } from "../../base/budget.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { Edit, innermostFirst, outermost } from "../../values/json/editing.ts";
+import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
 import {
   copyOf,
@@ -11,18 +13,18 @@ import {
   isNumber,
   type Json,
   JsonError,
-  nameSizeOf,
   numericOf,
-  sizeOf,
   tooLarge,
 } from "../../values/json/json.ts";
-import { parseJson } from "../../values/json/parse.ts";
-import { type Match, selectMatches } from "../../values/json/path-selection.ts";
-import { type JsonPath, parsePath } from "../../values/json/path-syntax.ts";
+import { type Parsed, parseWithin } from "../../values/json/parse.ts";
+import type { Match } from "../../values/json/path-selection.ts";
+import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
+import { nameSizeOf } from "../../values/json/sizes.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRangeWithStep } from "../key-specs.ts";
 import {
+  allowForDocuments,
   existing,
   findDocument,
   jsonCommand,
@@ -38,10 +40,9 @@ import {
 type Condition = "nx" | "xx" | null;
 
 /** One value for one path of one key. */
-interface Assignment {
+interface Assignment extends Parsed {
   readonly name: string;
   readonly path: JsonPath;
-  readonly value: Json;
   readonly condition: Condition;
   readonly isMerge: boolean;
 }
@@ -73,7 +74,10 @@ const set = jsonCommand({
     },
   ],
   run: (context, args) =>
-    answerDone(context, assign(context, assignmentAt(args, 1, conditionIn(args), false))),
+    answerDone(
+      context,
+      assign(context, assignmentOf(context.budget, args.slice(1, 4), conditionIn(args), false)),
+    ),
 });
 
 const merge = jsonCommand({
@@ -85,7 +89,7 @@ const merge = jsonCommand({
   arguments: [key, path, value],
   run(context, args) {
     if (conditionIn(args) !== null) throw new JsonError(errors.syntax);
-    answerDone(context, assign(context, assignmentAt(args, 1, null, true)));
+    answerDone(context, assign(context, assignmentOf(context.budget, args.slice(1, 4), null, true)));
   },
 });
 
@@ -101,28 +105,21 @@ const setMany = jsonCommand({
   run(context, args) {
     if (args.length % 3 !== 1) throw new JsonError(errorFor.wrongArity("json.mset"));
     const all = Array.from({ length: (args.length - 1) / 3 }, (_, at) =>
-      assignmentAt(args, 1 + 3 * at, null, false),
+      assignmentOf(context.budget, args.slice(1 + 3 * at, 4 + 3 * at), null, false),
     );
-    // Nothing may fail after the first change.
-    for (const [name, own] of Map.groupBy(all, (assignment) => assignment.name))
-      rehearse(findDocument(context, name)?.value, own);
-    answerDone(context, !all.map((assignment) => assign(context, assignment)).includes(false));
+    answerDone(context, assignAll(context, all));
   },
 });
 
-function assignmentAt(
-  args: readonly string[],
-  at: number,
+function assignmentOf(
+  budget: Budget,
+  [name = "", pathText = "", text = ""]: readonly string[],
   condition: Condition,
   isMerge: boolean,
 ): Assignment {
-  return {
-    name: args[at]!,
-    path: parsePath(args[at + 1]!),
-    value: parseJson(args[at + 2]!),
-    condition,
-    isMerge,
-  };
+  const wanted = parsePathWithin(budget, pathText);
+  const parsed = parseWithin(budget, text);
+  return { name, path: wanted, value: parsed.value, size: parsed.size, condition, isMerge };
 }
 
 function conditionIn(args: readonly string[]): Condition {
@@ -151,46 +148,71 @@ function assign(context: DataContext, assignment: Assignment): boolean {
     context.db.set(assignment.name, newDocument(assignment));
     return true;
   }
-  const edit = new Edit(entry.value);
+  const edit = new Edit(entry.value, context.budget);
   const isChanged = apply(edit, targetIn(edit, assignment), assignment);
   if (isChanged) keepEdit(context, entry, edit);
   return isChanged;
 }
 
-/** Throws what the assignments to one key would throw. Only several of them need a copy of the document. */
-function rehearse(document: JsonValue | undefined, assignments: readonly Assignment[]): void {
-  if (document !== undefined && assignments.length === 1)
-    return void targetIn(new Edit(document), assignments[0]!);
-  const copies = assignments.map((assignment) => ({ ...assignment, value: copyOf(assignment.value) }));
-  const edit = new Edit(document?.copy() ?? newDocument(copies.shift()!));
-  for (const assignment of copies) apply(edit, targetIn(edit, assignment), assignment);
+/** All or none of them. False if a path left nothing to do. */
+function assignAll(context: DataContext, all: readonly Assignment[]): boolean {
+  const { budget, db } = context;
+  const edits: Edit[] = [];
+  /** The assignments that have changed something, with the document if they create it. */
+  const done = new Map<Assignment, JsonValue | null>();
+  let documentBytes = 0;
+  try {
+    for (const [name, own] of Map.groupBy(all, (assignment) => assignment.name)) {
+      let document = findDocument(context, name)?.value;
+      if (document === undefined) done.set(own[0]!, (document = newDocument(own.shift()!)));
+      if (own.length === 0) continue;
+      allowForDocuments(context, (documentBytes += document.bytes));
+      const edit = new Edit(document, budget);
+      edit.allowUndo();
+      edits.push(edit);
+      for (const assignment of own)
+        if (apply(edit, targetIn(edit, assignment), assignment)) done.set(assignment, null);
+    }
+  } catch (error) {
+    for (const edit of edits) edit.undo();
+    throw error;
+  }
+  for (const edit of edits) edit.end();
+  for (const assignment of all) {
+    const created = done.get(assignment);
+    if (created === null) db.changed(findDocument(context, assignment.name)!);
+    else if (created !== undefined) db.set(assignment.name, created);
+  }
+  // Below feature level 15 a script is charged for selecting each path twice.
+  if (!budget.isLimited) budget.spend(budget.spentSteps);
+  return done.size === all.length;
 }
 
-function newDocument(assignment: Assignment): JsonValue {
-  if (assignment.path.segments.length > 0) throw new JsonError(jsonErrors.notAtRoot);
-  const bytes = sizeOf(assignment.value);
-  if (bytes > documentBytesMax) throw new JsonError(tooLarge);
-  return JsonValue.of(assignment.value, bytes);
+function newDocument({ path: { segments }, size, value: root }: Assignment): JsonValue {
+  if (segments.length > 0) throw new JsonError(jsonErrors.notAtRoot);
+  if (size.bytes > documentBytesMax) throw new JsonError(tooLarge);
+  return JsonValue.of(root, size);
 }
 
 /** Throws JsonError when the value cannot go there. */
 function targetIn(edit: Edit, assignment: Assignment): Target {
   const { condition, isMerge } = assignment;
-  const found = selectMatches(assignment.path, edit.root);
-  const bytes = sizeOf(assignment.value);
+  const found = edit.select(assignment.path);
+  const { bytes } = assignment.size;
   const depth = depthOf(assignment.value);
   if (found.length > 0 ? condition === "nx" : condition === "xx") return { matches: [], newMember: null };
   if (found.length > 0) {
     const matches = isMerge ? innermostFirst(found) : outermost(found);
     edit.admit(matches.length * bytes, depth, matches, isMerge ? [] : matches);
+    edit.admitCopies(assignment.size, matches.length);
     return { matches, newMember: null };
   }
   const { segments, steps } = assignment.path;
   const newMember = steps?.at(-1);
   if (steps === null) throw new JsonError(jsonErrors.notStatic);
   if (typeof newMember !== "string") throw new JsonError(jsonErrors.indexOutOfRange);
-  const parentPath = { isLegacy: false, segments: segments.slice(0, -1), steps: steps.slice(0, -1) };
-  const matches = selectMatches(parentPath, edit.root).filter((match) => match.value instanceof Map);
+  const parentPath = { ...assignment.path, segments: segments.slice(0, -1), steps: steps.slice(0, -1) };
+  const matches = edit.select(parentPath).filter((match) => match.value instanceof JsonObject);
   edit.admit(matches.length * (bytes + nameSizeOf(newMember)), depth + 1, matches);
   return { matches, newMember };
 }
@@ -198,10 +220,10 @@ function targetIn(edit: Edit, assignment: Assignment): Target {
 function apply(edit: Edit, { matches, newMember }: Target, assignment: Assignment): boolean {
   for (let at = 0; at < matches.length; at++) {
     const match = matches[at]!;
-    if (newMember !== null && match.value instanceof Map)
+    if (newMember !== null && match.value instanceof JsonObject)
       edit.setMember(match.value, newMember, assignment.value);
     else if (assignment.isMerge) edit.merge(match, assignment.value);
-    else edit.replace(match, at === 0 ? assignment.value : copyOf(assignment.value));
+    else edit.replace(match, at === 0 ? assignment.value : copyOf(assignment.value), assignment.size);
   }
   return matches.length > 0;
 }
@@ -223,8 +245,8 @@ const remove = {
     const entry = findDocument(context, args[1]!);
     if (entry === undefined) return reply.integer(0);
     if (wanted.segments.length === 0) return reply.integer(Number(db.remove(entry.key, "json.del")));
-    const edit = new Edit(entry.value);
-    const matches = outermost(selectMatches(wanted, edit.root));
+    const edit = new Edit(entry.value, context.budget);
+    const matches = outermost(edit.select(wanted));
     if (matches.length > 0) {
       edit.remove(matches);
       if (countOf(edit.root) > 0) keepEdit(context, entry, edit);
@@ -247,11 +269,11 @@ const clear = jsonCommand({
   run(context, args) {
     if (args.length > 3) throw new JsonError(errorFor.wrongArity("json.clear"));
     const entry = existing(findDocument(context, args[1]!));
-    const edit = new Edit(entry.value);
-    const found = selectMatches(parsePath(args[2] ?? legacyRoot), edit.root);
+    const edit = new Edit(entry.value, context.budget);
+    const found = edit.select(parsePath(args[2] ?? legacyRoot));
     const matches = outermost(found.filter((match) => countOf(match.value) !== 0));
     for (const match of matches)
-      edit.replace(match, isNumber(match.value) ? 0 : Array.isArray(match.value) ? [] : new Map());
+      edit.replace(match, isNumber(match.value) ? 0 : Array.isArray(match.value) ? [] : new JsonObject());
     if (matches.length > 0) keepEdit(context, entry, edit);
     context.reply.integer(matches.length);
   },
@@ -260,7 +282,7 @@ const clear = jsonCommand({
 /** The length of a container, the value of a number, and else 0. */
 function countOf(json: Json): number {
   if (isNumber(json)) return Number(numericOf(json));
-  return Array.isArray(json) ? json.length : json instanceof Map ? json.size : 0;
+  return Array.isArray(json) ? json.length : json instanceof JsonObject ? json.size : 0;
 }
 
 export const jsonSettingCommands: readonly DataCommand[] = [

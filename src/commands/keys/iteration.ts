@@ -37,7 +37,7 @@ const keys = {
     const pattern = args[1] ?? "";
     const names: string[] = [];
     for (const entry of context.db.entries()) {
-      if (pattern === "*" || matchesGlob(pattern, entry.key)) names.push(entry.key);
+      if (pattern === "*" || matchesGlob(pattern, entry.key, false, context.budget)) names.push(entry.key);
     }
     context.reply.array(names.length);
     for (const name of names) context.reply.bulk(name);
@@ -73,7 +73,8 @@ const scan = {
     const step = context.db.scan(cursor, options.count);
     const names: string[] = [];
     for (const entry of step.entries) {
-      if (options.pattern !== null && !matchesGlob(options.pattern, entry.key)) continue;
+      if (options.pattern !== null && !matchesGlob(options.pattern, entry.key, false, context.budget))
+        continue;
       if (options.type !== null && !hasType(context, entry, options.type)) continue;
       names.push(entry.key);
     }

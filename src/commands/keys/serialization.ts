@@ -81,7 +81,7 @@ const restore = {
     if (typeof deadlineMs === "string") return reply.error(deadlineMs);
     const payload = bytesOf(args[3] ?? "");
     if (!isIntact(payload, context.keyspace.level)) return reply.error(errors.payloadNotIntact);
-    const value = restoredValue(payload, context.keyspace.level);
+    const value = restoredValue(payload, context.keyspace.level, context.budget);
     if (value === null) return reply.error(errors.badDataFormat);
     if (value instanceof HashValue) value.expireFields(context.keyspace.dueMs);
     if (value instanceof HashValue && value.isSpent) {

@@ -11,6 +11,7 @@ import { askSubscribers, shardsFor } from "../cross-shard/other-shards.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { helpSubcommand } from "../help.ts";
 import { errorFor } from "../../resp/errors.ts";
+import { answerWithinBudget } from "../costs/command-budget.ts";
 
 const pattern: ArgumentSpec = { name: "pattern", type: "pattern", optional: true };
 
@@ -179,12 +180,15 @@ function listNames(context: LocalContext, args: readonly string[], kind: Subscri
   const { reply } = context;
   if (args.length > 3) return reply.error(errorFor.subcommandSyntax(args[0] as string, args[1] as string));
   const wanted = args[2];
-  answerSeen(context, kind, [], (out, seen) => {
-    const names = [...seen.names(kind)];
-    const listed = wanted === undefined ? names : names.filter((name) => matchesGlob(wanted, name));
-    out.array(listed.length);
-    for (const name of listed) out.bulk(name);
-  });
+  answerSeen(context, kind, [], (out, seen) =>
+    answerWithinBudget(out, (budget) => {
+      const names = [...seen.names(kind)];
+      const listed =
+        wanted === undefined ? names : names.filter((name) => matchesGlob(wanted, name, false, budget));
+      out.array(listed.length);
+      for (const name of listed) out.bulk(name);
+    }),
+  );
 }
 
 function countListeners(

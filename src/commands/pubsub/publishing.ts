@@ -3,7 +3,6 @@
 // of the shard; below feature level 10, those on the leader.
 
 import { redis8Level, sessionsLevel } from "../../base/version.ts";
-import { noReply } from "../../resp/no-reply.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { publishesMessage } from "../costs/values.ts";
@@ -65,11 +64,12 @@ function send(
   isSharded: boolean,
 ): void {
   const { keyspace, reply } = context;
+  // First, as patterns that take too long refuse the message.
+  const count = keyspace.subscribers.receiverCount(channel, isSharded, context.budget);
   if (context.effects.isOn && context.isLogged)
     context.effects.add(context.dbIndex, [isSharded ? "SPUBLISH" : "PUBLISH", channel, text]);
   const countHere = context.publish(channel, text, isSharded);
-  if (keyspace.level < redis8Level) reply.integer(countHere);
-  else if (reply !== noReply) reply.integer(keyspace.subscribers.receiverCount(channel, isSharded));
+  reply.integer(keyspace.level < redis8Level ? countHere : count);
 }
 
 export const publishingCommands: readonly Command[] = [publishCommand, spublish];

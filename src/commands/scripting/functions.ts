@@ -116,7 +116,7 @@ const list: DataCommand = {
   ],
   tips: ["nondeterministic_output_order"],
   withoutCluster: "has-none",
-  run({ reply, keyspace }, args) {
+  run({ budget, reply, keyspace }, args) {
     let withCode = false;
     let pattern: string | null = null;
     for (let at = 2; at < args.length; at++) {
@@ -128,7 +128,8 @@ const list: DataCommand = {
       } else return reply.error(errorFor.functionListOption(args[at] ?? ""));
     }
     const { all } = librariesOf(keyspace.definitions, keyspace.level);
-    const wanted = pattern === null ? all : all.filter(({ name }) => matchesGlob(pattern, name, true));
+    const wanted =
+      pattern === null ? all : all.filter(({ name }) => matchesGlob(pattern, name, true, budget));
     reply.array(wanted.length);
     for (const library of wanted) describeLibrary(reply, library, withCode);
   },

@@ -5,7 +5,7 @@ import { searchErrors } from "../../resp/search-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { hasFencedSlots, IndexView, type SlotFlags } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
-import { Budget, SearchError } from "../../search/limits.ts";
+import { limitQueryTime, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
@@ -106,7 +106,12 @@ export function openIndex(
   catchUp(context, index);
   if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
   index.useCount++;
-  return new IndexView(keyspace, index, new Budget(() => context.monotonicMs(), timeoutMs), slots);
+  return new IndexView(
+    keyspace,
+    index,
+    limitQueryTime(context.budget, () => context.monotonicMs(), timeoutMs),
+    slots,
+  );
 }
 
 /** Indexes what is left, unless that takes long. Nothing else runs meanwhile. */

@@ -58,6 +58,7 @@ export function findRows(
     view.budget.spend(rowBytes >>> 2);
     bytes += rowBytes + (request.hasSortKeys ? String(sortKey).length : 0);
     if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
+    view.budget.reserve(rowBytes);
     return { key, score, sortKey, distance: distances?.get(document) ?? null, fields };
   });
   return { total, rows };
@@ -135,11 +136,13 @@ function fieldsOf(
     const computed = distances.get(source);
     const value =
       computed === undefined ? loaded!.text(view.identifierOf(source), dialect) : computed.get(document);
+    view.budget.spend(20);
     if (value == null) return;
     const text = typeof value === "number" ? formatDistance(value) : value;
     bytes += text.length;
     if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
-    view.budget.spend(20 + (text.length >>> 2));
+    view.budget.spend(text.length >>> 2);
+    view.budget.borrow(bytes);
     fields.push(name, text);
   };
   if (returned !== null) {

@@ -1,5 +1,6 @@
 // How each command that reads an index is divided among shards: what a shard sends for some slots, and how the parts become one reply.
 
+import type { Budget } from "../../base/budget.ts";
 import type { Random } from "../../base/random.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
@@ -7,7 +8,7 @@ import { mergeParts, type Part } from "../../search/aggregation/pipeline.ts";
 import { Resources } from "../../search/aggregation/resources.ts";
 import { bytesOf, type Cell, compareCells, type Row } from "../../search/aggregation/values.ts";
 import type { SlotFlags, SortKey } from "../../search/index-view.ts";
-import { Budget, resultBytesMax, resultCountMax, SearchError } from "../../search/limits.ts";
+import { limitQueryTime, resultBytesMax, resultCountMax, SearchError } from "../../search/limits.ts";
 import { schemaOf } from "../../search/schema.ts";
 import type { DataContext } from "../context.ts";
 import { findIndex } from "./access.ts";
@@ -31,10 +32,11 @@ export type Records = readonly (readonly Cell[])[];
 export interface MergeContext {
   readonly reply: Reply;
   readonly random: Random;
+  readonly budget: Budget;
   readonly monotonicMs: () => number;
 }
 
-/** `args` are the client's. Both methods throw SearchError or JsonError, and `merge` only before it writes. */
+/** `args` are the client's. Both methods throw SearchError, JsonError or BudgetError, and `merge` only before it writes. */
 export interface ShardRead {
   part(context: DataContext, args: readonly string[], slots: SlotFlags): Records;
   /** There is at least one part. */
@@ -47,9 +49,9 @@ const search: ShardRead = {
     const { total, rows } = findRows(context, { ...request, offset: 0, count: neededRowsOf(request) }, slots);
     return [[total], ...rows.map((row) => [row.key, row.score, row.sortKey, row.distance, row.fields])];
   },
-  merge({ monotonicMs, reply }, args, parts) {
+  merge({ budget, monotonicMs, reply }, args, parts) {
     const request = parseSearch(args);
-    const budget = new Budget(monotonicMs, request.timeoutMs);
+    limitQueryTime(budget, monotonicMs, request.timeoutMs);
     const sortBy = (rows: SearchRow[], compare: (one: SearchRow, other: SearchRow) => number): SearchRow[] =>
       rows.sort((one, other) => {
         budget.spend(5);
@@ -73,9 +75,9 @@ const aggregate: ShardRead = {
     const { total, rows } = findPart(context, parseAggregate(args), slots).part;
     return [[total], ...rows.map(({ order, cells }) => cells.toSpliced(0, 0, order))];
   },
-  merge({ monotonicMs, random, reply }, args, parts) {
+  merge({ budget, monotonicMs, random, reply }, args, parts) {
     const request = parseAggregate(args);
-    const resources = new Resources(new Budget(monotonicMs, request.timeoutMs), random);
+    const resources = new Resources(limitQueryTime(budget, monotonicMs, request.timeoutMs), random);
     writeResult(reply, request, mergeParts(request.plan, parts.map(aggregatePartOf), resources));
   },
 };

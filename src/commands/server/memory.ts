@@ -31,7 +31,7 @@ const usage = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", token: "SAMPLES", optional: true },
   ],
-  run({ db, reply }, args) {
+  run({ db, keyspace, reply }, args) {
     // The size is known without looking at elements, so SAMPLES is only checked.
     for (let at = 3; at < args.length; at += 2) {
       if (args[at]?.toLowerCase() !== "samples" || at + 1 === args.length) return reply.error(errors.syntax);
@@ -41,7 +41,7 @@ const usage = {
     }
     const entry = db.peek(args[2] ?? "");
     if (entry === undefined) reply.nil();
-    else reply.integer(sizeOfKey(entry));
+    else reply.integer(sizeOfKey(entry, keyspace.level));
   },
 } as const satisfies DataCommand;
 

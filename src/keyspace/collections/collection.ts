@@ -19,6 +19,8 @@ export interface Collection {
   readonly isSpent: boolean;
   /** Its share of `Keyspace.dataBytes`; see data-size.ts. For one that can be packed into a record, its bytes there. O(1). */
   readonly dataBytes: number;
+  /** What it adds to that from feature level 15 on, where `dataBytes` is far below its memory. 0 for one that can be packed. O(1). */
+  readonly overheadBytes?: number;
   /** An equal value that shares nothing that changes. O(n). */
   copy(): Collection;
   /**

@@ -2,6 +2,8 @@
 // serves it then. Different shards are read at different moments.
 
 import type { Task } from "../../archive/task.ts";
+import { Budget, BudgetError } from "../../base/budget.ts";
+import { budgetLimitsOf } from "../../commands/costs/command-budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import type { FoundCall } from "../../commands/cross-shard/footprint.ts";
@@ -36,13 +38,14 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
     }
     const reply = new ReplyBuffer();
     reply.protocol = session.requester.reply.protocol;
+    const budget = new Budget(budgetLimitsOf(session.keyspace().limits));
     try {
       const records = covering.map((part) => part.records);
       shardReads
         .get(call.command.name)!
-        .merge({ reply, random: session.random, monotonicMs }, call.args, records);
+        .merge({ reply, budget, random: session.random, monotonicMs }, call.args, records);
     } catch (error) {
-      if (!(error instanceof SearchError)) throw error;
+      if (!(error instanceof SearchError || error instanceof BudgetError)) throw error;
       reply.error(error.message);
     }
     return byteStringOf(reply.takeAll());

@@ -2,8 +2,9 @@
 //
 //   ||     &&     !     == != < <= > >=     + -     * / %     ^ (from the right)     a sign
 
+import type { Budget } from "../../base/budget.ts";
 import { shown } from "../arguments.ts";
-import { type Budget, notSupported, SearchError } from "../limits.ts";
+import { notSupported, SearchError } from "../limits.ts";
 import { functions, numberFor } from "./functions.ts";
 import { expressionDepthMax, expressionOperandsMax } from "./resources.ts";
 import { bytesOf, type Cell, compareCells, isTrue, toNumber, type Value } from "./values.ts";

@@ -1,8 +1,9 @@
 // The functions of expressions, except `exists` and `case`, which decide what is evaluated (expression.ts). Strings are treated as bytes.
 
+import type { Budget } from "../../base/budget.ts";
 import { numberOf, shown } from "../arguments.ts";
 import { metresBetween } from "../fields/geo-index.ts";
-import { type Budget, SearchError } from "../limits.ts";
+import { SearchError } from "../limits.ts";
 import { builtTextBytesMax } from "./resources.ts";
 import { dateOf, dayOfYear, formatTime, parseTime } from "./time-formats.ts";
 import { isList, toNumber, toText, type Value } from "./values.ts";

@@ -1,7 +1,8 @@
 // The limits of an aggregation, and what it has used of them. docs/search.md has the table.
 
+import type { Budget } from "../../base/budget.ts";
 import type { Random } from "../../base/random.ts";
-import { type Budget, resultBytesMax, resultCountMax, SearchError } from "../limits.ts";
+import { resultBytesMax, resultCountMax, SearchError } from "../limits.ts";
 import { type Cell, encodeCells } from "./values.ts";
 
 /** APPLY, FILTER, GROUPBY, SORTBY and LIMIT. */
@@ -26,19 +27,21 @@ export class Resources {
     this.random = random;
   }
 
-  /** Accounts for memory that stays in use. Throws SearchError. */
+  /** Accounts for memory that stays in use. Throws SearchError or BudgetError. */
   hold(bytes: number): void {
     this.budget.spend(bytes >>> 4);
     this.#heldBytes += bytes;
     if (this.#heldBytes > resultBytesMax) throw tooLarge(`${resultBytesMax / 1024 / 1024} MB`);
+    this.budget.reserve(bytes);
   }
 
   release(bytes: number): void {
     this.#heldBytes -= bytes;
+    this.budget.release(bytes);
   }
 
   releaseAll(): void {
-    this.#heldBytes = 0;
+    this.release(this.#heldBytes);
   }
 }
 

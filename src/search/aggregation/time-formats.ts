@@ -1,6 +1,7 @@
 // `timefmt` and `parsetime`: the common specifiers of C's strftime and strptime, in UTC and in English.
 
-import { type Budget, notSupported, SearchError } from "../limits.ts";
+import type { Budget } from "../../base/budget.ts";
+import { notSupported, SearchError } from "../limits.ts";
 
 /** What `parseTime` has read so far. */
 interface Fields {

@@ -54,7 +54,7 @@ export class TagIndex implements FieldIndex {
     for (const pattern of node.patterns) {
       if (pattern.text === "") checkIndexesEmpty(this.#field);
       const text = this.#keepsCase ? pattern.text : lowerCase(pattern.text);
-      addTerms(terms, this.postings, { ...pattern, text }, context.budget);
+      addTerms(terms, this.postings, { ...pattern, text }, context);
     }
     return termsMatcher(this.postings, terms, null, context);
   }

@@ -1,7 +1,8 @@
 // What TAG and TEXT fields have in common: finding the terms that a pattern stands for, and the documents that have one of them.
 
+import type { Budget } from "../../base/budget.ts";
 import { shown } from "../arguments.ts";
-import { type Budget, expansionsMax, SearchError } from "../limits.ts";
+import { expansionsMax, SearchError } from "../limits.ts";
 import { distinct, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
 import type { Pattern } from "../query/syntax.ts";
 import type { Postings } from "../storage/postings.ts";
@@ -11,12 +12,18 @@ import { charactersOf } from "../words.ts";
 const stepsPerTerm = 10;
 
 /** Adds the terms that fit the pattern. A prefix takes O(its terms), and the other kinds O(all terms of the field). */
-export function addTerms(terms: Set<number>, postings: Postings, pattern: Pattern, budget: Budget): void {
+export function addTerms(
+  terms: Set<number>,
+  postings: Postings,
+  pattern: Pattern,
+  context: MatchContext,
+): void {
+  const { budget } = context;
   const { dictionary, ordered } = postings;
   const { text } = pattern;
   budget.spend(text.length);
   const add = (term: number): void => {
-    if (pattern.kind !== "exact" && --budget.expansionsLeft < 0)
+    if (pattern.kind !== "exact" && --context.expansionsLeft < 0)
       throw new SearchError(
         `ERR the query expands to more than ${expansionsMax} terms: make the ${pattern.kind} term \`${shown(text)}\` more specific`,
       );

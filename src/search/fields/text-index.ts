@@ -58,10 +58,10 @@ export class TextIndex implements FieldIndex {
     assert(node.kind === "word", "a word or a phrase for a TEXT field");
     const text = lowerCase(node.pattern.text);
     const terms = new Set<number>();
-    addTerms(terms, this.postings, { ...node.pattern, text }, context.budget);
+    addTerms(terms, this.postings, { ...node.pattern, text }, context);
     if (node.pattern.kind === "exact" && !context.isVerbatim && !this.#field.flags.has("NOSTEM")) {
       const stem = stemOf(text);
-      addTerms(terms, this.postings, { kind: "exact", text: stem }, context.budget);
+      addTerms(terms, this.postings, { kind: "exact", text: stem }, context);
       this.#stems.forEachDocument(this.#stems.dictionary.idOf(stem), (term) => terms.add(term));
     }
     return termsMatcher(this.postings, terms, this.#field.weight, context);

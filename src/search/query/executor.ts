@@ -7,7 +7,7 @@ import { checkIndexesEmpty } from "../fields/tag-index.ts";
 import { VectorFieldIndex } from "../fields/vector-field-index.ts";
 import type { IndexedField } from "../index-contents.ts";
 import type { IndexView } from "../index-view.ts";
-import { SearchError } from "../limits.ts";
+import { expansionsMax, SearchError } from "../limits.ts";
 import type { Field } from "../schema.ts";
 import { appendWords, lowerCase } from "../words.ts";
 import {
@@ -72,6 +72,7 @@ export function findMatches(view: IndexView, { filter, knn }: Query, options: Qu
 
 class Planner implements MatchContext {
   readonly budget: MatchContext["budget"];
+  expansionsLeft = expansionsMax;
   readonly idLimit: number;
   readonly isVerbatim: boolean;
   readonly distances: MatchContext["distances"] = new Map();

@@ -1,7 +1,7 @@
 // A set of documents that a part of a query describes. An intersection lists its smallest part and tests the others, so its time follows
 // that part's size and not the size of the index.
 
-import type { Budget } from "../limits.ts";
+import type { Budget } from "../../base/budget.ts";
 
 export type Visit = (document: number) => void;
 
@@ -19,6 +19,8 @@ export interface Matcher {
 /** What matchers need of the query that runs. */
 export interface MatchContext {
   readonly budget: Budget;
+  /** How many more words and tags its patterns may stand for. */
+  expansionsLeft: number;
   /** All document ids are below it. */
   readonly idLimit: number;
   /** Words match only as they are written, without stemming. */

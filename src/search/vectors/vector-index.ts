@@ -2,7 +2,7 @@
 // slow to change, so changes reach it later, in `maintain`. Until then a search compares the new vectors one by one, and skips the removed
 // ones. So a search never waits for the graph, and never misses a document because the graph is behind.
 
-import type { Budget } from "../limits.ts";
+import type { Budget } from "../../base/budget.ts";
 import type { Matcher } from "../query/matcher.ts";
 import { type GraphOptions, HnswGraph } from "./hnsw-graph.ts";
 import { type Found, SlotHeap } from "./slot-heap.ts";

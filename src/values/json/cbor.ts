@@ -1,17 +1,22 @@
-// Reads the form in which Redis 8.8 stores a document: CBOR (RFC 8949) of definite lengths, with little-endian typed arrays (RFC 8746).
+// CBOR (RFC 8949) of definite lengths. Redis 8.8 stores documents in it, with little-endian typed arrays (RFC 8746). vlot packs small
+// documents in it whose text would be longer than what they count.
 
+import { Budget } from "../../base/budget.ts";
+import { JsonObject } from "./json-object.ts";
 import {
   depthLimit,
   documentBytesMax,
   floatOf,
   integerOf,
+  isInteger,
+  isNumber,
   type Json,
   JsonError,
-  type JsonObject,
+  numericOf,
   tooDeep,
   tooLarge,
-  valueBytes,
 } from "./json.ts";
+import { containerBytes, valueBytes } from "./sizes.ts";
 import { isUtf8 } from "./utf8.ts";
 
 type ElementReader = readonly [width: number, read: (view: DataView, at: number) => Json];
@@ -37,9 +42,37 @@ const typedArrays: Readonly<Record<number, ElementReader>> = {
 
 const major = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5, tag: 6, simple: 7 } as const;
 
-/** Throws JsonError. The caller checks its size. */
-export function decodeCbor(bytes: Buffer): Json {
-  return new Decoder(bytes).value(0);
+/** Throws JsonError or BudgetError. The caller checks its size. */
+export function decodeCbor(bytes: Buffer, budget: Budget = new Budget()): Json {
+  return new Decoder(bytes, budget).value(0);
+}
+
+/** Writes `value` at `at`, and returns where it ends. It takes at most 9/8 of `sizeOf(value)` bytes. */
+export function encodeCbor(value: Json, bytes: Buffer, at: number): number {
+  if (typeof value === "string") {
+    const from = writeHead(major.text, value.length, bytes, at);
+    return from + bytes.latin1Write(value, from, value.length);
+  }
+  if (value === null || typeof value === "boolean")
+    return bytes.writeUInt8(value === null ? 0xf6 : value ? 0xf5 : 0xf4, at);
+  if (isInteger(value)) {
+    if (value >= 0) return writeHead(major.unsigned, value, bytes, at);
+    return writeHead(major.negative, -1n - BigInt(value), bytes, at);
+  }
+  if (isNumber(value)) return bytes.writeDoubleBE(Number(numericOf(value)), bytes.writeUInt8(0xfb, at));
+  const isObject = value instanceof JsonObject;
+  let end = isObject
+    ? writeHead(major.map, value.size, bytes, at)
+    : writeHead(major.array, value.length, bytes, at);
+  for (const child of isObject ? value.members() : value) end = encodeCbor(child, bytes, end);
+  return end;
+}
+
+function writeHead(kind: number, argument: number | bigint, bytes: Buffer, at: number): number {
+  if (argument < 24) return bytes.writeUInt8((kind << 5) | Number(argument), at);
+  if (argument < 2 ** 32)
+    return bytes.writeUInt32BE(Number(argument), bytes.writeUInt8((kind << 5) | 26, at));
+  return bytes.writeBigUInt64BE(BigInt(argument), bytes.writeUInt8((kind << 5) | 27, at));
 }
 
 function finite(float: number): Json {
@@ -53,16 +86,18 @@ function malformed(): JsonError {
 class Decoder {
   readonly #bytes: Buffer;
   readonly #view: DataView;
+  readonly #budget: Budget;
   #at = 0;
   #valuesLeft = documentBytesMax / valueBytes;
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, budget: Budget) {
+    this.#budget = budget;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   value(depth: number): Json {
-    this.#count(1);
+    this.#count(1, valueBytes);
     const head = this.#bytes[this.#advance(1)]!;
     const kind = head >> 5;
     if (kind === major.simple) return this.#simple(head & 31);
@@ -70,6 +105,7 @@ class Decoder {
     if (kind === major.unsigned) return integerOf(argument);
     if (kind === major.negative && argument < 2n ** 63n) return integerOf(-1n - argument);
     const count = Number(argument);
+    this.#budget.reserve(containerBytes);
     if (kind === major.text) return this.#text(count);
     if (depth + 1 >= depthLimit) throw new JsonError(tooDeep);
     if (kind === major.tag) return this.#typedArray(count);
@@ -78,17 +114,17 @@ class Decoder {
     if (kind !== major.array) throw malformed();
     const array: Json[] = [];
     while (array.length < count) array.push(this.value(depth + 1));
-    return array;
+    return array.slice();
   }
 
   #object(count: number, depth: number): JsonObject {
-    const object: JsonObject = new Map();
+    const members: Json[] = [];
     for (let left = count; left > 0; left--) {
       const name = this.value(depth);
       if (typeof name !== "string") throw malformed();
-      object.set(name, this.value(depth));
+      members.push(name, this.value(depth));
     }
-    return object;
+    return new JsonObject(members.slice());
   }
 
   #typedArray(tag: number): Json[] {
@@ -98,7 +134,7 @@ class Decoder {
     if (head >> 5 !== major.bytes || width === undefined || read === undefined || length % width !== 0)
       throw malformed();
     const from = this.#advance(length);
-    this.#count(length / width);
+    this.#count(length / width, (tag >= 84 || width === 8 ? 5 : 1) * valueBytes);
     return Array.from({ length: length / width }, (_, at) => read(this.#view, from + at * width));
   }
 
@@ -125,7 +161,8 @@ class Decoder {
     return BigInt(this.#bytes.readUIntBE(this.#advance(width), width));
   }
 
-  #count(values: number): void {
+  #count(values: number, bytesEach: number): void {
+    this.#budget.reserve(values * bytesEach);
     this.#valuesLeft -= values;
     if (this.#valuesLeft < 0) throw new JsonError(tooLarge);
   }

@@ -1,66 +1,126 @@
 // Changes a document at the places that a path has selected, and keeps its size right. The cost is that of the values which come and go,
 // whatever the size of the document. A command checks the limits with `admit` before it changes anything.
 
+import type { Budget } from "../../base/budget.ts";
+import { JsonObject } from "./json-object.ts";
 import type { JsonValue } from "./json-value.ts";
 import {
   copyOf,
   depthLimit,
   documentBytesMax,
+  isContainer,
   type Json,
   JsonError,
-  type JsonObject,
-  nameSizeOf,
-  sizeOf,
   tooDeep,
   tooLarge,
 } from "./json.ts";
-import type { Match } from "./path-selection.ts";
+import { type Match, selectMatches, type Tree } from "./path-selection.ts";
+import type { JsonPath } from "./path-syntax.ts";
+import { Size, sizeOf } from "./sizes.ts";
+
+/** For what a command keeps and does for each match of a path that searches, beside the values. */
+const bytesPerMatch = 150;
+const stepsPerMatch = 100;
+const stepsPerLevel = 4;
+/** An array up to this length gives its spare capacity back at each removal. */
+const shortLengthMax = 32;
+
+/** The length that a longer array has had since it last gave capacity back. */
+const peakLengths = new WeakMap<Json[], number>();
 
 /** The changes of one command to one document. They count when `end` is called. */
-export class Edit {
+export class Edit implements Tree {
   readonly #document: JsonValue;
+  readonly #budget: Budget;
   #root: Json;
-  #bytes: number;
+  #size: Size;
+  /** What takes back each change so far; null unless `allowUndo` was called. */
+  #undo: (() => void)[] | null = null;
 
-  constructor(document: JsonValue) {
+  constructor(document: JsonValue, budget: Budget) {
     this.#document = document;
+    this.#budget = budget;
+    this.#size = document.rootSize;
     this.#root = document.root;
-    this.#bytes = document.bytes;
   }
 
   get root(): Json {
     return this.#root;
   }
 
+  get bytes(): number {
+    return this.#size.bytes;
+  }
+
+  /** The places to change. Throws JsonError or BudgetError. */
+  select(path: JsonPath): readonly Match[] {
+    const budget = this.#budget;
+    const matches = selectMatches(path, this, budget);
+    if (matches.length < 2 || !budget.isLimited) return matches;
+    budget.reserve(matches.length * bytesPerMatch);
+    budget.spend(matches.reduce((steps, { level }) => steps + stepsPerMatch + level * stepsPerLevel, 0));
+    return matches;
+  }
+
   /** Throws JsonError unless the document may gain `bytes` while it loses `replaced`, and have a value of `depth` in the place of each of `matches`. */
   admit(bytes: number, depth: number, matches: readonly Match[], replaced: readonly Match[] = []): void {
-    const excessBytes = this.#bytes + bytes - documentBytesMax;
+    const excessBytes = this.#size.bytes + bytes - documentBytesMax;
     if (excessBytes > 0 && excessBytes > replaced.reduce((sum, { value }) => sum + sizeOf(value), 0))
       throw new JsonError(tooLarge);
-    if (depth > 0 && matches.some((match) => levelOf(match) + depth >= depthLimit))
-      throw new JsonError(tooDeep);
+    if (depth > 0 && matches.some(({ level }) => level + depth >= depthLimit)) throw new JsonError(tooDeep);
+  }
+
+  /** Throws BudgetError unless the command may put a value of `size` in `count` places. Its first copy is paid for. */
+  admitCopies(size: Size, count: number): void {
+    if (count < 2 || !this.#budget.isLimited) return;
+    this.#budget.reserve((count - 1) * size.memoryBytes);
+    this.#budget.spend((count - 1) * size.bytes);
+  }
+
+  /** Throws BudgetError unless the command may move so many elements or bytes for each match. One match alone is bounded by the document. */
+  admitMoves<Each extends Match>(matches: readonly Each[], stepsOf: (match: Each) => number): void {
+    if (matches.length < 2 || !this.#budget.isLimited) return;
+    this.#budget.spend(matches.reduce((steps, match) => steps + stepsOf(match), 0));
+  }
+
+  /** From now on only `replace` and `setMember` may change the document, other documents may be used, and `end` or `undo` must follow. */
+  allowUndo(): void {
+    const root = this.#root;
+    const size = new Size(this.#size.bytes, this.#size.overheadBytes);
+    this.#document.hold(root);
+    this.#undo = [() => this.#document.store(root, size)];
+  }
+
+  /** Leaves the document as it was at `allowUndo`. */
+  undo(): void {
+    for (const takeBack of this.#undo!.toReversed()) takeBack();
   }
 
   /** `value` belongs to the document from now on. */
-  replace(match: Match, value: Json): void {
+  replace(match: Match, value: Json, size?: Size): void {
     const container = match.parent?.value;
-    this.#bytes += sizeOf(value) - (container === undefined ? this.#bytes : sizeOf(this.#valueAt(match)));
-    if (Array.isArray(container)) container[match.key as number] = value;
-    else if (container instanceof Map) container.set(match.key as string, value);
-    else this.#root = value;
+    if (container === undefined) {
+      this.#root = value;
+      this.#size = size === undefined ? Size.of(value) : new Size(size.bytes, size.overheadBytes);
+    } else if (container instanceof JsonObject) this.setMember(container, match.key as string, value);
+    else this.#setElement(container as Json[], match.key as number, value);
   }
 
   /** Adds a member, or replaces it. */
   setMember(object: JsonObject, name: string, value: Json): void {
     const before = object.get(name);
-    this.#bytes += sizeOf(value) + (before === undefined ? nameSizeOf(name) : -sizeOf(before));
+    if (before === undefined) this.#size.addName(name, object.size + 1);
+    else this.#size.add(before, -1);
+    this.#size.add(value);
     object.set(name, value);
+    this.#undo?.push(() => (before === undefined ? object.delete(name) : object.set(name, before)));
   }
 
   /** None of the matches is the root, is there twice, or is inside another. */
   remove(matches: readonly Match[]): void {
     for (const [container, own] of Map.groupBy(matches, ({ parent }) => parent!.value)) {
-      if (container instanceof Map) for (const { key } of own) this.#removeMember(container, key as string);
+      if (container instanceof JsonObject)
+        for (const { key } of own) this.#removeMember(container, key as string);
       else if (Array.isArray(container))
         this.#removeElements(container, new Set(own.map(({ key }) => key as number)));
     }
@@ -68,93 +128,116 @@ export class Edit {
 
   /** Replaces `count` elements from `at` on with copies of `values`. */
   splice(array: Json[], at: number, count: number, values: readonly Json[] = []): void {
-    for (const removed of array.splice(at, count)) this.#bytes -= sizeOf(removed);
+    const lengthBefore = array.length;
+    for (const removed of array.splice(at, count)) this.#size.add(removed, -1);
     const rest = values.length === 0 ? [] : array.splice(at);
     for (const value of values) {
-      this.#bytes += sizeOf(value);
+      this.#size.add(value);
       array.push(copyOf(value));
     }
     for (const value of rest) array.push(value);
+    if (array.length < lengthBefore) giveCapacityBack(array, lengthBefore);
   }
 
   /** Applies a merge patch (RFC 7396), which it does not keep. */
   merge(match: Match, patch: Json): void {
     const target = this.#valueAt(match);
-    if (patch instanceof Map && target instanceof Map) this.#mergeMembers(target, patch);
+    if (patch instanceof JsonObject && target instanceof JsonObject) this.#mergeMembers(target, patch);
     else this.replace(match, patched(patch));
   }
 
   end(): void {
-    this.#document.store(this.#root, this.#bytes);
+    this.#document.store(this.#root, this.#size);
+  }
+
+  #setElement(array: Json[], at: number, value: Json): void {
+    const before = array[at]!;
+    this.#size.add(before, -1);
+    this.#size.add(value);
+    array[at] = value;
+    this.#undo?.push(() => void (array[at] = before));
   }
 
   #mergeMembers(target: JsonObject, patch: JsonObject): void {
-    for (const [name, change] of patch) {
+    patch.forEach((change, name) => {
       const member = target.get(name);
       if (change === null) this.#removeMember(target, name);
-      else if (change instanceof Map && member instanceof Map) this.#mergeMembers(member, change);
+      else if (change instanceof JsonObject && member instanceof JsonObject)
+        this.#mergeMembers(member, change);
       else this.setMember(target, name, patched(change));
-    }
+    });
   }
 
   #removeMember(object: JsonObject, name: string): void {
     const member = object.get(name);
-    if (member !== undefined) this.#bytes -= nameSizeOf(name) + sizeOf(member);
+    if (member === undefined) return;
+    this.#size.addName(name, object.size, -1);
+    this.#size.add(member, -1);
     object.delete(name);
   }
 
   #removeElements(array: Json[], places: ReadonlySet<number>): void {
-    let kept = array.length;
+    const lengthBefore = array.length;
+    let kept = lengthBefore;
     for (const place of places) kept = Math.min(kept, place);
-    for (let at = kept; at < array.length; at++) {
-      if (places.has(at)) this.#bytes -= sizeOf(array[at]!);
+    for (let at = kept; at < lengthBefore; at++) {
+      if (places.has(at)) this.#size.add(array[at]!, -1);
       else array[kept++] = array[at]!;
     }
     array.length = kept;
+    giveCapacityBack(array, lengthBefore);
   }
 
   /** What is there now: an earlier change may have replaced the value that was selected. */
   #valueAt({ parent, key }: Match): Json {
     const container = parent?.value;
     if (Array.isArray(container)) return container[key as number]!;
-    return container instanceof Map ? container.get(key as string)! : this.#root;
+    return container instanceof JsonObject ? container.get(key as string)! : this.#root;
   }
+}
+
+/** The runtime moves an array into less memory only when one assignment to `length` cuts off more than half of it, and over 64 elements. */
+function giveCapacityBack(array: Json[], lengthBefore: number): void {
+  const { length } = array;
+  if (lengthBefore > shortLengthMax) {
+    const peakLength = Math.max(lengthBefore, peakLengths.get(array) ?? 0);
+    if (length > 0.75 * peakLength && length > shortLengthMax) return void peakLengths.set(array, peakLength);
+    peakLengths.delete(array);
+  }
+  array.length = 2 * length + 66;
+  array.length = length;
 }
 
 /** What a merge patch makes of a value that is no object. */
 function patched(patch: Json): Json {
-  if (!(patch instanceof Map)) return copyOf(patch);
-  const object: JsonObject = new Map();
-  for (const [name, change] of patch) if (change !== null) object.set(name, patched(change));
-  return object;
-}
-
-/** In how many containers it is. */
-export function levelOf(match: Match): number {
-  let level = 0;
-  for (let { parent } = match; parent !== null; { parent } = parent) level++;
-  return level;
+  if (!(patch instanceof JsonObject)) return copyOf(patch);
+  const members: Json[] = [];
+  patch.forEach((change, name) => change !== null && members.push(name, patched(change)));
+  return new JsonObject(members.slice());
 }
 
 /** Each of the matches once, without those that are inside another. */
 export function outermost(matches: readonly Match[]): readonly Match[] {
   if (matches.length < 2) return matches;
-  const selected = new Set(
-    matches.flatMap(({ value }) => (Array.isArray(value) || value instanceof Map ? [value as Json] : [])),
-  );
-  const seen = new Map<Json | undefined, Set<string | number>>();
-  return matches.filter((match) => {
-    for (let { parent } = match; parent !== null; { parent } = parent)
-      if (selected.has(parent.value)) return false;
-    const keys = seen.get(match.parent?.value) ?? new Set();
-    seen.set(match.parent?.value, keys);
-    return keys.size < keys.add(match.key).size;
+  const selected = new Set<Json>();
+  for (const { value } of matches) if (isContainer(value)) selected.add(value);
+  // By key first: a path mostly selects the same name in many objects, or many places of one array.
+  const seen = new Map<string | number, Json | Set<Json>>();
+  return matches.filter(({ key, parent }) => {
+    if (selected.size > 0)
+      for (let outer = parent; outer !== null; outer = outer.parent)
+        if (selected.has(outer.value)) return false;
+    const container = parent!.value;
+    const others = seen.get(key);
+    if (others instanceof Set) return others.size < others.add(container).size;
+    if (others !== container) seen.set(key, others === undefined ? container : new Set([others, container]));
+    return others !== container;
   });
 }
 
 /** The same matches, each before those that it is inside of: a change of its container may remove it. */
 export function innermostFirst<Each extends Match>(matches: readonly Each[]): readonly Each[] {
   if (matches.length < 2) return matches;
-  const byLevel = [...Map.groupBy(matches, levelOf)].toSorted(([one], [other]) => other - one);
+  const byLevel = [...Map.groupBy(matches, ({ level }) => level)].toSorted(([one], [other]) => other - one);
   return byLevel.flatMap(([, own]) => own);
 }

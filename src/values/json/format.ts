@@ -1,6 +1,8 @@
 // Writes JSON text as Redis does, as a byte string.
 
-import { type Json, JsonError, type JsonNumber, WholeFloat } from "./json.ts";
+import type { Budget } from "../../base/budget.ts";
+import { flatCopyOf } from "../../base/byte-strings.ts";
+import { isContainer, type Json, JsonError, type JsonNumber, WholeFloat } from "./json.ts";
 
 /** The options of JSON.GET. */
 export interface Layout {
@@ -17,12 +19,19 @@ export const outputTooLarge = `ERR JSON reply would exceed the limit of ${output
 
 const pieceBytesMin = 32 * 1024;
 
-/** Throws JsonError when the text is longer than `outputBytesMax`. */
-export function formatJson(value: Json, layout: Layout = compact): string {
-  if (!Array.isArray(value) && !(value instanceof Map)) return formatScalar(value);
+/** The pieces, and the whole text. */
+const memoryPerByte = 2;
+const stepsPerValue = 20;
+
+/**
+ * Throws JsonError when the text is longer than `outputBytesMax`. `budget` is needed unless the text is proportional to stored data: for a
+ * layout, and for values that may overlap.
+ */
+export function formatJson(value: Json, layout: Layout = compact, budget: Budget | null = null): string {
+  if (!isContainer(value) && budget === null) return formatScalar(value);
   const pieces = [];
   let length = 0;
-  for (const piece of new Formatter(layout).pieces(value)) {
+  for (const piece of new Formatter(layout, budget?.isLimited === true ? budget : null).pieces(value)) {
     length += piece.length;
     if (length > outputBytesMax) throw new JsonError(outputTooLarge);
     pieces.push(piece);
@@ -32,7 +41,7 @@ export function formatJson(value: Json, layout: Layout = compact): string {
 
 /** The compact text in pieces of about 32 kB, none of them empty. The value must not change meanwhile. */
 export function jsonPieces(value: Json): Generator<string, void, void> {
-  return new Formatter(compact).pieces(value);
+  return new Formatter(compact, null).pieces(value);
 }
 
 /** The shortest digits that read back as the same number; a float has a fraction or an exponent. */
@@ -52,61 +61,70 @@ function formatScalar(value: null | boolean | string | JsonNumber): string {
 
 /** A container that is being written. */
 interface Open {
-  readonly children: Iterator<[number | string, Json]>;
-  readonly closer: string;
-  isFirst: boolean;
+  /** Of an object: names and values in turn. */
+  readonly children: readonly Json[];
+  readonly isObject: boolean;
+  at: number;
 }
 
 /** Without recursion, so that it can pause anywhere. */
 class Formatter {
   readonly #layout: Layout;
+  readonly #budget: Budget | null;
   readonly #open: Open[] = [];
   #text = "";
 
-  constructor(layout: Layout) {
+  constructor(layout: Layout, budget: Budget | null) {
     this.#layout = layout;
+    this.#budget = budget;
   }
 
   *pieces(value: Json): Generator<string, void, void> {
     this.#begin(value);
     while (this.#open.length > 0) {
-      if (this.#text.length >= pieceBytesMin) {
-        yield this.#text;
-        this.#text = "";
-      }
+      if (this.#text.length >= pieceBytesMin) yield this.#takeText();
       this.#step(this.#open.at(-1)!);
     }
-    yield this.#text;
+    yield this.#takeText();
+  }
+
+  #takeText(): string {
+    const text = this.#text;
+    this.#budget?.reserve(memoryPerByte * text.length);
+    this.#budget?.spend(text.length >>> 2);
+    this.#text = "";
+    // As a tree of its parts it takes ten times the memory.
+    return this.#open.length === 0 ? text : flatCopyOf(text);
   }
 
   #step(open: Open): void {
-    const next = open.children.next();
-    if (next.done === true) {
+    const { at, children, isObject } = open;
+    if (at === children.length) {
       this.#open.pop();
-      this.#text += open.isFirst ? open.closer : this.#lineStart() + open.closer;
+      this.#text += (at === 0 ? "" : this.#lineStart()) + (isObject ? "}" : "]");
       return;
     }
-    const [name, child] = next.value;
-    this.#text += open.isFirst ? this.#lineStart() : `,${this.#lineStart()}`;
-    open.isFirst = false;
-    if (typeof name === "string") this.#text += `${JSON.stringify(name)}:${this.#layout.space}`;
-    this.#begin(child);
+    this.#text += at === 0 ? this.#lineStart() : `,${this.#lineStart()}`;
+    if (isObject) this.#text += `${JSON.stringify(children[open.at++])}:${this.#layout.space}`;
+    this.#begin(children[open.at++]!);
   }
 
   #begin(value: Json): void {
-    const isArray = Array.isArray(value);
-    if (!isArray && !(value instanceof Map)) {
+    this.#budget?.spend(stepsPerValue);
+    if (!isContainer(value)) {
       this.#text += formatScalar(value);
       return;
     }
-    this.#text += isArray ? "[" : "{";
-    this.#open.push({ children: value.entries(), closer: isArray ? "]" : "}", isFirst: true });
+    const isObject = !Array.isArray(value);
+    this.#text += isObject ? "{" : "[";
+    this.#open.push({ children: isObject ? value.members() : value, isObject, at: 0 });
   }
 
   #lineStart(): string {
     const { indent, newline } = this.#layout;
     if (indent === "") return newline;
     if (indent.length * this.#open.length > outputBytesMax) throw new JsonError(outputTooLarge);
+    this.#budget?.borrow(indent.length * this.#open.length);
     return newline + indent.repeat(this.#open.length);
   }
 }

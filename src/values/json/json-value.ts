@@ -1,6 +1,8 @@
-// The JSON document of a key. A large one is always a tree. A small one is packed as its compact text unless it has been used lately, so
-// that millions of them are one string each for the garbage collector. Nothing that a client can observe depends on which form it has.
+// The JSON document of a key. A large one is always a tree. A small one is packed into one string unless it has been used lately, so that
+// millions of them are little work for the garbage collector: as its compact text, or as CBOR if the text is longer than the document
+// counts, as with many floats. Nothing that a client can observe depends on which form it has.
 
+import { bytesOf, flatCopyOf } from "../../base/byte-strings.ts";
 import {
   type Collection,
   more,
@@ -8,33 +10,35 @@ import {
   type PartSteps,
   type PartWriter,
 } from "../../keyspace/collections/collection.ts";
+import { decodeCbor, encodeCbor } from "./cbor.ts";
 import { formatJson, jsonPieces } from "./format.ts";
-import { copyOf, type Json, JsonError, sizeOf, valueBytes } from "./json.ts";
+import { copyOf, type Json, JsonError } from "./json.ts";
 import { parseJson } from "./parse.ts";
+import { Size, valueBytes } from "./sizes.ts";
+import { addUnpacked, type Packable, resizeUnpacked, type Unpacked } from "./unpacked-documents.ts";
 
-/** By `sizeOf`: documents up to this size can be packed, and so many bytes of them stay unpacked. */
+/** By `sizeOf`: documents up to this size can be packed. */
 export const packedBytesMax = 8 * 1024;
-const unpackedBytesMax = 64 * 1024 * 1024;
-/** What an unpacked document counts at least: a tree of any size has several objects. */
-const unpackedBytesMin = 1024;
 /** The value itself and its text's head. */
 const documentBytes = 80;
 
-export class JsonValue implements Collection {
-  /** The small documents that are unpacked, oldest first, with the bytes that each counts. */
-  static readonly #unpacked = new Map<JsonValue, number>();
-  static #oldest = JsonValue.#unpacked.entries();
-  static #unpackedBytes = 0;
+const cborBuffer = Buffer.allocUnsafeSlow(2 * packedBytesMax);
 
+export class JsonValue implements Collection, Packable {
   /** At least one of the two is there. */
-  #text: string | null = null;
+  #packed: string | null = null;
   #root: Json | undefined;
+  #isCbor = false;
   #bytes = 0;
+  /** Known while there is a tree. */
+  #overheadBytes = 0;
+  #unpacked: Unpacked | null = null;
+  #isHeld = false;
 
   /** `root` belongs to the document from now on. */
-  static of(root: Json, bytes: number = sizeOf(root)): JsonValue {
+  static of(root: Json, size: Size = Size.of(root)): JsonValue {
     const value = new JsonValue();
-    value.store(root, bytes);
+    value.store(root, size);
     return value;
   }
 
@@ -48,8 +52,14 @@ export class JsonValue implements Collection {
       reader = yield* more(reader);
       pieces.push(reader.text());
     } while (!value.#isSmall && pieces.at(-1) !== "");
-    if (value.#isSmall) value.#text = pieces[0]!;
-    else value.#root = parseStored(pieces.join(""), reader);
+    if (value.#isSmall && pieces[0]!.length <= value.#bytes) {
+      value.#packed = pieces[0]!;
+      return value;
+    }
+    const root = parseStored(pieces.splice(0).join(""), reader);
+    const size = Size.of(root);
+    if (value.#isSmall && size.bytes <= packedBytesMax) value.#packAsCbor(root);
+    else value.store(root, new Size(Math.max(value.#bytes, size.bytes), size.overheadBytes));
     return value;
   }
 
@@ -74,6 +84,10 @@ export class JsonValue implements Collection {
     return documentBytes + this.#bytes;
   }
 
+  get overheadBytes(): number {
+    return this.#isSmall ? 0 : this.#overheadBytes;
+  }
+
   /** `sizeOf` the root. O(1). */
   get bytes(): number {
     return this.#bytes;
@@ -82,36 +96,60 @@ export class JsonValue implements Collection {
   /** The tree. Whoever changes it calls `store` before anything else reads the document. */
   get root(): Json {
     if (this.#root !== undefined) return this.#root;
-    const root = parseJson(this.#text!);
+    const root = this.transientRoot;
     this.#root = root;
+    this.#overheadBytes = Size.of(root).overheadBytes;
     this.#keepUnpacked();
     return root;
   }
 
+  /** A new object with the size of `root`. */
+  get rootSize(): Size {
+    return this.#root === undefined ? Size.of(this.root) : new Size(this.#bytes, this.#overheadBytes);
+  }
+
   /** The tree for one reading, such as by a scan of all documents: a packed document stays packed. */
   get transientRoot(): Json {
-    return this.#root === undefined ? parseJson(this.#text!) : this.#root;
+    if (this.#root !== undefined) return this.#root;
+    return this.#isCbor ? decodeCbor(bytesOf(this.#packed!)) : parseJson(this.#packed!);
   }
 
   /** The compact text; throws JsonError if it is too long for a reply. */
   get text(): string {
-    return this.#text ?? formatJson(this.#root!);
+    return this.#packed === null || this.#isCbor ? formatJson(this.transientRoot) : this.#packed;
   }
 
-  /** The document is `root` now, whose `sizeOf` is `bytes`. */
-  store(root: Json, bytes: number): void {
-    this.#text = null;
+  /** Keeps `root`, its tree, from being packed until `store` is called. */
+  hold(root: Json): void {
     this.#root = root;
-    this.#bytes = bytes;
+    this.#isHeld = true;
+  }
+
+  /** The document is `root` now. */
+  store(root: Json, size: Size): void {
+    this.#isHeld = false;
+    this.#packed = null;
+    this.#root = root;
+    this.#bytes = size.bytes;
+    this.#overheadBytes = size.overheadBytes;
     if (this.#isSmall) this.#keepUnpacked();
-    else this.#leaveUnpacked();
+  }
+
+  /** For the list of unpacked documents. One that is held or has become large stays as it is. */
+  pack(): void {
+    this.#unpacked = null;
+    if (this.#isHeld || !this.#isSmall) return;
+    if (this.#packed === null) this.#packTree(this.#root!);
+    this.#root = undefined;
   }
 
   copy(): JsonValue {
+    if (!this.#isSmall) return JsonValue.of(copyOf(this.#root!), this.rootSize);
     const copy = new JsonValue();
     copy.#bytes = this.#bytes;
-    if (this.#isSmall) copy.#text = this.text;
-    else copy.#root = copyOf(this.#root!);
+    copy.#packed = this.#packed;
+    copy.#isCbor = this.#isCbor;
+    if (copy.#packed === null) copy.#packTree(this.#root!);
     return copy;
   }
 
@@ -134,30 +172,21 @@ export class JsonValue implements Collection {
   }
 
   #keepUnpacked(): void {
-    const unpacked = JsonValue.#unpacked;
-    const bytes = Math.max(this.#bytes, unpackedBytesMin);
-    const before = unpacked.get(this) ?? 0;
-    if (bytes === before) return;
-    JsonValue.#unpackedBytes += bytes - before;
-    unpacked.set(this, bytes);
-    while (JsonValue.#unpackedBytes > unpackedBytesMax) {
-      // One iterator for all time: a new one would pass over the places of all deleted entries again.
-      const next = JsonValue.#oldest.next();
-      if (next.done === true) JsonValue.#oldest = unpacked.entries();
-      else if (next.value[0] !== this) next.value[0].#pack();
-    }
+    const bytes = this.#bytes + this.#overheadBytes;
+    if (this.#unpacked === null) this.#unpacked = addUnpacked(this, bytes);
+    else resizeUnpacked(this.#unpacked, bytes);
   }
 
-  #pack(): void {
-    this.#leaveUnpacked();
-    // The copy is flat; what the formatter returns is a tree of string pieces.
-    this.#text ??= Buffer.from(formatJson(this.#root!), "latin1").toString("latin1");
-    this.#root = undefined;
+  #packTree(root: Json): void {
+    const text = formatJson(root);
+    if (text.length > this.#bytes) return this.#packAsCbor(root);
+    this.#packed = flatCopyOf(text);
+    this.#isCbor = false;
   }
 
-  #leaveUnpacked(): void {
-    JsonValue.#unpackedBytes -= JsonValue.#unpacked.get(this) ?? 0;
-    JsonValue.#unpacked.delete(this);
+  #packAsCbor(root: Json): void {
+    this.#packed = cborBuffer.latin1Slice(0, encodeCbor(root, cborBuffer, 0));
+    this.#isCbor = true;
   }
 }
 

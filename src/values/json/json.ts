@@ -4,11 +4,12 @@
 //   integer   a safe integer as a number, any other as a bigint
 //   float     a number that is no safe integer, or else a WholeFloat
 //
-// The limits and the terms of the size decide the results of log entries: changing one needs a new feature level.
+// The limits decide the results of log entries: changing one needs a new feature level.
+
+import { JsonObject } from "./json-object.ts";
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
 export type JsonNumber = number | bigint | WholeFloat;
-export type JsonObject = Map<string, Json>;
 
 /** A float such as 1.0. */
 export class WholeFloat {
@@ -29,11 +30,6 @@ export const documentBytesMax = 64 * 1024 * 1024;
 
 export const tooDeep = "ERR recursion limit exceeded";
 export const tooLarge = `ERR JSON document would exceed the limit of ${documentBytesMax / 1024 / 1024} MB`;
-
-/** Terms of a size: any value's place in its parent; a string, a member name or a container beside its contents. */
-export const valueBytes = 8;
-export const textBytes = 24;
-export const containerBytes = 64;
 
 /** The JSON form of a finite float. */
 export function floatOf(value: number): JsonNumber {
@@ -69,36 +65,25 @@ export function typeNameOf(value: Json): string {
   return Array.isArray(value) ? "array" : "object";
 }
 
-/** Its share of `Keyspace.dataBytes`. O(values). */
-export function sizeOf(value: Json): number {
-  if (typeof value === "string") return valueBytes + textBytes + value.length;
-  if (typeof value !== "object" || value === null || value instanceof WholeFloat) return valueBytes;
-  let bytes = valueBytes + containerBytes;
-  if (Array.isArray(value)) for (let at = 0; at < value.length; at++) bytes += sizeOf(value[at]!);
-  else for (const [name, member] of value) bytes += nameSizeOf(name) + sizeOf(member);
-  return bytes;
-}
-
-/** What the name of a member adds to a size. */
-export function nameSizeOf(name: string): number {
-  return textBytes + name.length;
+/** Whether it is an array or an object. */
+export function isContainer(value: Json): value is Json[] | JsonObject {
+  return Array.isArray(value) || value instanceof JsonObject;
 }
 
 /** How many containers its deepest value is in, itself included. O(values). */
 export function depthOf(value: Json): number {
-  if (!Array.isArray(value) && !(value instanceof Map)) return 0;
+  if (!isContainer(value)) return 0;
+  // A name has depth 0.
+  const children = Array.isArray(value) ? value : value.members();
   let depth = 0;
-  for (const child of value.values()) depth = Math.max(depth, depthOf(child));
+  for (let at = 0; at < children.length; at++) depth = Math.max(depth, depthOf(children[at]!));
   return depth + 1;
 }
 
 /** An equal value that shares no container with `value`. */
 export function copyOf(value: Json): Json {
   if (Array.isArray(value)) return value.map(copyOf);
-  if (!(value instanceof Map)) return value;
-  const copy: JsonObject = new Map();
-  for (const [name, member] of value) copy.set(name, copyOf(member));
-  return copy;
+  return value instanceof JsonObject ? new JsonObject(value.members().map(copyOf)) : value;
 }
 
 /** Numbers are compared by value, and the order of members does not matter. O(the smaller one). */
@@ -111,11 +96,12 @@ export function areEqual(one: Json, other: Json): boolean {
       one.length === other.length &&
       one.every((each, at) => areEqual(each, other[at]!))
     );
-  if (!(one instanceof Map)) return one === other;
-  if (!(other instanceof Map) || one.size !== other.size) return false;
-  for (const [name, member] of one) {
-    const counterpart = other.get(name);
-    if (counterpart === undefined || !areEqual(member, counterpart)) return false;
+  if (!(one instanceof JsonObject)) return one === other;
+  if (!(other instanceof JsonObject) || one.size !== other.size) return false;
+  const members = one.members();
+  for (let at = 0; at < members.length; at += 2) {
+    const counterpart = other.get(members[at] as string);
+    if (counterpart === undefined || !areEqual(members[at + 1]!, counterpart)) return false;
   }
   return true;
 }

@@ -1,6 +1,8 @@
 // Reads JSON text (RFC 8259). `JSON.parse` would lose the order of numeric member names, 64-bit integers, and the fraction of 1.0.
 
-import { byteStringOf } from "../../base/byte-strings.ts";
+import type { Budget } from "../../base/budget.ts";
+import { byteStringOf, flatCopyOf } from "../../base/byte-strings.ts";
+import { JsonObject } from "./json-object.ts";
 import {
   depthLimit,
   documentBytesMax,
@@ -9,10 +11,9 @@ import {
   type Json,
   JsonError,
   type JsonNumber,
-  type JsonObject,
   tooLarge,
-  valueBytes,
 } from "./json.ts";
+import { estimatedSizeOf, Size, stringEnd, valueBytes } from "./sizes.ts";
 import { utf8End } from "./utf8.ts";
 
 const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a];
@@ -32,7 +33,34 @@ const safeLengthMax = 15;
 const integerLengthMax = 20;
 const valuesMax = documentBytesMax / valueBytes;
 
-/** The value of a byte string; throws JsonError. The caller checks its size. */
+/** A shorter text cannot stand for more than 2 MB. */
+const estimatedLengthMin = 64 * 1024;
+
+/** Recent member names by their hash, so that objects of one shape share them. */
+const sharedNames: string[] = Array.from({ length: 1024 }, () => "");
+const sharedLengthMax = 64;
+const shortDecoded = Buffer.allocUnsafeSlow(4096);
+
+export interface Parsed {
+  readonly value: Json;
+  readonly size: Size;
+}
+
+/** Parses text from outside, and reserves the memory of its value. Throws JsonError or BudgetError. The caller checks the exact size. */
+export function parseWithin(budget: Budget, text: string): Parsed {
+  if (text.length >= estimatedLengthMin && budget.isLimited) {
+    const estimate = estimatedSizeOf(text);
+    // Escapes and empty containers are counted too high, by less than the text's length and an eighth.
+    if ((estimate.bytes - text.length) * 0.875 > documentBytesMax) throw new JsonError(tooLarge);
+    budget.borrow(estimate.memoryBytes);
+  }
+  const value = parseJson(text);
+  const size = Size.of(value);
+  budget.reserve(size.memoryBytes);
+  return { value, size };
+}
+
+/** The value of a byte string whose size is known to be acceptable. It keeps nothing of `text` in memory. Throws JsonError. */
 export function parseJson(text: string): Json {
   const parser = new Parser(text);
   const value = parser.value(0);
@@ -56,7 +84,7 @@ class Parser {
   value(depth: number): Json {
     if (++this.#valueCount > valuesMax) throw new JsonError(tooLarge);
     const code = this.#peek();
-    if (code === quote) return this.#string();
+    if (code === quote) return this.#ownString();
     if (code === 0x2d || isDigit(code)) return this.#number();
     if (code === openArray || code === openObject) {
       if (depth + 1 >= depthLimit) throw this.#error("recursion limit exceeded");
@@ -70,31 +98,43 @@ class Parser {
   }
 
   #array(depth: number): Json[] {
+    if (this.#take(closeArray)) return [];
     const array: Json[] = [];
-    if (this.#take(closeArray)) return array;
     do array.push(this.value(depth));
     while (this.#take(comma));
     if (!this.#take(closeArray)) throw this.#expected("`,` or `]`", "a list");
-    return array;
+    // A copy has no spare capacity.
+    return array.slice();
   }
 
   #object(depth: number): JsonObject {
-    const object: JsonObject = new Map();
-    if (this.#take(closeObject)) return object;
+    if (this.#take(closeObject)) return new JsonObject();
+    const members: Json[] = [];
     do {
       if (this.#peek() !== quote) throw this.#error("key must be a string");
-      const name = this.#string();
+      members.push(shared(this.#string()));
       if (!this.#take(colon)) throw this.#expected("`:`", "an object");
-      object.set(name, this.value(depth));
+      members.push(this.value(depth));
     } while (this.#take(comma));
     if (!this.#take(closeObject)) throw this.#expected("`,` or `}`", "an object");
-    return object;
+    return new JsonObject(members.slice());
+  }
+
+  #ownString(): string {
+    const text = this.#string();
+    // Nearly all of the text: a copy would take more memory than it frees.
+    return text.length >= estimatedLengthMin && text.length > 0.9 * this.#text.length
+      ? text
+      : flatCopyOf(text);
   }
 
   #string(): string {
     const text = this.#text;
-    const pieces: string[] = [];
-    let from = this.#at + 1;
+    const from = this.#at + 1;
+    /** The string so far, from its first escape on. It is never longer than its text. */
+    let decoded: Buffer | null = null;
+    let length = 0;
+    let plainFrom = from;
     for (let at = from; ;) {
       const code = text.charCodeAt(at);
       if (code >= 0x20 && code < 0x80 && code !== quote && code !== backslash) {
@@ -104,11 +144,14 @@ class Parser {
       this.#at = at;
       if (code === quote) {
         this.#at++;
-        return pieces.length === 0 ? text.slice(from, at) : pieces.join("") + text.slice(from, at);
+        if (decoded === null) return text.slice(from, at);
+        return decoded.latin1Slice(0, length + decoded.latin1Write(text.slice(plainFrom, at), length));
       }
       if (code === backslash) {
-        pieces.push(text.slice(from, at), this.#escape());
-        from = at = this.#at;
+        decoded ??= bufferFor(stringEnd(text, from) - from);
+        if (at > plainFrom) length += decoded.latin1Write(text.slice(plainFrom, at), length);
+        length += decoded.latin1Write(this.#escape(), length);
+        plainFrom = at = this.#at;
       } else if (code >= 0x80) {
         at = utf8End(text, at);
         if (at < 0) throw this.#error("invalid UTF-8");
@@ -206,6 +249,19 @@ class Parser {
     const column = Math.min(this.#at + 1, text.length) - lineStart;
     return new JsonError(`ERR ${problem} at line ${line} column ${column}`);
   }
+}
+
+function shared(name: string): string {
+  if (name.length > sharedLengthMax) return flatCopyOf(name);
+  let hash = name.length;
+  for (let at = 0; at < name.length; at++) hash = (Math.imul(hash, 31) + name.charCodeAt(at)) | 0;
+  const place = hash & (sharedNames.length - 1);
+  return sharedNames[place] === name ? sharedNames[place]! : (sharedNames[place] = flatCopyOf(name));
+}
+
+/** Valid until the next call. */
+function bufferFor(length: number): Buffer {
+  return length < shortDecoded.length ? shortDecoded : Buffer.allocUnsafeSlow(length + 1);
 }
 
 function isDigit(code: number): boolean {

@@ -1,18 +1,19 @@
 // Finds the values that a JSONPath selects. A short path can ask for work that is a power of the document's size (`$..*..*..*`), so
-// steps are counted, from the path and the document alone, and limited.
+// steps are counted, from the path and the document alone. They are limited for each path, and by the command's budget.
 
-import {
-  areEqual,
-  isNumber,
-  type Json,
-  JsonError,
-  type JsonObject,
-  numericOf,
-  sizeOf,
-  valueBytes,
-} from "./json.ts";
+import type { Budget } from "../../base/budget.ts";
+import { JsonObject } from "./json-object.ts";
+import { areEqual, isContainer, isNumber, type Json, JsonError, numericOf } from "./json.ts";
 import type { Comparison, Filter, JsonPath, Operand, Segment, Selector } from "./path-syntax.ts";
-import { patternOf } from "./patterns.ts";
+import { type Pattern, patternOf } from "./patterns.ts";
+import { sizeOf, valueBytes } from "./sizes.ts";
+
+/** What paths select in. */
+export interface Tree {
+  readonly root: Json;
+  /** `sizeOf` the root. */
+  readonly bytes: number;
+}
 
 /** A selected value and where it is. */
 export interface Match {
@@ -21,6 +22,8 @@ export interface Match {
   readonly parent: Match | null;
   /** Its index or name there. */
   readonly key: string | number;
+  /** In how many containers it is. */
+  readonly level: number;
 }
 
 /** Of one path in one document: a step visits a value, or compares a few bytes. They take about half a second. */
@@ -32,61 +35,74 @@ const tooManySteps = `ERR JSONPath needs more than ${stepsMax} steps: use a more
 const repeatedMatchesMax = 100_000;
 const tooManyMatches = "ERR JSONPath selects the same values too often: use a more specific path";
 
-/** The steps of all selections so far. Scripts are charged by its growth during a call. */
-export const selectionSteps = { count: 0 };
+/** What a step takes from the command's budget, and a match of its memory. */
+export const budgetStepsPerStep = 12;
+const bytesPerMatch = 64;
+/** What matching a regular expression takes from the budget beside its steps: each time, and for each pair of a byte and an instruction. */
+const budgetStepsPerMatch = 100;
+const budgetStepsPerPair = 2;
 
-/** In document order, as often as the path selects them. Throws JsonError. */
-export function selectMatches(path: JsonPath, root: Json): readonly Match[] {
-  if (path.steps === null) return new Selection(root).select(path.segments, root);
-  let match: Match | null = { value: root, parent: null, key: "" };
+/** In document order, as often as the path selects them. Throws JsonError or BudgetError. */
+export function selectMatches(path: JsonPath, tree: Tree, budget: Budget): readonly Match[] {
+  const { root } = tree;
+  if (path.steps === null) return new Selection(root, tree.bytes, budget).select(path.segments, root);
+  let match: Match | null = { value: root, parent: null, key: "", level: 0 };
   for (let at = 0; at < path.steps.length && match !== null; at++) match = childOf(match, path.steps[at]!);
   return match === null ? [] : [match];
 }
 
 /** As `selectMatches`. */
-export function selectValues(path: JsonPath, root: Json): Json[] {
-  return selectMatches(path, root).map(({ value }) => value);
+export function selectValues(path: JsonPath, tree: Tree, budget: Budget): Json[] {
+  const { reservedBytes } = budget;
+  const values = selectMatches(path, tree, budget).map(({ value }) => value);
+  budget.release(budget.reservedBytes - reservedBytes);
+  budget.reserve(values.length * valueBytes);
+  return values;
 }
 
 /** A negative index counts from the end, and stops at the first element, as in Redis. */
 function childOf(parent: Match, wanted: string | number): Match | null {
   const container = parent.value;
-  if (typeof wanted === "string") {
-    const value = container instanceof Map ? container.get(wanted) : undefined;
-    return value === undefined ? null : { value, parent, key: wanted };
-  }
-  if (!Array.isArray(container)) return null;
-  const key = placeIn(container, wanted);
-  return key < container.length ? { value: container[key]!, parent, key } : null;
+  const value = valueIn(container, wanted);
+  if (value === undefined) return null;
+  const key = typeof wanted === "string" ? wanted : placeIn(container as Json[], wanted);
+  return { value, parent, key, level: parent.level + 1 };
+}
+
+function valueIn(container: Json, wanted: string | number): Json | undefined {
+  if (typeof wanted === "string") return container instanceof JsonObject ? container.get(wanted) : undefined;
+  return Array.isArray(container) ? container[placeIn(container, wanted)] : undefined;
 }
 
 function placeIn({ length }: readonly Json[], index: number): number {
   return index < 0 ? Math.max(0, length + index) : Math.min(index, length);
 }
 
-function isContainer(value: Json): value is Json[] | JsonObject {
-  return Array.isArray(value) || value instanceof Map;
-}
+const several = Symbol("several");
 
 class Selection {
   readonly #root: Json;
+  readonly #budget: Budget;
+  readonly #matchesMax: number;
   #stepsLeft = stepsMax;
-  #matchesMax = repeatedMatchesMax;
   /** Operands that do not depend on the current value are evaluated once. */
   readonly #ofRoot = new Map<Operand, readonly Json[]>();
-  #lastPattern: string | null = null;
+  #lastSource: string | null = null;
+  #lastPattern: Pattern | null = null;
 
-  constructor(root: Json) {
+  constructor(root: Json, bytes: number, budget: Budget) {
     this.#root = root;
+    this.#budget = budget;
+    this.#matchesMax = repeatedMatchesMax + bytes / valueBytes;
   }
 
   select(segments: readonly Segment[], start: Json): readonly Match[] {
-    let matches: readonly Match[] = [{ value: start, parent: null, key: "" }];
+    let matches: readonly Match[] = [{ value: start, parent: null, key: "", level: 0 }];
     for (const segment of segments) {
       const found: Match[] = [];
       for (const match of matches) {
         this.#apply(segment, match, found);
-        if (found.length > this.#matchesMax) this.#raiseMatchesMax(found.length);
+        if (found.length > this.#matchesMax) throw new JsonError(tooManyMatches);
       }
       if (found.length === 0) return found;
       matches = found;
@@ -94,41 +110,42 @@ class Selection {
     return matches;
   }
 
-  /** The document is measured only when that matters. */
-  #raiseMatchesMax(count: number): void {
-    this.#matchesMax = repeatedMatchesMax + sizeOf(this.#root) / valueBytes;
-    if (count > this.#matchesMax) throw new JsonError(tooManyMatches);
-  }
-
   #apply(segment: Segment, parent: Match, found: Match[]): void {
     const container = parent.value;
     if (!isContainer(container)) return;
     for (const selector of segment.selectors) this.#applySelector(selector, parent, container, found);
     if (!segment.isDeep) return;
+    const level = parent.level + 1;
     container.forEach((value: Json, key: string | number) => {
       this.#spend(1);
-      if (isContainer(value)) this.#apply(segment, { value, parent, key }, found);
+      if (isContainer(value)) this.#apply(segment, { value, parent, key, level }, found);
     });
   }
 
   #applySelector(selector: Selector, parent: Match, container: Json[] | JsonObject, found: Match[]): void {
     this.#spend(1);
+    const level = parent.level + 1;
     if (selector.kind === "child") {
       const child = childOf(parent, selector.key);
-      if (child !== null) found.push(child);
+      if (child !== null) this.#add(found, child);
     } else if (selector.kind !== "slice")
       container.forEach((value: Json, key: string | number) => {
         this.#spend(2);
         if (selector.kind === "all" || this.#holds(selector.filter, value))
-          found.push({ value, parent, key });
+          this.#add(found, { value, parent, key, level });
       });
     else if (Array.isArray(container)) {
       const end = placeIn(container, selector.end);
       for (let key = placeIn(container, selector.start); key < end; key += selector.step) {
         this.#spend(2);
-        found.push({ value: container[key]!, parent, key });
+        this.#add(found, { value: container[key]!, parent, key, level });
       }
     }
+  }
+
+  #add(found: Match[], match: Match): void {
+    this.#budget.reserve(bytesPerMatch);
+    found.push(match);
   }
 
   #holds(filter: Filter, current: Json): boolean {
@@ -140,24 +157,54 @@ class Selection {
         return filter.parts.some((part) => this.#holds(part, current));
       case "not":
         return !this.#holds(filter.part, current);
-      case "exists":
-        return this.#valuesOf(filter.operand, current).length > 0;
-      case "compare": {
-        const rights = this.#valuesOf(filter.right, current);
-        return this.#valuesOf(filter.left, current).some((left) =>
-          rights.some((right) => this.#compares(left, filter.operator, right)),
-        );
+      case "exists": {
+        const value = this.#valueOf(filter.operand, current);
+        return value === several ? this.#valuesOf(filter.operand, current).length > 0 : value !== undefined;
       }
+      case "compare":
+        return this.#holdsForSome(filter, current);
     }
+  }
+
+  #holdsForSome(filter: Extract<Filter, { kind: "compare" }>, current: Json): boolean {
+    const right = this.#valueOf(filter.right, current);
+    const rights = right === several ? this.#valuesOf(filter.right, current) : null;
+    const left = this.#valueOf(filter.left, current);
+    if (left !== several && right !== several)
+      return left !== undefined && right !== undefined && this.#compares(left, filter.operator, right);
+    const lefts = left === several ? this.#valuesOf(filter.left, current) : left === undefined ? [] : [left];
+    const others = rights ?? (right === undefined ? [] : [right as Json]);
+    return (
+      others.length > 0 &&
+      lefts.some((one) => others.some((other) => this.#compares(one, filter.operator, other)))
+    );
+  }
+
+  /** The one value of a literal, or of names and indexes from the current value, without allocating; with the steps of `#valuesOf`. */
+  #valueOf(operand: Operand, current: Json): Json | undefined | typeof several {
+    if (operand.kind === "literal") return operand.value;
+    const { steps } = operand;
+    if (operand.kind === "root" || steps === null) return several;
+    let value: Json | undefined = current;
+    for (let at = 0; at < steps.length && value !== undefined; at++) {
+      if (isContainer(value)) this.#spend(1);
+      value = valueIn(value, steps[at]!);
+    }
+    return value;
   }
 
   #valuesOf(operand: Operand, current: Json): readonly Json[] {
     if (operand.kind === "literal") return [operand.value];
     const known = this.#ofRoot.get(operand);
     if (known !== undefined) return known;
+    const budget = this.#budget;
+    const { reservedBytes } = budget;
     const start = operand.kind === "root" ? this.#root : current;
     const values = this.select(operand.segments, start).map(({ value }) => value);
-    if (operand.kind === "root") this.#ofRoot.set(operand, values);
+    budget.release(budget.reservedBytes - reservedBytes);
+    if (operand.kind === "current") return values;
+    budget.reserve(values.length * valueBytes);
+    this.#ofRoot.set(operand, values);
     return values;
   }
 
@@ -176,19 +223,25 @@ class Selection {
   }
 
   #matches(text: string, source: string): boolean {
-    const pattern = patternOf(source);
+    const budget = this.#budget;
     // A pattern may come from the document, and be another one each time.
-    if (source !== this.#lastPattern)
-      this.#spend(compileSteps + 100 * source.length + 10 * (pattern?.size ?? 0));
-    this.#lastPattern = source;
+    if (source !== this.#lastSource) {
+      this.#lastPattern = patternOf(source, budget);
+      this.#lastSource = source;
+      this.#spend(compileSteps + 100 * source.length + 10 * (this.#lastPattern?.size ?? 0));
+    }
+    const pattern = this.#lastPattern;
     if (pattern === null) return false;
-    this.#spend(Math.ceil(((text.length + 1) * pattern.size) / bytesPerStep));
+    const pairs = (text.length + 1) * pattern.size;
+    this.#spend(Math.ceil(pairs / bytesPerStep));
+    if (budget.isLimited) budget.spend(budgetStepsPerMatch + pairs * budgetStepsPerPair);
     return pattern.test(text);
   }
 
   #spend(steps: number): void {
-    selectionSteps.count += steps;
     this.#stepsLeft -= steps;
-    if (this.#stepsLeft < 0) throw new JsonError(tooManySteps);
+    if (this.#stepsLeft >= 0) return this.#budget.spend(steps * budgetStepsPerStep);
+    this.#budget.spentSteps += steps * budgetStepsPerStep;
+    throw new JsonError(tooManySteps);
   }
 }

@@ -8,7 +8,8 @@
 //   test      = "!" test | "(" filter ")" | operand [("==" | "!=" | "<" | "<=" | ">" | ">=" | "=~") operand]
 //   operand   = ("@" | "$") … | string | number | "true" | "false" | "null"
 
-import { shortened } from "../../base/byte-strings.ts";
+import type { Budget } from "../../base/budget.ts";
+import { flatCopyOf, shortened } from "../../base/byte-strings.ts";
 import { type Json, JsonError } from "./json.ts";
 import { parseJson } from "./parse.ts";
 import { isUtf8 } from "./utf8.ts";
@@ -19,6 +20,8 @@ export interface JsonPath {
   readonly segments: readonly Segment[];
   /** Its names and indexes, if it has nothing else and so selects one value at most. */
   readonly steps: readonly (string | number)[] | null;
+  /** About the memory that it takes. */
+  readonly bytes: number;
 }
 
 export interface Segment {
@@ -48,18 +51,27 @@ export type Filter =
 
 export type Operand =
   | { readonly kind: "literal"; readonly value: Json }
-  | { readonly kind: "current" | "root"; readonly segments: readonly Segment[] };
+  | ({ readonly kind: "current" | "root" } & Pick<JsonPath, "segments" | "steps">);
 
 const pathBytesMax = 16 * 1024;
 const nestingMax = 32;
 const cachedPathsMax = 1000;
-const cachedBytesMax = 256;
+const cachedBytesMax = 4096;
+/** For a selector, or an operand of a filter. */
+const bytesPerPart = 160;
 const comparisons: readonly Comparison[] = ["==", "!=", "<=", ">=", "=~", "<", ">"];
 const names = /[\w\-`~+#%$^/:\x80-\xff]+/y;
 const integers = /-?\d+/y;
 const literals = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
 
 const cached = new Map<string, JsonPath>();
+
+/** For a command that may have many paths: reserves the path's memory. Throws JsonError or BudgetError. */
+export function parsePathWithin(budget: Budget, text: string): JsonPath {
+  const path = parsePath(text);
+  budget.reserve(path.bytes);
+  return path;
+}
 
 /** Throws JsonError. */
 export function parsePath(text: string): JsonPath {
@@ -69,17 +81,24 @@ export function parsePath(text: string): JsonPath {
   if (!isUtf8(text)) throw new JsonError("ERR JSONPath is not valid UTF-8");
   const isLegacy = !/^\$(?:$|[.[])/.test(text);
   const rest = !isLegacy ? text.slice(1) : text === "." ? "" : text.startsWith(".") ? text : `.${text}`;
-  const segments = new PathParser(`$${rest}`).all();
-  const keys = segments.map(({ isDeep, selectors: [first, second] }) =>
-    !isDeep && second === undefined && first?.kind === "child" ? first.key : null,
-  );
-  const path = { isLegacy, segments, steps: keys.every((key) => key !== null) ? keys : null };
+  const parser = new PathParser(`$${rest}`);
+  const segments = parser.all();
+  const bytes = 2 * text.length + parser.partCount * bytesPerPart;
+  const path = { isLegacy, segments, steps: stepsOf(segments), bytes };
   if (cached.size >= cachedPathsMax) cached.clear();
-  if (text.length <= cachedBytesMax) cached.set(text, path);
+  if (bytes <= cachedBytesMax) cached.set(flatCopyOf(text), path);
   return path;
 }
 
+function stepsOf(segments: readonly Segment[]): JsonPath["steps"] {
+  const keys = segments.map(({ isDeep, selectors: [first, second] }) =>
+    !isDeep && second === undefined && first?.kind === "child" ? first.key : null,
+  );
+  return keys.every((key) => key !== null) ? keys : null;
+}
+
 class PathParser {
+  partCount = 0;
   readonly #text: string;
   #at = 1;
   #nesting = 0;
@@ -113,8 +132,10 @@ class PathParser {
 
   #shorthand(): Selector | null {
     const key = this.#match(names);
-    if (key !== null) return { kind: "child", key };
-    if (this.#text[this.#at] !== "*") return null;
+    if (key === null && this.#text[this.#at] !== "*") return null;
+    this.partCount++;
+    // A name may become a member of a document.
+    if (key !== null) return { kind: "child", key: flatCopyOf(key) };
     this.#at++;
     return { kind: "all" };
   }
@@ -128,6 +149,7 @@ class PathParser {
   }
 
   #selector(): Selector {
+    this.partCount++;
     if (this.#take("?")) return { kind: "filter", filter: this.#filter() };
     if (this.#take("*")) return { kind: "all" };
     const key = this.#string();
@@ -174,8 +196,12 @@ class PathParser {
   }
 
   #operand(): Operand {
-    if (this.#take("@")) return { kind: "current", segments: this.#segments() };
-    if (this.#take("$")) return { kind: "root", segments: this.#segments() };
+    this.partCount++;
+    const kind = this.#take("@") ? "current" : this.#take("$") ? "root" : null;
+    if (kind !== null) {
+      const segments = this.#segments();
+      return { kind, segments, steps: stepsOf(segments) };
+    }
     const value = this.#string();
     if (value !== null) return { kind: "literal", value };
     const literal = this.#match(literals);
@@ -197,7 +223,7 @@ class PathParser {
       value += text[this.#at];
     }
     this.#at++;
-    return value;
+    return flatCopyOf(value);
   }
 
   #integer(): number | null {

@@ -2,8 +2,10 @@
 // instruction. That bound is what a match is charged, on every replica alike.
 
 import type { RE2JS } from "re2js";
-import { textOf } from "../../base/byte-strings.ts";
+import type { Budget } from "../../base/budget.ts";
+import { flatCopyOf, textOf } from "../../base/byte-strings.ts";
 import { JsonError } from "./json.ts";
+import { type PatternCost, patternCostOf } from "./pattern-cost.ts";
 
 export interface Pattern {
   /** Instructions of the compiled expression. */
@@ -12,23 +14,53 @@ export interface Pattern {
   test(text: string): boolean;
 }
 
+interface Compiled {
+  readonly cost: PatternCost;
+  /** Null for an expression that is not valid. */
+  readonly pattern: Pattern | null;
+}
+
 const patternBytesMax = 1024;
 const instructionsMax = 10_000;
-/** Each may cache the states of its automaton. */
+/** The estimate of an expression within that limit is nearly always below this. */
+const estimatedInstructionsMax = 5 * instructionsMax;
 const cachedPatternsMax = 16;
+const cachedBytesMax = 256 * 1024;
+const stepsPerInstruction = 500;
+const stepsPerRange = 40;
+const stepsPerFoldedCharacter = 300;
 
-const cached = new Map<string, Pattern | null>();
+const cached = new Map<string, Compiled>();
 
-/** Null for one that is not valid, which matches nothing as in Redis. Throws JsonError beyond the limits. */
-export function patternOf(source: string): Pattern | null {
+/**
+ * Null for one that is not valid, which matches nothing as in Redis. It is charged as if it had to be compiled. Throws JsonError beyond the
+ * limits, or BudgetError.
+ */
+export function patternOf(source: string, budget: Budget): Pattern | null {
   if (source.length > patternBytesMax) throw tooLarge();
-  if (!cached.has(source)) {
-    if (cached.size >= cachedPatternsMax) cached.clear();
-    cached.set(source, compile(source));
+  const known = cached.get(source);
+  const cost = known?.cost ?? patternCostOf(textOf(source));
+  if (budget.isLimited) {
+    if (cost.instructions > estimatedInstructionsMax) throw tooLarge();
+    budget.spend(stepsOf(cost));
+    budget.borrow(bytesOf(cost));
   }
-  const pattern = cached.get(source)!;
+  if (known !== undefined) return known.pattern;
+  const pattern = compile(source);
   if (pattern !== null && pattern.size > instructionsMax) throw tooLarge();
+  if (cached.size >= cachedPatternsMax) cached.clear();
+  if (bytesOf(cost) <= cachedBytesMax) cached.set(flatCopyOf(source), { cost, pattern });
   return pattern;
+}
+
+function stepsOf({ foldedCharacters, instructions, ranges }: PatternCost): number {
+  return (
+    instructions * stepsPerInstruction + ranges * stepsPerRange + foldedCharacters * stepsPerFoldedCharacter
+  );
+}
+
+function bytesOf({ instructions, ranges }: PatternCost): number {
+  return instructions * 400 + ranges * 16;
 }
 
 function tooLarge(): JsonError {
@@ -47,5 +79,6 @@ function compile(source: string): Pattern | null {
     if (error instanceof library.RE2JSException) return null;
     throw error;
   }
-  return { size: compiled.programSize(), test: (text) => compiled.test(textOf(text)) };
+  // `test` would build the states of an automaton: up to 8 MB for each expression, and at worst 30 times as slow.
+  return { size: compiled.programSize(), test: (text) => compiled.matcher(textOf(text)).find() };
 }

@@ -1,6 +1,7 @@
 // The JSON type's row in the table of value types. In RDB files and DUMP payloads a document is a value of the module ReJSON-RL: its id,
 // one string, and an end mark. The string is JSON text in versions 2 and 3 of the module's format, and CBOR in version 4.
 
+import type { Budget } from "../../base/budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { uint64Of } from "../../base/numbers/uint64.ts";
 import { documentsLevel } from "../../base/version.ts";
@@ -13,8 +14,9 @@ import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 import { decodeCbor } from "./cbor.ts";
 import { jsonPieces } from "./format.ts";
 import { JsonValue } from "./json-value.ts";
-import { documentBytesMax, JsonError, sizeOf } from "./json.ts";
-import { parseJson } from "./parse.ts";
+import { documentBytesMax, JsonError } from "./json.ts";
+import { parseWithin } from "./parse.ts";
+import { Size } from "./sizes.ts";
 
 const snapshotForm = 32;
 const moduleFormat = 7;
@@ -58,16 +60,17 @@ function* readDocument(input: RdbInput): Steps<JsonValue | LeftOut> {
     return new LeftOut(name);
   }
   if ((yield* readLength(input)) !== stringPart) throw input.damage("a JSON document", input.offset - 1);
-  const document = documentIn(yield* readBytes(input), version);
+  const document = documentIn(yield* readBytes(input), version, input.budget);
   yield* skipParts(input);
   return document ?? new LeftOut(`${name} (malformed, or beyond the limits)`);
 }
 
-function documentIn(bytes: Buffer, version: number): JsonValue | null {
+function documentIn(bytes: Buffer, version: number, budget: Budget): JsonValue | null {
   try {
-    const root = version === cborVersion ? decodeCbor(bytes) : parseJson(byteStringOf(bytes));
-    const size = sizeOf(root);
-    return size > documentBytesMax ? null : JsonValue.of(root, size);
+    const root =
+      version === cborVersion ? decodeCbor(bytes, budget) : parseWithin(budget, byteStringOf(bytes)).value;
+    const size = Size.of(root);
+    return size.bytes > documentBytesMax ? null : JsonValue.of(root, size);
   } catch (error) {
     if (error instanceof JsonError) return null;
     throw error;

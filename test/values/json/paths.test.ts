@@ -2,8 +2,10 @@
 
 import { expect, test } from "bun:test";
 import { jsonpath } from "json-p3";
+import { Budget } from "../../../src/base/budget.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { formatJson } from "../../../src/values/json/format.ts";
+import { JsonValue } from "../../../src/values/json/json-value.ts";
 import { parseJson } from "../../../src/values/json/parse.ts";
 import { selectValues } from "../../../src/values/json/path-selection.ts";
 import { parsePath } from "../../../src/values/json/path-syntax.ts";
@@ -11,7 +13,10 @@ import { sized } from "../../support/long-tests.ts";
 import { randomDocument, randomPath } from "./random-json.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const selected = (path, text) => formatJson(selectValues(parsePath(path), parseJson(text)));
+function selected(path, text) {
+  const document = JsonValue.of(parseJson(text));
+  return formatJson(selectValues(parsePath(path), document, new Budget()));
+}
 
 test(`random paths select what json-p3 selects (SEED=${seed})`, () => {
   const random = new SeededRandom(seed);

@@ -1,0 +1,110 @@
+// The work and the temporary memory that one command may use. Code whose time or memory is not proportional to its input draws on the
+// budget before it does the work or allocates. Both are counts that follow from the arguments and the data, never from a cache or a clock,
+// so every replica stops a logged command at the same place. Only a read may have a time limit in place of the limit on steps.
+
+/** The message is the error reply. It must be thrown before the command has changed anything or begun its reply. */
+export class BudgetError extends Error {}
+
+export interface BudgetLimits {
+  /** A step is about 5 ns, as for scripts. */
+  readonly stepsMax: number;
+  readonly bytesMax: number;
+}
+
+export interface TimeLimit {
+  readonly monotonicMs: () => number;
+  readonly durationMs: number;
+  /** The error reply when the time is up. */
+  readonly error: string;
+}
+
+export const noLimits: BudgetLimits = { stepsMax: Infinity, bytesMax: Infinity };
+
+/** Reading the clock takes 5 steps. */
+const stepsBetweenChecks = 10_000;
+
+/** One object serves one command after the other. */
+export class Budget {
+  spentSteps = 0;
+  reservedBytes = 0;
+  /** The most that was reserved at once. */
+  peakBytes = 0;
+  #limits: BudgetLimits;
+  /** `spend` does nothing but count up to here. */
+  #checkedSteps: number;
+  #time: TimeLimit | null = null;
+  #untilMs = 0;
+
+  constructor(limits: BudgetLimits = noLimits) {
+    this.#limits = limits;
+    this.#checkedSteps = limits.stepsMax;
+  }
+
+  /** False for a logged command below feature level 15, whose results must stay as they were. */
+  get isLimited(): boolean {
+    return this.#limits !== noLimits;
+  }
+
+  get limits(): BudgetLimits {
+    return this.#limits;
+  }
+
+  /** To be called before each command. */
+  begin(limits: BudgetLimits): void {
+    this.spentSteps = this.reservedBytes = this.peakBytes = 0;
+    this.#limits = limits;
+    this.#checkedSteps = limits.stepsMax;
+    this.#time = null;
+  }
+
+  /** Raises the limit on steps to at least `steps`, for a job that is large because its data are. */
+  allowSteps(steps: number): void {
+    if (this.#time === null) this.#checkedSteps = Math.max(this.#checkedSteps, steps);
+  }
+
+  /** From now on the clock decides when the work ends. Not for a logged command. */
+  limitTime(limit: TimeLimit): void {
+    this.#time = limit;
+    this.#untilMs = limit.monotonicMs() + limit.durationMs;
+    this.#checkedSteps = this.spentSteps + stepsBetweenChecks;
+  }
+
+  /** Throws BudgetError. */
+  spend(steps: number): void {
+    this.spentSteps += steps;
+    if (this.spentSteps > this.#checkedSteps) this.#checkSteps();
+  }
+
+  /** For memory that stays in use until `release` or the end of the command. Throws BudgetError. */
+  reserve(bytes: number): void {
+    if (this.reservedBytes + bytes > this.#limits.bytesMax) throw tooMuchMemory(this.#limits.bytesMax);
+    this.reservedBytes += bytes;
+    if (this.reservedBytes > this.peakBytes) this.peakBytes = this.reservedBytes;
+  }
+
+  release(bytes: number): void {
+    this.reservedBytes -= bytes;
+  }
+
+  /** For memory that is garbage before anything else is reserved. Throws BudgetError. */
+  borrow(bytes: number): void {
+    this.reserve(bytes);
+    this.release(bytes);
+  }
+
+  #checkSteps(): void {
+    const time = this.#time;
+    if (time === null)
+      throw new BudgetError(
+        "ERR This command needs more work than one command may do, and has changed nothing. Split it, or raise the limit with CONFIG SET script-max-steps",
+      );
+    this.#checkedSteps = this.spentSteps + stepsBetweenChecks;
+    if (time.monotonicMs() >= this.#untilMs) throw new BudgetError(time.error);
+  }
+}
+
+function tooMuchMemory(bytesMax: number): BudgetError {
+  return new BudgetError(
+    `ERR This command needs more than ${Math.floor(bytesMax / 1024 / 1024)} MB of temporary memory, and has changed nothing. Split it, or raise maxmemory`,
+  );
+}

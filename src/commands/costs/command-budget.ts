@@ -1,0 +1,61 @@
+// The limits of each command's budget (base/budget.ts). They follow from the replicated options, and decide the results of log entries:
+// changing a number here needs a new feature level.
+
+import { Budget, BudgetError, type BudgetLimits, noLimits } from "../../base/budget.ts";
+import { guaranteesLevel } from "../../base/version.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { leaveBytes } from "../../keyspace/left-behind.ts";
+import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
+import type { Reply } from "../../resp/reply.ts";
+
+const megabyte = 1024 * 1024;
+/** By default 125 million steps, about half a second. */
+const commandsPerScript = 40;
+/** Temporary memory is limited to half of maxmemory, and at least this. */
+const bytesMaxMin = 64 * megabyte;
+const bytesMaxWithoutMaxmemory = 1024 * megabyte;
+
+/** Those of a read, and of a logged command from feature level 15 on. */
+export function budgetLimitsOf({ memoryBytes, scriptSteps }: Limits): BudgetLimits {
+  return {
+    stepsMax: Math.max(scriptSteps, defaultLimits.scriptSteps) / commandsPerScript,
+    bytesMax: memoryBytes === 0 ? bytesMaxWithoutMaxmemory : Math.max(memoryBytes / 2, bytesMaxMin),
+  };
+}
+
+/** For a command that one node answers without the data: runs `answer` with the default limits, or replies with the limit that it exceeds. */
+export function answerWithinBudget(reply: Reply, answer: (budget: Budget) => void): void {
+  try {
+    answer(new Budget(budgetLimitsOf(defaultLimits)));
+  } catch (error) {
+    if (!(error instanceof BudgetError)) throw error;
+    reply.error(error.message);
+  }
+}
+
+/** Hands out the budget of the running command. It is filled at first use, so that most commands pay nothing for it. */
+export class CommandBudgets {
+  readonly #keyspace: Keyspace;
+  readonly #budget = new Budget();
+  #isFilled = false;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  /** To be called before each command, also before one that a script or a transaction runs. */
+  next(): void {
+    if (!this.#isFilled) return;
+    this.#isFilled = false;
+    if (this.#budget.peakBytes > megabyte) leaveBytes(this.#budget.peakBytes);
+  }
+
+  current(isLogged: boolean): Budget {
+    if (!this.#isFilled) {
+      const { level, limits } = this.#keyspace;
+      this.#budget.begin(isLogged && level < guaranteesLevel ? noLimits : budgetLimitsOf(limits));
+      this.#isFilled = true;
+    }
+    return this.#budget;
+  }
+}

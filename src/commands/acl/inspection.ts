@@ -8,6 +8,7 @@ import type { LocalContext } from "../context.ts";
 import { categoriesOf, categoryNames } from "../introspection/categories.ts";
 import { fullName } from "../introspection/describe.ts";
 import { aclAdminFacts, aclFacts } from "./facts.ts";
+import { indirectDenialOf } from "./indirect-keys.ts";
 import { denialFor } from "./permission.ts";
 import type { Selector } from "./selector.ts";
 
@@ -154,7 +155,7 @@ const dryRun: LocalCommand = {
   run: runDryRun,
 };
 
-function runDryRun({ reply, server, commands }: LocalContext, args: readonly string[]): void {
+function runDryRun({ reply, server, cluster, commands }: LocalContext, args: readonly string[]): void {
   const user = server.access.user(args[2] as string);
   if (user === undefined) return reply.error(errorFor.userNotFound(args[2] as string));
   const tried = args.slice(3);
@@ -164,7 +165,11 @@ function runDryRun({ reply, server, commands }: LocalContext, args: readonly str
     return reply.error(isArity ? found.text : errorFor.commandNotFound(tried[0] as string));
   }
   const denial = denialFor(user, found, tried);
-  if (denial === null || denial.reason === "pattern") return reply.ok();
+  if (denial === null || denial.reason === "pattern") {
+    const { keyspace } = cluster;
+    const indirect = keyspace && indirectDenialOf({ user: user.name, commands, keyspace }, found, tried);
+    return indirect === null ? reply.ok() : reply.bulk(`User ${user.name} has no permissions to ${indirect}`);
+  }
   const object = tried[denial.position] as string;
   const what =
     denial.reason === "command"

@@ -110,6 +110,17 @@ export function changesFeeds(command: DataCommand): boolean {
   return command === create || command === drop;
 }
 
+/** Whether the call creates or drops a feed whose keys or streams the user may not use. */
+export function isFeedChangeDenied(
+  asker: Pick<DataContext, "commands" | "keyspace" | "user">,
+  command: DataCommand,
+  args: readonly string[],
+): boolean {
+  if (!changesFeeds(command)) return false;
+  const feed = command === drop ? asker.keyspace.feeds.get(args[2]!) : parseCreate(args);
+  return typeof feed === "object" && denialOfChange(asker, asker.user, command.name, feed) !== null;
+}
+
 function refusalOfRun(context: DataContext, args: readonly string[]): string | null {
   // Neither MULTI nor a script can call it, so within another command it is a committed part, which has been checked.
   if (!context.mayWait) return null;
@@ -117,13 +128,15 @@ function refusalOfRun(context: DataContext, args: readonly string[]): string | n
 }
 
 function refusalOf(context: DataContext, args: readonly string[]): string | null {
-  const { keyspace } = context;
+  const { caller, keyspace } = context;
   const existing = keyspace.feeds.get(args[2]!);
   if (args[1]!.toLowerCase() === drop.name)
-    return existing === undefined ? feedErrors.unknown : denialOfChange(context, drop.name, existing);
+    return existing === undefined
+      ? feedErrors.unknown
+      : denialOfChange(context, caller.user, drop.name, existing);
   const wanted = parseCreate(args);
   if (typeof wanted === "string") return wanted;
-  const denial = denialOfChange(context, create.name, wanted);
+  const denial = denialOfChange(context, caller.user, create.name, wanted);
   if (denial !== null) return denial;
   if (existing !== undefined)
     return existing.pattern === wanted.pattern && existing.hasValues === wanted.hasValues

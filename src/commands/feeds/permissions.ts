@@ -14,15 +14,15 @@ import type { DataContext, LocalContext } from "../context.ts";
 const reading: KeyUse = { reads: true, writes: false };
 const writing: KeyUse = { reads: false, writes: true };
 
-/** The error reply if the caller may not run `CHANGEFEED subcommand` on the feed; else null. */
+/** The error reply if the user may not run `CHANGEFEED subcommand` on the feed; else null. */
 export function denialOfChange(
-  context: DataContext,
+  { commands, keyspace }: Pick<DataContext, "commands" | "keyspace">,
+  userName: string,
   subcommand: string,
   feed: FeedDefinition,
 ): string | null {
-  const { caller, commands, keyspace } = context;
   // The log does not name the default user.
-  const user = restrictedUser(caller.user || defaultUserName, usersOf(keyspace.definitions, commands));
+  const user = restrictedUser(userName || defaultUserName, usersOf(keyspace.definitions, commands));
   if (user === null) return null;
   const tagged = withTag(feed.name.replace(/[*?[\\]/g, "\\$&"), "*");
   const mayRead = (selector: Selector): boolean => selector.allowsPattern(feed.pattern, reading);

@@ -13,6 +13,8 @@ import { defaultUserName } from "../acl/user.ts";
 import { restrictedUser, usersOf } from "../acl/users.ts";
 import type { DataContext, LocalContext } from "../context.ts";
 
+type Asker = Pick<DataContext, "commands" | "isLogged" | "keyspace" | "user">;
+
 /** Throws SearchError unless the caller may read the index's keys with that command. */
 export function checkQuery(context: DataContext, call: readonly string[], schema: Schema): void {
   if (!isPermitted(context, call, schema, false)) throw new SearchError(searchErrors.noPermission);
@@ -43,9 +45,25 @@ export function checkCursor({ client, cluster, commands, server }: LocalContext,
     throw new SearchError(searchErrors.noPermission);
 }
 
+/** The index or alias among a search command's arguments for which the command would get NOPERM; undefined if there is none. */
+export function deniedIndexOf(asker: Asker, args: readonly string[]): string | undefined {
+  const { definitions, level } = asker.keyspace;
+  const command = args[0]!.toLowerCase();
+  const deletesKeys = command === "ft.dropindex" && args[2]?.toLowerCase() === "dd";
+  const writes = asker.isLogged && (deletesKeys || level >= guaranteesLevel);
+  const isDenied = (definition: string | undefined): boolean => {
+    const schema = definition === undefined ? null : schemaOf(definition);
+    return schema !== null && !isPermitted(asker, args, schema, writes);
+  };
+  if (command === "ft.create") return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
+  const names =
+    command === "ft.aliasadd" ? args.slice(2) : args.slice(1, command === "ft.aliasupdate" ? 3 : 2);
+  return names.find((given) => isDenied(definitions.get("index", resolveName(definitions, given) ?? given)));
+}
+
 /** Whether the caller may read all keys with the index's prefixes with that command, and with `writes` change them. */
 export function isPermitted(
-  context: DataContext,
+  context: Asker,
   call: readonly string[],
   { prefixes }: Schema,
   writes: boolean,

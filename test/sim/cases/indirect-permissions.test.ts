@@ -79,6 +79,22 @@ describe.each([
     expect(permitted(as("reader"), [...queries, ...changes])).toEqual(queries);
   });
 
+  test("ACL DRYRUN denies what the commands deny", () => {
+    const admin = new Talk(worldOf(), node);
+    const allowed = (user: string, lines: readonly string[]): string[] =>
+      lines.filter((line) => admin.ask(`ACL DRYRUN ${user} ${line}`)[0] === "OK");
+    const all = [...queries, ...inspections, ...changes, "FT.ALIASUPDATE mine secret"];
+    const own = ["FT._LIST", "FT.DROPINDEX own DD", "FT.CREATE mine PREFIX 1 app1: SCHEMA t TAG"];
+    own.push("FT.ALIASADD mine own", "CHANGEFEED CREATE app1:feed MATCH app1:*", "CHANGEFEED LIST");
+    expect(allowed("app", [...all, ...own])).toEqual(own);
+    expect(allowed("reader", all)).toEqual([...queries, ...inspections]);
+    expect(allowed("default", all)).toEqual(all);
+    expect(admin.ask("ACL DRYRUN app FT.SEARCH hidden *", "ACL DRYRUN app CHANGEFEED DROP audit")).toEqual([
+      "User app has no permissions to access the keys of the 'hidden' index",
+      "User app has no permissions to access the keys of the 'audit' change feed",
+    ]);
+  });
+
   test("CHANGEFEED LIST shows a feed to those who may read its keys or its stream", () => {
     const lists = ["app", "consumer", "reader"].map((user) => as(user).ask("CHANGEFEED LIST")[0]!);
     expect(lists.map((list) => list.match(/(?<=name, )[\w-]+/g))).toEqual([

@@ -54,6 +54,7 @@ import { isWokenBy, mayHaveNews } from "./waiting/news.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable } from "./table.ts";
 import { refusalOfWork } from "./costs/limit.ts";
+import { levelOfAllShards } from "../shard-state/remote-levels.ts";
 
 const ownLink = {};
 
@@ -349,9 +350,12 @@ export class Execution implements DataContext {
   publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
     const { level, shard } = this.keyspace;
     const staysHere = isRelayed || this.#isSeparate;
-    if (shard !== null && this.#isHeard && !isSharded && !staysHere && level >= guaranteesLevel)
-      reportMessage(this.#call!, shard.id, this.#index);
-    return this.#events.published(channel, message, isSharded, staysHere);
+    if (shard === null || isSharded || staysHere || level < guaranteesLevel)
+      return this.#events.published(channel, message, isSharded, staysHere);
+    if (this.#isHeard) reportMessage(this.#call!, shard.id, this.#index);
+    const count = this.#events.published(channel, message, false, false);
+    if (levelOfAllShards(this.keyspace) >= guaranteesLevel) shard.notePublished(this.#index);
+    return count;
   }
 
   settingsChanged(): void {

@@ -1,4 +1,4 @@
-// The position of the last message from each other shard, in snapshots and digests.
+// The position of the last message from each shard, in snapshots and digests.
 
 import {
   anyInteger,
@@ -22,7 +22,7 @@ export function* writeLastMessages({ shard }: Keyspace, writer: PartWriter): Gen
 
 /** Reads what `writeLastMessages` wrote into a keyspace that has its shard. */
 export function* readLastMessages(first: PartReader, { shard }: Keyspace): PartSteps<void> {
-  if (shard === null) throw first.damage("messages of other shards without a shard");
+  if (shard === null) throw first.damage("positions of messages without a shard");
   let reader = first;
   for (let count = reader.integer("count of shards", 1, Number.MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);

@@ -37,7 +37,7 @@ export class Shard {
   readonly departures = new Map<string, Departure>();
   readonly arrivals = new Map<string, Arrival>();
   readonly transactions = new Transactions();
-  /** For each other shard, the position in its log of the last message that was delivered here. */
+  /** For each shard, the position in its log of the last numbered message that was delivered here. */
   readonly lastMessages = new Map<ShardId, { readonly index: number; readonly ordinal: number }>();
   /** How often another shard has dropped messages that it had yet to relay here. Of this node alone. */
   messageGapCount = 0;
@@ -77,6 +77,12 @@ export class Shard {
   standingOf(slot: number): SlotStanding {
     if (!this.table.isOwn(slot)) return "elsewhere";
     return this.#departing.size > 0 && this.#departing.get(slot)?.stage === "fenced" ? "fenced" : "served";
+  }
+
+  /** A client has published a numbered message in the entry at `index`. */
+  notePublished(index: number): void {
+    const last = this.lastMessages.get(this.id);
+    this.lastMessages.set(this.id, { index, ordinal: last?.index === index ? last.ordinal + 1 : 1 });
   }
 
   /** No other shard can have keys. */

@@ -55,7 +55,7 @@ export class ShardMessages {
   #outboxes = new Map<ShardId, Outbox>();
   /** The term for which this node has filled the outboxes; 0 while it does not lead. */
   #term = 0;
-  #last = { index: 0, ordinal: 0 };
+  #last: Position = { index: 0, ordinal: 0 };
   #isHolding = false;
 
   constructor(options: ShardMessagesOptions) {
@@ -90,7 +90,7 @@ export class ShardMessages {
       isNumbered,
     };
     if (isNumbered) this.#recent.push(message);
-    if (this.#term !== 0) this.#post(message);
+    if (this.#term !== 0) this.#post(message, this.#recent.dropped);
   }
 
   /** Whether the request is a RAFT.RELAYED that has to wait. It does not wait for a shard that has stopped answering. */
@@ -110,12 +110,22 @@ export class ShardMessages {
   /** A leader begins once it has applied the entries of earlier terms. */
   #followLeadership(): void {
     const { raft, replica } = this.#options.member;
+    this.#dropSkipped();
     const isLeading = raft.role === "leader" && replica.stateMachine.appliedTerm === raft.currentTerm;
     const term = isLeading ? raft.currentTerm : 0;
     if (term === this.#term) return;
     this.#term = term;
     // A former leader's calls go on: unnumbered messages have no other way, and numbered ones are delivered once.
     if (isLeading) for (const message of this.#recent.all) this.#post(message, this.#recent.dropped);
+  }
+
+  /** This node does not have the messages of the entries that a snapshot has replaced. */
+  #dropSkipped(): void {
+    const { shard } = this.#options.member.replica.stateMachine.keyspace;
+    const newest = shard?.lastMessages.get(shard.id);
+    if (newest === undefined || newest.index <= this.#last.index) return;
+    this.#last = newest;
+    this.#recent.dropUpTo(newest, shard!.remoteShards.keys());
   }
 
   #post(message: Message, dropped?: ReadonlyMap<ShardId, Position>): void {
@@ -194,6 +204,12 @@ class MessageQueue {
       this.#bytes -= bytesOf(oldest);
       if (oldest.isNumbered) for (const id of oldest.targets) this.dropped.set(id, oldest);
     }
+  }
+
+  /** Drops all messages, and counts those up to `position` as dropped for the targets. */
+  dropUpTo(position: Position, targets: Iterable<ShardId>): void {
+    this.all.length = this.#bytes = 0;
+    for (const id of targets) this.dropped.set(id, position);
   }
 
   /** The oldest and those behind it that are sent in the same form, within `limits`. The queue is not empty. */

@@ -26,6 +26,8 @@ import type { Client } from "./client.ts";
 
 /** Commands of one client in one turn; then the others have theirs. */
 const commandsPerTurnMax = 1000;
+/** Replies beyond this size are sent although the client may have closed its socket. */
+const withheldBytesMax = 64 * 1024;
 
 export interface ClientConnectionOptions {
   readonly socket: ClientSocket;
@@ -287,6 +289,7 @@ export class ClientConnection {
   /** Sends what the socket takes of the replies. */
   flush(): void {
     if (this.#closed || this.#takeover?.isDone === true || this.client.inbox.awaitsReport) return;
+    if (this.#withholdsReplies) return;
     const wasFull = this.#out.isFull;
     const unsentBytes = this.#out.sizeBytes;
     const sent = this.#out.flush();
@@ -296,6 +299,12 @@ export class ClientConnection {
     else if (this.#takeover !== null) this.#completeTakeover(this.#takeover);
     else if (this.#closing && !this.#hasPending()) this.close();
     else if (this.#inputEnded && this.client.wait.isForKeys) this.close();
+  }
+
+  /** A socket that its client has closed is reset by the first reply, so the commands that it has sent are dispatched first. */
+  get #withholdsReplies(): boolean {
+    if (!this.#inputEnded || !this.#inputWaits || this.#closing || this.#takeover !== null) return false;
+    return !this.hasSentAll && !this.client.wait.isForOthers && this.#out.sizeBytes < withheldBytesMax;
   }
 
   /** The socket takes bytes again. */

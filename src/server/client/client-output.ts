@@ -6,6 +6,7 @@ import type { BufferLimits, ClientClass } from "../../config/option.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { isUnavailable } from "../../resp/unavailability.ts";
 import type { ClientLink } from "../../shard-state/client-address.ts";
 import { OutputLimit } from "./output-limit.ts";
 import type { ClientSocket } from "./peer-connection.ts";
@@ -95,7 +96,7 @@ export class ClientOutput {
   appendEncoded(encoded: Uint8Array): boolean {
     this.appendPart(encoded);
     if (encoded[0] !== errorMark) return false;
-    this.#countError(codeOf(encoded));
+    this.#countError(textOf(encoded));
     return true;
   }
 
@@ -158,15 +159,9 @@ export class ClientOutput {
 }
 
 const errorMark = 0x2d;
-const errorCodeBytesMax = 32;
+const errorBytesMax = 200;
 
-function isUnavailable(error: string): boolean {
-  return /^(CLUSTERDOWN|LOADING|MISCONF|THROTTLED|TIMEOUT|TRYAGAIN)\b/.test(error);
-}
-
-/** The code of an encoded error reply. */
-function codeOf(encoded: Uint8Array): string {
-  return Buffer.from(encoded.subarray(1, errorCodeBytesMax))
-    .toString("latin1")
-    .split(/[ \r]/, 1)[0] as string;
+/** The beginning of the text of an encoded error reply. */
+function textOf(encoded: Uint8Array): string {
+  return Buffer.from(encoded.subarray(1, errorBytesMax)).toString("latin1").split("\r", 1)[0]!;
 }

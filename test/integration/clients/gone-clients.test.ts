@@ -1,6 +1,7 @@
 // Clients that wait for keys and go, on the built executable: what comes afterwards is for those who are there.
 
 import { expect } from "bun:test";
+import { connect } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import { Cluster } from "../../support/cluster.ts";
 import { ConnectionLost, type RespClient } from "../../support/resp-client.ts";
@@ -36,6 +37,20 @@ scenario("who has sent much more behind a command that waits, and goes, gets not
     }
   }
 });
+
+scenario(
+  "a client sends a pipeline and closes its socket at once: all of it is executed",
+  20,
+  async (place) => {
+    for (const node of (await proxied.lend(place)).nodes) {
+      const key = `sent-to-${node.port}`;
+      // PING waits for the write before it, whose reply would reset the connection.
+      const socket = connect(node.port, "127.0.0.1");
+      socket.write(`INCR ${key}\r\nPING\r\n`.repeat(9), () => socket.destroy());
+      await until("all nine writes", async () => ((await node.ask("GET", key)) === "9" ? true : null));
+    }
+  },
+);
 
 scenario("who sends without end behind a command that waits is closed", 20, async (place) => {
   const cluster = await Cluster.form(place, 1, { flags: ["--client-query-buffer-limit", "1mb"] });

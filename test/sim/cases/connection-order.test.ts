@@ -110,6 +110,15 @@ test("writes behind one that found no shard are not executed, and the next pipel
   expect(talk.ask("LPUSH {c}queue id", "LPUSH {a}queue id")).toEqual(["1", "1"]);
 });
 
+test("a script's own error does not stop the writes behind it", () => {
+  const talk = new StandaloneWorld([1, 1]).connect("an1");
+  for (const error of ["THROTTLED slow down", "TIMEOUT of a job", "TRYAGAIN later"])
+    for (const tag of ["a", "b"])
+      expect(
+        talk.ask(`EVAL "return redis.error_reply('${error}')" 1 {${tag}}k`, "SET {a}k v", "SET {b}k v"),
+      ).toEqual([`-${error}`, "OK", "OK"]);
+});
+
 test("a shard that hangs holds up the pipelines that do not use it only briefly", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const [affected, other] = [0, 1].map(() => world.connect("an1", "SET {b}k 0", "SET {c}k 0"));
@@ -258,4 +267,21 @@ test("a subscriber is disconnected when another shard could not keep the message
   leader.kill();
   world.whole.run(2000);
   expect(subscriber.ask("PING")).toEqual(["lost"]);
+});
+
+test.each([
+  { isRelayed: false, reply: "lost" },
+  { isRelayed: true, reply: "PONG" },
+])("after the source has restarted from a snapshot, a subscriber gets %j", ({ isRelayed, reply }) => {
+  const world = new StandaloneWorld([1, 1]);
+  const subscriber = subscriberAt(world, "bn1");
+  if (!isRelayed) world.whole.network.cut("an1", "bn1");
+  world.connect("an1", "PUBLISH news 1", "SAVE");
+  world.whole.machine("an1").kill();
+  world.whole.machine("an1").start();
+  world.whole.network.heal();
+  world.whole.run(3000);
+  world.connect("an1", "PUBLISH news 2");
+  expect(subscriber.ask("PING")).toEqual([reply]);
+  if (isRelayed) expect(textsOf(subscriber)).toEqual(["1", "2"]);
 });

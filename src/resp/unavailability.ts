@@ -1,0 +1,21 @@
+// Recognizes the errors by which the cluster says that it could not execute a command, or does not know whether it has. Applications use
+// codes such as THROTTLED and TIMEOUT for the errors of their scripts too, so the whole text has to match.
+
+import { crossShardErrors } from "./cross-shard-errors.ts";
+import { errors } from "./errors.ts";
+import { feedErrors } from "./feed-errors.ts";
+import { searchErrors } from "./search-errors.ts";
+import { shardErrors } from "./shard-errors.ts";
+import { standaloneErrors } from "./standalone-errors.ts";
+
+const texts: ReadonlySet<unknown> = new Set(
+  [crossShardErrors, errors, feedErrors, searchErrors, shardErrors, standaloneErrors]
+    .flatMap((table): unknown[] => Object.values(table))
+    .filter((text) => typeof text === "string" && /^(LOADING|THROTTLED|TIMEOUT|TRYAGAIN) /.test(text)),
+);
+const withVariableText = /^(CLUSTERDOWN |MISCONF |TRYAGAIN slot \d+ is on its way )/;
+
+/** `error` is the text of an error reply, without its mark and line end. */
+export function isUnavailable(error: string): boolean {
+  return texts.has(error) || withVariableText.test(error);
+}

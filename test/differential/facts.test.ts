@@ -1,7 +1,7 @@
 // The facts of every data command against those that redis-server tells of itself; of the other commands, their history.
 
 import { expect, test } from "bun:test";
-import { crossShardLevel } from "../../src/base/version.ts";
+import { crossShardLevel, guaranteesLevel } from "../../src/base/version.ts";
 import { crossShardCommands } from "../../src/commands/cross-shard/commands.ts";
 import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/commands/command.ts";
 import { categoriesOf } from "../../src/commands/introspection/categories.ts";
@@ -72,9 +72,10 @@ withRedis(
         if (history === undefined) {
           // Since 0.10.0, the second number of a version is its feature level.
           // Reads are not logged, and so have no level.
-          const level = crossShardCommands.some(({ name }) => name === fullName)
-            ? crossShardLevel
-            : (command.level ?? 0);
+          const isCrossShard = crossShardCommands.some(({ name }) => name === fullName);
+          const level = ["raft.tokens", "raft.relayed"].includes(fullName)
+            ? guaranteesLevel
+            : (command.level ?? (isCrossShard ? crossShardLevel : 0));
           const since = level > 10 ? `0.${level}.0` : "0.1.0";
           expect([fullName, command.group, command.since]).toEqual([fullName, "raft", since]);
           continue;

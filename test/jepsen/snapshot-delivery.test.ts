@@ -175,8 +175,10 @@ test("redisraft #449, #519: the leader's snapshot comes in while a node makes it
   for (const other of othersThan(world, name)) compact(world, other);
   world.network.heal();
   const answers = sendAll(world, name, "RAFT.DEBUG COMPACT");
-  world.runUntil("its beginning", () => world.machine(name).process?.node.isSaving === true);
-  expect(receivedBy(world.machine(name))).toBe(0);
+  // It lasts only a few milliseconds.
+  const { node } = world.machine(name).process!;
+  while (!node.isSaving && answers.length === 0) world.run(1);
+  expect([node.isSaving, receivedBy(world.machine(name))]).toEqual([true, 0]);
   world.runUntil("the leader's snapshot", () => receivedBy(world.machine(name)) === 1);
   world.runUntil("an answer", () => answers.length > 0);
   expect(answers).toEqual(["OK"]);

@@ -468,8 +468,10 @@ export class Compactor {
   #firstKept(coveredIndex: LogIndex): LogIndex {
     const { config, replica, unarchivedIndex } = this.#options;
     const { log, isDiskFull } = replica;
-    const forFollowers = this.#firstKeptForFollowers(coveredIndex);
-    this.#hasBacklog = unarchivedIndex() < forFollowers && !isDiskFull && log.prepareError === null;
+    const usual = log.firstIndexWithin(coveredIndex, this.#enoughBytes / keptBehindFraction);
+    const forFollowers = this.#firstKeptForFollowers(coveredIndex, usual);
+    // Whatever followers need: a new leader assumes that they lack everything.
+    this.#hasBacklog = unarchivedIndex() < usual && !isDiskFull && log.prepareError === null;
     if (!this.#hasBacklog) return forFollowers;
     const limit = log.firstIndexWithin(coveredIndex, config.get("archive-backlog-size"));
     return Math.min(forFollowers, Math.max(unarchivedIndex(), limit));
@@ -489,10 +491,9 @@ export class Compactor {
     );
   }
 
-  #firstKeptForFollowers(coveredIndex: LogIndex): LogIndex {
+  #firstKeptForFollowers(coveredIndex: LogIndex, usual: LogIndex): LogIndex {
     const { neededIndex, replica } = this.#options;
     const enoughBytes = this.#enoughBytes;
-    const usual = replica.log.firstIndexWithin(coveredIndex, enoughBytes / keptBehindFraction);
     if (neededIndex() >= usual) return usual;
     return Math.max(neededIndex(), replica.log.firstIndexWithin(coveredIndex, enoughBytes * keptFactorMax));
   }

@@ -2,7 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { nobody } from "../../../src/commands/call.ts";
-import { Execution, isFutureWaiter } from "../../../src/commands/execution.ts";
+import { Execution } from "../../../src/commands/execution.ts";
+import { isFutureWaiter } from "../../../src/commands/waiting/waiter-ids.ts";
 import { noEvents } from "../../../src/commands/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";

@@ -91,8 +91,8 @@ export const moves: readonly Mutant[] = [
     edits: [
       {
         file: "commands/execution.ts",
-        find: "    const refusal = this.#shardRefusal(call);\n",
-        replace: "    const refusal = this.#isRead ? null : this.#shardRefusal(call);\n",
+        find: "const refusal = this.#shardRefusal(call) ?? ",
+        replace: "const refusal = ",
       },
     ],
   },

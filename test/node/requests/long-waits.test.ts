@@ -21,17 +21,24 @@ function waitsIn(world: VirtualWorld): readonly string[] {
   return calls.map((call) => JSON.stringify(call)).filter((call) => call.includes("(waited"));
 }
 
-test("the slow log tells of writes that waited for a disk, own or another's", () => {
+// Two of the three disks commit a write, so it waits for the second fastest.
+test.each([
+  ["its own disk", "n1", [150, 1, 190]],
+  ["a follower's disk", "n2", [1, 150, 190]],
+] as const)("the slow log tells of writes for which the leader waited for %s", (_, awaited, syncMs) => {
   const world = new VirtualWorld({ seed: 1, machines: 3 });
   world.formCluster();
+  // The usual network delays one packet in 200 by up to 40 ms, which the slow log rightly counts as network time.
+  world.network.character = { ...usualNetwork, slowEvery: 0 };
   expect(waitsIn(world)).toEqual([]);
-  for (const machine of world.machines)
-    machine.diskSpeed = { backgroundMsMax: 200, loopMsMax: 0, snapshotStepMsMax: 2 };
+  for (const [at, machine] of world.machines.entries())
+    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: syncMs[at]!, backgroundMsMax: syncMs[at]! + 1 };
   const waits = waitsIn(world);
   expect(waits.length).toBeGreaterThan(2);
   for (const wait of waits)
-    expect(wait).toMatch(/waited 1\d\d ms for n[123]:6379: disk 1?\d\d, network \d, CPU \d\)/);
-  expect(waits.some((wait) => !wait.includes("for n1:"))).toBe(true);
+    expect(wait).toMatch(
+      new RegExp(`waited 15\\d ms for ${awaited}:6379: disk 15\\d, network \\d, CPU \\d\\)`),
+    );
 });
 
 test("the slow log tells of writes that waited for the network", () => {

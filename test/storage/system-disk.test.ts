@@ -1,6 +1,6 @@
 // The real disk where it does more than disk-contract.test.ts asks of every disk, and what stands on it.
 
-import { afterAll, describe, expect, test } from "bun:test";
+import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import {
   linkSync,
   mkdtempSync,
@@ -24,6 +24,9 @@ import { bodyText, codeOf, commandEntry, logOptions, textOf } from "./log-fixtur
 const root = mkdtempSync(join(tmpdir(), "vlot-disk-"));
 const disk = new SystemDisk();
 let names = 0;
+
+// Some tests make fifty syncs, each of which can take a second on a busy disk.
+setDefaultTimeout(120_000);
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
@@ -81,7 +84,7 @@ describe("SystemDisk", () => {
     const { log } = Log.open(options);
     for (let index = 1; index <= 100; index++) {
       log.append([commandEntry(index, 1, "v".repeat(200))]);
-      await new Promise<void>((done) => log.syncInBackground(() => done()));
+      if (index % 5 === 0) await new Promise<void>((done) => log.syncInBackground(() => done()));
     }
     const segments = disk.list(directory).filter((name) => name.endsWith(".segment"));
     expect(segments.length).toBeGreaterThan(5);

@@ -33,6 +33,7 @@ test("CLUSTER COUNT-FAILURE-REPORTS counts this node's own", async () => {
 
 test("CLUSTER LINKS lists the nodes that are reached", async () => {
   await ask("HELLO", "3");
+  const askedMs = Date.now();
   const links = (await ask("CLUSTER", "LINKS")) as Record<string, unknown>[];
   expect(links).toEqual([
     {
@@ -45,7 +46,7 @@ test("CLUSTER LINKS lists the nodes that are reached", async () => {
     },
   ]);
   // The link is half a second old.
-  expect(Math.abs(Date.now() - 500 - Number(links[0]?.["create-time"]))).toBeLessThan(400);
+  expect(Number(links[0]?.["create-time"]) + 500).toBeWithin(askedMs - 5, Date.now() + 5);
   cluster.members = [viewOf(7, 6379, { myself: true, leader: true })];
   expect(await ask("CLUSTER", "LINKS")).toEqual([]);
 });

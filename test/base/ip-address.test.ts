@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { isIP } from "node:net";
 import { isIpAddress } from "../../src/base/ip-address.ts";
 import { SeededRandom } from "../../src/base/random.ts";
+import { sized } from "../support/long-tests.ts";
 
 test("isIpAddress() tells addresses from names", () => {
   for (const address of ["127.0.0.1", "255.255.255.255", "::", "::1", "fe80::1%eth0", "::ffff:10.0.0.1"])
@@ -41,11 +42,12 @@ test("isIpAddress() agrees with Node about whatever looks like an address", () =
   ];
   const random = new SeededRandom(11);
   let accepted = 0;
-  for (let round = 0; round < 200_000; round++) {
+  const rounds = sized({ quick: 50_000, long: 200_000 });
+  for (let round = 0; round < rounds; round++) {
     const text = Array.from({ length: random.below(16) }, () => pieces[random.below(pieces.length)]).join("");
     const isAddress = isIP(text) !== 0;
     if (isIpAddress(text) !== isAddress) throw new Error(`'${text}' is ${isAddress ? "an" : "no"} address`);
     if (isAddress) accepted++;
   }
-  expect(accepted).toBeGreaterThan(1000);
+  expect(accepted).toBeGreaterThan(rounds / 200);
 });

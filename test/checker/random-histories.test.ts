@@ -26,6 +26,7 @@ import {
   setSubject,
   type Variety,
 } from "./subjects.ts";
+import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
 const seedCount = Number(process.env["SEEDS"] ?? 400);
@@ -132,7 +133,9 @@ test.each(models)(
   (name, { history }) => {
     let changed = 0;
     let found = 0;
-    forSeeds(seedCount / 25, (random) => {
+    // Only the model of several keys takes long for such a history.
+    const seedsPerHistory = name === "strings under several keys" ? sized({ quick: 100, long: 25 }) : 25;
+    forSeeds(seedCount / seedsPerHistory, (random) => {
       const original = history(random, long, { keys: 4, operationsPerKey: 100, values: Infinity });
       expect(original.isLinearizable(), original.text()).toBe(true);
       for (let times = 0; times < 5; times++) {

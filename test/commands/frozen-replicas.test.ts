@@ -15,7 +15,7 @@ import { ReplyRecorder } from "./reply-recorder.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 10_000, long: 30_000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 5000, long: 30_000 }));
 const table = new CommandTable(allCommands);
 /** Keys that nothing names but what takes any key: with them the keys fill several chunks. */
 const fillers = 40;

@@ -11,6 +11,8 @@ import type { Caller } from "../../src/keyspace/waiters.ts";
 import { Crc64 } from "../../src/rdb/crc64.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { sha1Hex } from "../../src/script/script-engine.ts";
+import { long } from "../support/long-tests.ts";
+import { chargesOf, Replica } from "./costs/loops.ts";
 import { CommandHarness, startMs } from "./harness.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 
@@ -157,7 +159,11 @@ test("below level 9, a script is stopped for what its commands look through, whe
     harness.runArgs(["EVAL", script, "0"]);
     return Number(harness.run("GETDEL calls").slice(1, -1));
   };
-  expect(callsOf("'KEYS', 'none*'")).toBe(2473);
+  // Running KEYS until the script is stopped takes seconds, so the quick run checks only its exact charge.
+  expect(chargesOf(new Replica(harness.keyspace), [{ caller: "call", args: ["KEYS", "none*"] }])).toEqual([
+    20_016,
+  ]);
+  long(() => expect(callsOf("'KEYS', 'none*'")).toBe(2473))();
   expect(callsOf("'SDIFFSTORE', 'new', 'large', 'large'")).toBe(1242);
   expect(callsOf("'LREM', 'list', 0, 'none'")).toBe(2468);
   expect(callsOf("'BITCOUNT', 'text'")).toBe(1985);

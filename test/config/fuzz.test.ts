@@ -9,9 +9,10 @@ import { parseArguments } from "../../src/config/load.ts";
 import { namesOf, options } from "../../src/config/options.ts";
 import { rewriteText } from "../../src/config/rewrite.ts";
 import { surroundingsOf } from "./in-memory-files.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env.SEED ?? 20240301);
-const rounds = 1500;
+const rounds = sized({ quick: 500, long: 1500 });
 const names = [
   ...options.flatMap(namesOf),
   ...inapplicable().keys(),

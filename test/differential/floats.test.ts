@@ -7,9 +7,10 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args } from "./targets/target.ts";
 import { chance, pick, randomFloat } from "./generator/values.ts";
 import { withRedis } from "./targets/with-redis.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 6000);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 2500, long: 6000 }));
 
 const batchMax = 2000;
 

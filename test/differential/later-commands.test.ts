@@ -9,9 +9,10 @@ import { InProcessTarget } from "./targets/in-process-target.ts";
 import { comparableCommands, laterCommandsOf } from "./targets/oracle.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 6000);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 3000, long: 6000 }));
 
 /** Streams and polygons have tests of their own, and BITCOUNT has a script. */
 const groups: readonly string[] = ["string", "hash", "sorted-set", "bitmap"];
@@ -47,7 +48,7 @@ for (const release of ["redis-8.8", "valkey-9.1"] as const) {
           const theirs = await SocketTarget.connect(release, { path: server().socketPath });
           for (const target of [ours, theirs]) await target.exchange([["HELLO", protocol], ["FLUSHALL"]]);
           const generator = new LaterGenerator(commands, seed + Number(protocol));
-          const share = release === "redis-8.8" ? count : count / 10;
+          const share = release === "redis-8.8" ? count : Math.max(600, count / 10);
           const options = {
             ours,
             theirs,

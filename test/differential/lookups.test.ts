@@ -8,9 +8,10 @@ import { comparableCommands } from "./targets/oracle.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const commandCount = 5000;
+const commandCount = sized({ quick: 3000, long: 5000 });
 const statistics: Args = ["INFO", "stats"];
 
 withRedis(

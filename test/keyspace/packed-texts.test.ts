@@ -11,6 +11,7 @@ import { stringOf } from "../../src/keyspace/string-value.ts";
 import { CommandHarness } from "../commands/harness.ts";
 import { recount } from "./recount.ts";
 import { reloaded } from "./reloaded.ts";
+import { sized } from "../support/long-tests.ts";
 
 const long = "v".repeat(10_000);
 
@@ -68,20 +69,23 @@ const steps = [
   },
 ];
 
-test.each([1, 2])("random commands on strings around every size limit match a model (seed %d)", (seed) => {
-  const random = new SeededRandom(seed);
-  const pick = (choices) => choices[random.below(choices.length)];
-  const h = new CommandHarness();
-  const model = new Map();
-  for (let step = 1; step <= 250; step++) {
-    const key = pick(names);
-    h.runArgs(pick(steps)(model, key, "".padEnd(pick(lengths), `\xff${step}`)));
-    expect(h.runArgs(["STRLEN", key])).toBe(`(integer) ${model.get(key)?.length ?? 0}`);
-    expect(h.keyspace.dataBytes).toBe(recount(h.keyspace));
-    for (const name of names) {
-      const entry = h.keyspace.db(0).peek(name, true);
-      expect((entry && stringOf(entry.value)) === model.get(name)).toBe(true);
+test.each(sized({ quick: [1], long: [1, 2] }))(
+  "random commands on strings around every size limit match a model (seed %d)",
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const pick = (choices) => choices[random.below(choices.length)];
+    const h = new CommandHarness();
+    const model = new Map();
+    for (let step = 1; step <= 250; step++) {
+      const key = pick(names);
+      h.runArgs(pick(steps)(model, key, "".padEnd(pick(lengths), `\xff${step}`)));
+      expect(h.runArgs(["STRLEN", key])).toBe(`(integer) ${model.get(key)?.length ?? 0}`);
+      expect(h.keyspace.dataBytes).toBe(recount(h.keyspace));
+      for (const name of names) {
+        const entry = h.keyspace.db(0).peek(name, true);
+        expect((entry && stringOf(entry.value)) === model.get(name)).toBe(true);
+      }
+      if (step % 50 === 0) expect(digestOf(reloaded(h.keyspace))).toBe(digestOf(h.keyspace));
     }
-    if (step % 50 === 0) expect(digestOf(reloaded(h.keyspace))).toBe(digestOf(h.keyspace));
-  }
-});
+  },
+);

@@ -6,6 +6,7 @@ import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../src/keyspace/snapshot-chunk.ts";
 import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { sized } from "../support/long-tests.ts";
 
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
@@ -120,7 +121,7 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
   test("give a keyspace that goes on as the original does, whatever comes", () => {
     const seed = Number(process.env.SEED ?? 31);
     const random = new SeededRandom(seed);
-    for (let round = 0; round < 12; round++) {
+    for (let round = 0; round < sized({ quick: 4, long: 12 }); round++) {
       const original = new Keyspace(3);
       const history = random.below(2 ** 32);
       const entries = 1 + random.below(300);
@@ -273,8 +274,9 @@ describe("KeyspaceLoader refuses", () => {
   test("whatever random bytes make of it, or loads values of the right types", () => {
     const random = new SeededRandom(Number(process.env.SEED ?? 8));
     const original = snapshot();
+    const rounds = sized({ quick: 400, long: 1500 });
     let refused = 0;
-    for (let round = 0; round < 1500; round++) {
+    for (let round = 0; round < rounds; round++) {
       const at = [0, 4, 5, 6][random.below(4)] ?? 0;
       const chunk = Buffer.from(original[at] ?? empty);
       for (let change = random.below(3); change >= 0; change--)
@@ -295,7 +297,7 @@ describe("KeyspaceLoader refuses", () => {
         }
       }
     }
-    expect(refused).toBeGreaterThan(1000);
+    expect(refused).toBeGreaterThan((rounds * 2) / 3);
   });
 });
 

@@ -3,6 +3,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import type { ResumePoint } from "../../src/rdb/rdb-reader.ts";
 import { findRecord, type ReadableFile } from "../../src/rdb/record-search.ts";
 import { rdbFile, string } from "./rdb-bytes.ts";
+import { sized } from "../support/long-tests.ts";
 
 const headBytes = 9;
 
@@ -46,9 +47,10 @@ test("findRecord() finds a deadline before the next key", () => {
 
 test("findRecord() finds nothing in bytes that only look like keys", () => {
   const random = new SeededRandom(7);
-  const noise = Buffer.from(Uint8Array.from({ length: 200_000 }, () => random.below(256)));
+  const length = sized({ quick: 50_000, long: 210_000 });
+  const noise = Buffer.from(Uint8Array.from({ length }, () => random.below(256)));
   expect(findRecord(fileOf(noise), point(0), 0)).toBeNull();
-  expect(findRecord(fileOf(Buffer.alloc(100_000)), point(0), 0)).toBeNull();
-  const text = Buffer.from("12 short words, 3 more and 7 at the end. ".repeat(5000));
+  expect(findRecord(fileOf(Buffer.alloc(length / 2)), point(0), 0)).toBeNull();
+  const text = Buffer.alloc(length, "12 short words, 3 more and 7 at the end. ");
   expect(findRecord(fileOf(text), point(0), 0)).toBeNull();
 });

@@ -28,5 +28,5 @@ export function cutAtRandom(bytes: Uint8Array, random: SeededRandom): Uint8Array
 
 /** Buffer's own `slice` would share the memory. */
 function copy(bytes: Uint8Array, from: number, to: number): Uint8Array {
-  return Uint8Array.from(bytes.subarray(from, to));
+  return new Uint8Array(bytes.subarray(from, to));
 }

@@ -9,9 +9,10 @@ import { ReplyParser } from "../../src/resp/reply-parser.ts";
 import { encodeRequests } from "../../src/resp/request-encoder.ts";
 import { RequestParser } from "../../src/resp/request-parser.ts";
 import { cutAtRandom, cutEvery } from "./cuts.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env.SEED ?? 20240307);
-const rounds = Number(process.env.ROUNDS ?? 500);
+const rounds = Number(process.env.ROUNDS ?? sized({ quick: 250, long: 500 }));
 
 const requests: readonly Uint8Array[] = [
   encodeRequests([

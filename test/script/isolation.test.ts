@@ -9,6 +9,7 @@ import type { Program } from "../../src/script/script-engine.ts";
 import { variants } from "../../src/script/variants.ts";
 import { exchange } from "../../src/script/write-marks.ts";
 import { ScriptHarness } from "./script-harness.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const limits = { stepsMax: 100_000, idleStepsMax: 100_000, memoryPages: 8 };
@@ -97,7 +98,7 @@ test.each([...variants])(`%s: a run does the same whatever ran before (SEED=${se
   });
   try {
     let at = 0;
-    for (let left = 400; left > 0; left--) {
+    for (let left = sized({ quick: 200, long: 400 }); left > 0; left--) {
       if (random.below(12) === 0) at = random.below(programs.length);
       const call = random.below(calls.length);
       expect(run(at, calls[call]!)).toBe(wanted[call]![at]!);

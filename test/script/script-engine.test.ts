@@ -4,13 +4,17 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "bun:test";
-import { wideLimits } from "../../src/script/limits.ts";
+import { tightLimits, wideLimits } from "../../src/script/limits.ts";
 import { luaBuild } from "../../src/script/lua-build.ts";
 import { ScriptHarness } from "./script-harness.ts";
+import { sized } from "../support/long-tests.ts";
 
 /** Scripts that are stopped take their time, on a busy machine much of it. */
 const timeoutMs = 60_000;
 const packages = join(import.meta.dir, "../../node_modules");
+/** For endless scripts. The costliest of them takes 7 million steps to reach its loop. */
+const stepsMax = sized({ quick: 10_000_000, long: tightLimits.stepsMax });
+const stoppingLimits = { ...tightLimits, stepsMax, idleStepsMax: stepsMax };
 
 test("the engine is the build whose addresses and functions are known", () => {
   const binary = readFileSync(join(packages, "lua-redis-wasm/dist/redis_lua.wasm"));
@@ -33,6 +37,7 @@ describe("a script that does not end is stopped", () => {
     "while true do cjson.encode({1, 2, 3}) end",
   ];
   const harness = new ScriptHarness();
+  harness.limits = stoppingLimits;
   for (const script of scripts) {
     test(
       script,
@@ -47,8 +52,7 @@ describe("a script that does not end is stopped", () => {
 
 describe("a script that goes on making calls", () => {
   const limits = { ...wideLimits, stepsMax: 10_000_000, idleStepsMax: 100_000 };
-  const harnessWith = (changes: Partial<typeof limits>): ScriptHarness => {
-    const harness = new ScriptHarness();
+  const harnessWith = (changes: Partial<typeof limits>, harness = new ScriptHarness()): ScriptHarness => {
     harness.limits = { ...limits, ...changes };
     return harness;
   };
@@ -62,7 +66,8 @@ describe("a script that goes on making calls", () => {
   });
 
   test("is stopped in the end as well, everywhere after the same call", () => {
-    const counts = [harnessWith({}), harnessWith({ idleStepsMax: 200_000 })].map((harness) => {
+    const other = harnessWith({ idleStepsMax: 200_000 }, ScriptHarness.withNewEngine());
+    const counts = [harnessWith({}), other].map((harness) => {
       expect(harness.run(counting(1e9))).toBe("stopped");
       return Number(harness.strings.get("count"));
     });
@@ -83,7 +88,8 @@ describe("a script that goes on making calls", () => {
       const script = "local t = {} for i = 1, 1e6 do t[i] = 'job:' .. i end return #t";
       expect(harness.run(script)).toBe("1000000");
       harness.limits = { ...wideLimits, memoryPages: 1024 };
-      expect(harness.run(script.replace("'job:'", "('x'):rep(100)"))).toBe("-not enough memory");
+      const longer = `local prefix = ('x'):rep(100) ${script.replace("'job:'", "prefix")}`;
+      expect(harness.run(longer)).toBe("-not enough memory");
     },
     timeoutMs,
   );
@@ -129,13 +135,15 @@ test("the deepest calls leave half of the process' stack", () => {
 
 describe("replicas agree", () => {
   /** Of which one has had a life of its own. */
-  const [young, old] = [new ScriptHarness(), new ScriptHarness()];
+  const [young, old] = [ScriptHarness.withNewEngine(), new ScriptHarness()];
 
   beforeAll(() => {
     for (let round = 0; round < 50; round++) {
       old.run(`local t = {} for i = 1, ${round * 37} do t[i] = {i, tostring(i)} end return #t`);
     }
+    old.limits = stoppingLimits;
     old.run("while true do local s = {} end");
+    old.limits = tightLimits;
     old.run("local s = 'x' while true do s = s .. s end");
     old.run("cjson.encode_sparse_array(true) math.randomseed(7) return redis.setresp(3)");
   }, timeoutMs);
@@ -161,6 +169,7 @@ describe("replicas agree", () => {
       const script = "while true do redis.call('INCR', 'count') pcall(error, {}) end";
       const counts = [young, old].map((harness) => {
         harness.strings.clear();
+        harness.limits = stoppingLimits;
         expect(harness.run(script)).toBe("stopped");
         return Number(harness.strings.get("count"));
       });
@@ -180,6 +189,7 @@ describe("replicas agree", () => {
       return isThere`;
       const counts = [young, old].map((harness) => {
         harness.strings.clear();
+        harness.limits = tightLimits;
         expect(harness.run(script)).toBe("nil");
         return Number(harness.strings.get("count"));
       });

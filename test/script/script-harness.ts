@@ -1,10 +1,13 @@
 // Runs Lua on an engine with a few commands on a map of strings, and shows what it answers in one line.
 
 import { assert } from "../../src/base/assert.ts";
+import { engines } from "../../src/commands/scripting/programs.ts";
 import { type ScriptLimits, tightLimits } from "../../src/script/limits.ts";
 import { type Program, ScriptEngine, type ScriptHost } from "../../src/script/script-engine.ts";
 import type { ReplySink } from "../../src/script/value-reader.ts";
 import type { Variant } from "../../src/script/variants.ts";
+
+const latestVariant: Variant = "64-bit-7.4-direct";
 
 export class ScriptHarness {
   readonly engine: ScriptEngine;
@@ -42,8 +45,14 @@ export class ScriptHarness {
     seed: () => this.seed,
   };
 
-  constructor(variant: Variant = "64-bit-7.4-direct") {
-    this.engine = new ScriptEngine(variant);
+  /** Uses the process' engine of `variant` by default: a new engine compiles Lua again, which takes a quarter of a second. */
+  constructor(variant: Variant = latestVariant, engine: ScriptEngine = engines[variant]) {
+    this.engine = engine;
+  }
+
+  /** A harness with an engine that has run nothing yet. */
+  static withNewEngine(variant: Variant = latestVariant): ScriptHarness {
+    return new ScriptHarness(variant, new ScriptEngine(variant));
   }
 
   /** The reply to `text` with ARGV, or how it ended without one. */

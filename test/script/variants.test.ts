@@ -34,7 +34,7 @@ test.each([
     "3573aefda6e649c1547c6fdbd509d16b9919da7aff933b20bfb0006bd7df7b03",
   ],
 ])("the %s variant has the code and the initial state of its feature levels", (variant, code, state) => {
-  const program = new ScriptHarness(variant).engine.compile({ text: "return 1", name: "sha" });
+  const program = ScriptHarness.withNewEngine(variant).engine.compile({ text: "return 1", name: "sha" });
   const memory = new Uint8Array(1024 * 1024);
   const words = new Int32Array(memory.buffer);
   program.state.restore(memory, words);

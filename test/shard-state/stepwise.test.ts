@@ -12,6 +12,7 @@ import { ListValue } from "../../src/values/list/list-value.ts";
 import { tinyMigrationLimits } from "../support/migration-limits.ts";
 import { EffectLog } from "../commands/effects/effect-log.ts";
 import { Log } from "./random-moves.ts";
+import { sized } from "../support/long-tests.ts";
 
 /** `K` stands for the slot's tag, `N` for a random number. */
 const writes = [
@@ -134,7 +135,10 @@ function contentsOf(keyspace: Keyspace): Record<string, unknown[]> {
   return contents;
 }
 
-const seeds = Array.from({ length: Number(process.env.SEEDS ?? 4) }, (_, at) => at + 1);
+const seeds = Array.from(
+  { length: Number(process.env.SEEDS ?? sized({ quick: 2, long: 4 })) },
+  (_, at) => at + 1,
+);
 
 test.each(seeds)("busy collections are copied once and then followed by their changes, seed %d", (seed) => {
   const migration = new Migration(seed);

@@ -27,10 +27,11 @@ import { ReadOnlyDisk } from "../../src/storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../../src/storage/disk/system-disk.ts";
 import { TruncationIntent } from "../../src/storage/log/truncation-intent.ts";
 import { codeOf, commandEntry, plainEntry, smallSegmentBytes, someMembership } from "./log-fixture.ts";
+import { sized } from "../support/long-tests.ts";
 
 const root = mkdtempSync(join(tmpdir(), "vlot-check-"));
 const seed = Number(process.env["SEED"] ?? 20260401);
-const rounds = Number(process.env["ROUNDS"] ?? 120);
+const rounds = Number(process.env["ROUNDS"] ?? sized({ quick: 60, long: 120 }));
 const disk = new SystemDisk();
 let names = 0;
 

@@ -19,8 +19,8 @@ import { MemoryDisk, powerLasts } from "./memory-disk.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-/** The quick run takes every i. After the first three it takes every third j, from an offset that changes with i. */
-const strideAt = (at: number): number => sized({ quick: at <= 3 ? 1 : 3, long: 1 });
+/** The quick run takes every i. After the first three it takes every fifth j, from an offset that changes with i. */
+const strideAt = (at: number): number => sized({ quick: at <= 3 ? 1 : 5, long: 1 });
 const path = "var/data";
 const firstMember = { id: 815, host: "127.0.0.1", port: 6379, voting: true };
 const identity: Identity = {

@@ -208,10 +208,11 @@ test("a truncation over several segments may be interrupted at each of its steps
 test("what a killed process left in the page cache may still be lost, at each step of the recovery after it", () => {
   let interrupted = 0;
   for (let killAt = 1, done = false; !done; killAt++) {
+    const { disk: killed, before, finished } = interruptedTruncation(killAt);
+    done = finished;
     for (let cutAt = 1, recovered = false; !recovered; cutAt++) {
       for (let seed = 1; seed <= 6; seed++) {
-        const { disk, before, finished } = interruptedTruncation(killAt);
-        done = finished;
+        const disk = killed.copy();
         disk.killProcess();
         disk.cutPowerAfter(cutAt);
         let minimum = 7;

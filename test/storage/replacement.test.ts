@@ -296,11 +296,11 @@ describe("readableMembership()", () => {
     readableMembership(disk, `${path}/node/log`, snapshots)?.membership.members.map(({ id }) => id);
 
   test("finds the newest, before and after the damage, wherever that is", () => {
-    const end = offsetOf(new Disk(), 5) + 49;
-    for (let offset = 0; offset < end; offset++) {
+    const [fourth, fifth] = [offsetOf(new Disk(), 4), offsetOf(new Disk(), 5)];
+    for (let offset = 0; offset < fifth + 49; offset++) {
       const disk = new Disk();
       disk.damage(firstSegment, offset, 0x01);
-      const isInFourth = offset >= offsetOf(new Disk(), 4) && offset < offsetOf(new Disk(), 5);
+      const isInFourth = offset >= fourth && offset < fifth;
       const found = read(disk) ?? [];
       // Of the fourth, the local part is outside the checksum: it counts where the walk comes to it in step.
       if (isInFourth) expect([2, 3]).toContain(found.length);

@@ -13,9 +13,10 @@ import { SnapshotReader, SnapshotWriter } from "../../src/storage/snapshots/snap
 import { commandEntry, dropAllBefore, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 import { mutate } from "./mutate.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 20261217);
-const rounds = Number(process.env["ROUNDS"] ?? 250);
+const rounds = Number(process.env["ROUNDS"] ?? sized({ quick: 120, long: 250 }));
 
 const path = "data";
 const snapshotsPath = `${path}/node/snapshots`;

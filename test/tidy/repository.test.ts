@@ -69,10 +69,10 @@ test(".ci/run can be run", () => {
 
 test("every row of the catalogue of errors is given by somebody", () => {
   const users = sourceFiles("src").filter(({ path }) => path !== "src/resp/errors.ts");
-  const used = (row: string): boolean => users.some(({ text }) => new RegExp(`${row}\\b`).test(text));
+  const used = new Set(users.flatMap(({ text }) => text.match(/error(?:s|For)\.\w+/g) ?? []));
   const rows = [
-    ...Object.keys(errors).map((name) => `errors\\.${name}`),
-    ...Object.keys(errorFor).map((name) => `errorFor\\.${name}`),
+    ...Object.keys(errors).map((name) => `errors.${name}`),
+    ...Object.keys(errorFor).map((name) => `errorFor.${name}`),
   ];
-  expect(rows.filter((row) => !used(row))).toEqual([]);
+  expect(rows.filter((row) => !used.has(row))).toEqual([]);
 });

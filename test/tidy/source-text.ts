@@ -4,6 +4,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { lazily } from "../../src/base/lazily.ts";
 
 export const root = join(import.meta.dir, "..", "..");
 
@@ -22,7 +23,14 @@ export function sourceFiles(...paths: readonly string[]): SourceFile[] {
 
 /** A file made up for a test of a rule. */
 export function madeUp(path: string, text: string): SourceFile {
-  return { path, text, code: codeOf(text) };
+  const code = lazily(() => codeOf(text));
+  return {
+    path,
+    text,
+    get code() {
+      return code();
+    },
+  };
 }
 
 function typescriptUnder(folder: string): string[] {

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { ScoreTree } from "../../src/values/sorted-set/score-tree.ts";
 import { TextBlocks } from "../../src/keyspace/collections/text-blocks.ts";
+import { sized } from "../support/long-tests.ts";
 
 type Scored = readonly [score: number, member: string];
 
@@ -34,7 +35,9 @@ test("a tree keeps members in order and knows every rank", () => {
   const texts = new TextBlocks(false);
   const tree = new ScoreTree(texts);
   const scores = new Map<string, number>();
-  for (let step = 0; step < 60_000; step++) {
+  // The tree grows and shrinks once in 30,000 steps.
+  const steps = sized({ quick: 30_001, long: 60_000 });
+  for (let step = 0; step < steps; step++) {
     const member = `m${random.below(6000)}`;
     const old = scores.get(member);
     if (old !== undefined) tree.delete(old, member);

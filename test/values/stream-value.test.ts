@@ -10,6 +10,7 @@ import { idText, maxStreamId, minStreamId, type StreamId } from "../../src/value
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { fromParts, partsOf } from "../keyspace/collections/parts.ts";
 import { awkwardText, commonText } from "../keyspace/collections/texts.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 12);
 
@@ -205,7 +206,8 @@ test("a node with any byte changed is refused or can be read", () => {
   stream.delete({ ms: 4, seq: 0 });
   const [node] = stream.nodes();
   let refused = 0;
-  for (let step = 0; step < 20_000; step++) {
+  const steps = sized({ quick: 5000, long: 20_000 });
+  for (let step = 0; step < steps; step++) {
     const bytes = Uint8Array.from(node!.bytes);
     for (let changes = 1 + random.below(2); changes > 0; changes--)
       bytes[random.below(bytes.length)] = random.below(256);
@@ -222,5 +224,5 @@ test("a node with any byte changed is refused or can be read", () => {
     expect([...damaged.entries()]).toHaveLength(damaged.size);
     expect([...damaged.entriesBackwards()]).toHaveLength(damaged.size);
   }
-  expect(refused).toBeGreaterThan(1000);
+  expect(refused).toBeGreaterThan(steps / 20);
 });

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import alerts from "../../docs/deploy/vlot-alerts.yml" with { type: "text" };
 import { promtool, promtoolPath } from "../support/promtool.ts";
+import { sized } from "../support/long-tests.ts";
 
 const { rules } = Bun.YAML.parse(alerts).groups[0];
 const instances = ["a1", "a2", "a3", "b1", "b2", "b3"];
@@ -165,7 +166,8 @@ test("there is a case for every rule", () => {
 });
 
 test.skipIf(promtoolPath === null)("in each case exactly the expected alerts fire", () => {
-  const scenario = { rule_files: ["alerts.yml"], evaluation_interval: "1m", tests: cases.map(testOf) };
+  const interval = sized({ quick: "3m", long: "1m" });
+  const scenario = { rule_files: ["alerts.yml"], evaluation_interval: interval, tests: cases.map(testOf) };
   const files = { "alerts.yml": alerts, "scenario.yml": JSON.stringify(scenario) };
   expect(promtool(["test", "rules", "scenario.yml"], files)).toContain("SUCCESS");
 });

@@ -7,6 +7,7 @@ import { randomHistory, withOneAnswerChanged } from "../random-history.ts";
 import { expiringKeySubject } from "../subjects.ts";
 import { type Row, testHistories, type WrittenHistory } from "../written-histories.ts";
 import { type Deadline, expiringKeyModel, type ExpiringKeyInput, type WallClocks } from "./expiring-key.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const key = "t";
 const text = textAnswer;
@@ -185,7 +186,7 @@ testHistories(
 );
 
 test("the zones are exact: the verdicts are those of a model that tries every clock and deadline", () => {
-  const seeds = Number(process.env["SEEDS"] ?? 300);
+  const seeds = Number(process.env["SEEDS"] ?? sized({ quick: 150, long: 300 }));
   const shape = { operations: 6, clients: 2, unknownOneIn: 6, durationMax: 4, pauseMax: 2 };
   const verdicts = { linearizable: 0, violation: 0, undecided: 0 };
   for (let seed = 1; seed <= seeds; seed++) {

@@ -11,6 +11,7 @@ import { RdbError } from "../../../src/rdb/rdb-error.ts";
 import { contentOf } from "../../support/value-content.ts";
 import { logged, rdbFile, string } from "../../rdb/rdb-bytes.ts";
 import { values } from "../../rdb/values.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "vlot-files-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -200,7 +201,7 @@ test(`importFile() keeps what is whole, whatever bytes have changed (SEED=${seed
     return `${String.fromCharCode(form)}${string(`key:${at}`)}${bytes}`;
   });
   const lost: number[] = [];
-  for (let round = 0; round < 60; round++) {
+  for (let round = 0; round < sized({ quick: 24, long: 60 }); round++) {
     const bytes = rdbFile(records.join(""));
     const from = 9 + random.below(bytes.length - 220);
     // A byte or two, or a block that the disk has lost.

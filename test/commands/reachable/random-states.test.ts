@@ -26,11 +26,13 @@ import { recount, recountKey } from "../../keyspace/recount.ts";
 import { reloaded } from "../../keyspace/reloaded.ts";
 import { startMs } from "../harness.ts";
 import { ExtremeCalls, groups } from "./extreme-calls.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const firstSeed = Number(process.env["SEED"] ?? 2);
 const seeds = Array.from({ length: Number(process.env["SEEDS"] ?? 1) }, (_, at) => firstSeed + at);
 /** Streams have by far the most states, and their commands are cheap. */
-const countFor = (group) => Number(process.env["COUNT"] ?? (group === "stream" ? 3000 : 200));
+const countFor = (group) =>
+  Number(process.env["COUNT"] ?? (group === "stream" ? sized({ quick: 1500, long: 3000 }) : 200));
 const commandsPerCheck = 50;
 const table = new CommandTable(allCommands);
 const caller = { ...nobody, mayRunLong: true };

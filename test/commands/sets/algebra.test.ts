@@ -5,6 +5,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { commonMembers, differenceOf, intersectionOf, unionOf } from "../../../src/commands/sets/algebra.ts";
 import { SetValue } from "../../../src/values/set/set-value.ts";
 import { commonText } from "../../keyspace/collections/texts.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 
@@ -22,7 +23,7 @@ function membersOf(set: SetValue): string[] {
 
 test(`the algebra of sets holds for any of them (SEED=${seed})`, () => {
   const random = new SeededRandom(seed);
-  for (let round = 0; round < 300; round++) {
+  for (let round = 0; round < sized({ quick: 100, long: 300 }); round++) {
     const models = Array.from({ length: 1 + random.below(6) }, () => {
       const size = random.below([5, 50, 700][random.below(3)]!);
       return new Set(Array.from({ length: size }, () => commonText(random, 10 + size * 2)));

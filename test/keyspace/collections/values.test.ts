@@ -11,6 +11,7 @@ import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.
 import { recountValue } from "../recount.ts";
 import { fromParts, partsOf } from "./parts.ts";
 import { awkwardText, commonText } from "./texts.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 12);
 
@@ -193,7 +194,7 @@ test.each([30, 6000])("a list of %i elements is an array", (size) => {
 
 test.each([40, 4000])("a list of %i elements finds and removes equal ones from either end", (size) => {
   const random = new SeededRandom(seed + size);
-  for (let round = 0; round < 60; round++) {
+  for (let round = 0; round < sized({ quick: 20, long: 60 }); round++) {
     const list = new ListValue();
     let model = Array.from({ length: 1 + random.below(size) }, () =>
       random.below(300) === 0 ? "long".repeat(3000) : commonText(random, 12),

@@ -4,8 +4,9 @@ import { expect, test } from "bun:test";
 import { median } from "../../bench/parts/statistics.ts";
 import { textOf } from "../../sim/world/virtual-client.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
-test.each([1, 2, 3, 4, 5, 6])(
+test.each(sized({ quick: [1, 2], long: [1, 2, 3, 4, 5, 6] }))(
   "WAIT for all nodes takes less time than the write before it, seed %d",
   (seed) => {
     const world = new VirtualWorld({ seed, machines: 3 });

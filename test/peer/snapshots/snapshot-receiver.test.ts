@@ -8,6 +8,7 @@ import { defaultTransportOptions } from "../../../src/peer/transport-options.ts"
 import { RecordingLogger } from "../recording-logger.ts";
 import { SnapshotShelf, TestSnapshot } from "./snapshot-shelf.ts";
 import { VirtualClock } from "../virtual-clock.ts";
+import { sized } from "../../support/long-tests.ts";
 
 describe("SnapshotReceiver", () => {
   // The sink checks each write: in order, and never past the size that the snapshot's name says.
@@ -19,7 +20,8 @@ describe("SnapshotReceiver", () => {
     const snapshots = [new TestSnapshot(1, 9), new TestSnapshot(2, 9), new TestSnapshot(3, 4)];
     const parser = new FrameParser(1000);
     let completed = 0;
-    for (let round = 0; round < 50_000; round++) {
+    const rounds = sized({ quick: 20_000, long: 50_000 });
+    for (let round = 0; round < rounds; round++) {
       host.wanted = random.below(50) > 0;
       host.term = 1 + random.below(2);
       const { bytes, id } = snapshots[random.below(300) === 0 ? random.below(3) : completed % 3]!;
@@ -40,7 +42,7 @@ describe("SnapshotReceiver", () => {
       }
       expect(host.sinks.filter(({ discarded }) => !discarded).length - completed).toBeWithin(0, 2);
     }
-    expect(completed).toBeGreaterThan(100);
+    expect(completed).toBeGreaterThan(rounds / 500);
     expect(environment.logger.notices.join()).toContain("wrong checksum");
   });
 

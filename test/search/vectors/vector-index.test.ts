@@ -23,7 +23,9 @@ test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((m
   (type, metric) => {
     for (const dimensions of [3, 16, 37]) {
       const space = { type, metric, dimensions };
-      const index = new VectorIndex(space, null, new VectorStore(space, 8192));
+      // Few banks: creating a WebAssembly memory can force a full garbage collection.
+      const bankBytes = dimensions === 37 ? sized({ quick: 32_768, long: 8192 }) : 8192;
+      const index = new VectorIndex(space, null, new VectorStore(space, bankBytes));
       const next = clusteredVectors(dimensions, 3);
       const all = new Map();
       for (let count = 0; count < 400; count++) {
@@ -58,9 +60,13 @@ test("an exact search returns all documents that tie for the last place", () => 
 });
 
 test("HNSW keeps its recall while it is behind, with a filter, and after all vectors were replaced again and again", () => {
-  const count = sized({ quick: 2500, long: 20_000 });
+  const count = sized({ quick: 1200, long: 20_000 });
   const space = { type: "FLOAT32", metric: "COSINE", dimensions: 32 };
-  const index = new VectorIndex(space, { m: 8, efConstruction: 60 }, new VectorStore(space, 2 ** 18));
+  const index = new VectorIndex(
+    space,
+    { m: 8, efConstruction: 60 },
+    new VectorStore(space, sized({ quick: 2 ** 16, long: 2 ** 18 })),
+  );
   const next = clusteredVectors(space.dimensions, 10);
   const random = new SeededRandom(1);
   const recall = (among = null) => {

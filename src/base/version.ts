@@ -31,7 +31,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   12   commands and transactions on the keys of several slots and shards
  *   13   a replication stream for Redis replicas, change feeds, members that are never promoted, leader priorities
  *   14   JSON documents and search indexes
- *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions
+ *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions,
+ *        a budget for each command, the overhead of JSON trees in the size of the data
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
  * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.

@@ -8,7 +8,7 @@ import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
 import { countedWaitersLevel, crossShardLevel, guaranteesLevel, redis8Level } from "../base/version.ts";
-import { CollectionFullError, someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
+import { someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../keyspace/memory-limit.ts";
@@ -37,7 +37,7 @@ import { type Call, nobody, type ReadOptions } from "./call.ts";
 import { hasRoomForArguments } from "./collection-room.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
-import { CommandBudgets } from "./costs/command-budget.ts";
+import { CommandBudgets, refusalFor } from "./costs/command-budget.ts";
 import { isLocked } from "./cross-shard/footprint.ts";
 import type { PartScope } from "./cross-shard/part-scope.ts";
 import { EffectRecorder } from "./effects/recorder.ts";
@@ -593,11 +593,4 @@ export class Execution implements DataContext {
     this.keyspace.waiters.remove(waiter);
     this.#events.waiting.resolved(waiter.id);
   }
-}
-
-/** The error reply for an exception by which a limit has stopped a command. Any other is thrown again. */
-function refusalFor(error: unknown): string {
-  if (error instanceof BudgetError) return error.message;
-  if (error instanceof CollectionFullError) return errors.collectionTooLarge;
-  throw error;
 }

@@ -358,8 +358,11 @@ export class Router {
 
   /** Refuses a command for lack of permission, once this node knows the newest rules. */
   #deny(client: Client, found: FoundCommand, args: readonly string[]): boolean {
-    if (this.#catchUp.holdsRefusal(client)) return false;
-    return this.#reject(client, args, client.access.refusalOf(found, args, true)!);
+    if (!this.#catchUp.holdsRefusal(client))
+      return this.#reject(client, args, client.access.refusalOf(found, args, true)!);
+    // CLIENT LIST must not show a blocking command that CLIENT UNBLOCK cannot end yet.
+    client.lastCommand = "";
+    return false;
   }
 
   /** Refuses what is no proper call, or not for this client now. If that is EXEC, its transaction is over. */

@@ -7,6 +7,8 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { leaveBytes } from "../../keyspace/left-behind.ts";
 import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { errors } from "../../resp/errors.ts";
+import { CollectionFullError } from "../../keyspace/collections/text-limits.ts";
 
 const megabyte = 1024 * 1024;
 /** By default 125 million steps, about half a second. */
@@ -31,6 +33,13 @@ export function answerWithinBudget(reply: Reply, answer: (budget: Budget) => voi
     if (!(error instanceof BudgetError)) throw error;
     reply.error(error.message);
   }
+}
+
+/** The error reply for an exception by which a limit has stopped a command. Any other is thrown again. */
+export function refusalFor(error: unknown): string {
+  if (error instanceof BudgetError) return error.message;
+  if (error instanceof CollectionFullError) return errors.collectionTooLarge;
+  throw error;
 }
 
 /** Hands out the budget of the running command. It is filled at first use, so that most commands pay nothing for it. */

@@ -1,7 +1,8 @@
-// The vectors of one field, in WebAssembly memory, by slot; and their distances as Redis defines them. A memory has at most 4 GB, so there
+// The vectors of one field, by slot; and their distances as Redis defines them. A WebAssembly memory has at most 4 GB, so there
 // are several banks. Each begins with two places of its own: for the query, and for a vector of another bank.
 
-import { blockBytes, type ElementType, type Kernel, kernelFor } from "./kernels.ts";
+import { blockBytes, type ElementType } from "./kernels.ts";
+import { type Elements, VectorBank } from "./vector-bank.ts";
 
 /** L2 is the squared Euclidean distance, IP one minus the inner product, and COSINE the same for vectors of length 1. */
 export type Metric = "L2" | "IP" | "COSINE";
@@ -13,16 +14,9 @@ export interface VectorSpace {
 }
 
 /** All elements are finite in the space's type, and there are as many as it has dimensions. */
-export type Vector = Float32Array | Float64Array;
+export type Vector = Elements;
 
-const pageBytes = 65_536;
 const reservedPlaces = 2;
-
-interface Bank {
-  readonly memory: WebAssembly.Memory;
-  readonly kernel: Kernel;
-  elements: Vector;
-}
 
 export class VectorStore {
   readonly #space: VectorSpace;
@@ -33,7 +27,7 @@ export class VectorStore {
   readonly #bankBits: number;
   readonly #slotMask: number;
   readonly #isL2: boolean;
-  readonly #banks: Bank[] = [];
+  readonly #banks: VectorBank[] = [];
   /** Keeps `touch` from being optimized away. */
   touched = 0;
 
@@ -53,13 +47,12 @@ export class VectorStore {
 
   /** `slot` has been used before, or is the next one after all that have. */
   put(slot: number, vector: Vector): void {
-    const bank = (this.#banks[slot >>> this.#bankBits] ??= this.#newBank());
+    const bank = (this.#banks[slot >>> this.#bankBits] ??= new VectorBank(
+      this.#space.type,
+      this.#isL2 ? "squares" : "products",
+    ));
     const place = this.#placeOf(slot);
-    const missingBytes = (place + 1) * this.#strideBytes - bank.elements.byteLength;
-    if (missingBytes > 0) {
-      bank.memory.grow(Math.ceil(Math.max(missingBytes, bank.elements.byteLength / 8) / pageBytes));
-      bank.elements = this.#viewOf(bank.memory);
-    }
+    bank.reserve((place + 1) * this.#strideBytes);
     this.#write(bank, place, vector);
   }
 
@@ -100,7 +93,7 @@ export class VectorStore {
     return this.#distance(bank, this.#placeOf(one), 1);
   }
 
-  #distance(bank: Bank, onePlace: number, otherPlace: number): number {
+  #distance(bank: VectorBank, onePlace: number, otherPlace: number): number {
     const bytes = this.#strideBytes;
     const sum = bank.kernel(onePlace * bytes, otherPlace * bytes, bytes);
     // Products that overflow in both directions add up to NaN.
@@ -112,7 +105,7 @@ export class VectorStore {
     return (slot & this.#slotMask) + reservedPlaces;
   }
 
-  #copy(slot: number, to: Bank, place: number): void {
+  #copy(slot: number, to: VectorBank, place: number): void {
     const from = this.#placeOf(slot) * this.#stride;
     to.elements.set(
       this.#banks[slot >>> this.#bankBits]!.elements.subarray(from, from + this.#stride),
@@ -120,24 +113,12 @@ export class VectorStore {
     );
   }
 
-  #write({ elements }: Bank, place: number, vector: Vector): void {
+  #write({ elements }: VectorBank, place: number, vector: Vector): void {
     const from = place * this.#stride;
     if (this.#space.metric !== "COSINE") return elements.set(vector, from);
     let squares = 0;
     for (let at = 0; at < vector.length; at++) squares += vector[at]! * vector[at]!;
     const length = Math.sqrt(squares) || 1;
     for (let at = 0; at < vector.length; at++) elements[from + at] = vector[at]! / length;
-  }
-
-  #newBank(): Bank {
-    const memory = new WebAssembly.Memory({
-      initial: Math.ceil((reservedPlaces * this.#strideBytes) / pageBytes),
-    });
-    const kernel = kernelFor(memory, this.#space.type, this.#isL2 ? "squares" : "products");
-    return { memory, kernel, elements: this.#viewOf(memory) };
-  }
-
-  #viewOf({ buffer }: WebAssembly.Memory): Vector {
-    return this.#space.type === "FLOAT32" ? new Float32Array(buffer) : new Float64Array(buffer);
   }
 }

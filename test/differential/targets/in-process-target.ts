@@ -16,22 +16,22 @@ const caller = { ...nobody, mayRunLong: true };
 
 export class InProcessTarget implements Target {
   readonly name = "vlot";
+  readonly keyspace = new Keyspace(databaseCount);
   readonly #table = new CommandTable(allCommands);
-  readonly #keyspace = new Keyspace(databaseCount);
   readonly #reply = new ReplyBuffer();
-  readonly #execution = new Execution(this.#keyspace, this.#table);
+  readonly #execution = new Execution(this.keyspace, this.#table);
   #index = 0;
   #dbIndex = 0;
 
   /** Lookups so far that found their key, and that did not. */
   get hitsAndMisses(): number[] {
-    const { hits, misses } = this.#keyspace.counters;
+    const { hits, misses } = this.keyspace.counters;
     return [hits, misses];
   }
 
   /** What a node does when nobody asks for anything. */
   defragment(): void {
-    while (this.#keyspace.defragment(true));
+    while (this.keyspace.defragment(true));
   }
 
   exchange(commands: readonly Args[]): Promise<readonly string[]> {

@@ -100,3 +100,17 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
     0, 1, 2,
   ]);
 });
+
+test.each(["FLOAT32", "FLOAT64"])(
+  "distances of %s stay the same when a small store becomes a large one",
+  (type) => {
+    const store = new VectorStore({ type, metric: "L2", dimensions: 100 });
+    const next = clusteredVectors(100, 3);
+    const between = () => [1, 2, 3].map((slot) => store.distanceBetween(0, slot));
+    for (let slot = 0; slot < 4; slot++) store.put(slot, next());
+    const small = between();
+    expect(store.memoryBytes).toBeLessThan(10_000);
+    for (let slot = 4; slot < 1000; slot++) store.put(slot, next());
+    expect([between(), small.includes(0)]).toEqual([small, false]);
+  },
+);

@@ -1,0 +1,88 @@
+// Commands whose cost is far above their size: each gets its result or is refused, within its budget, and keeps no memory that is not counted.
+
+import { heapStats } from "bun:jsc";
+import { expect, test } from "bun:test";
+import { guaranteesLevel } from "../../src/base/version.ts";
+import { InProcessTarget } from "../differential/targets/in-process-target.ts";
+import { sized } from "../support/long-tests.ts";
+
+const tooMuchWork = /^-ERR This command needs more work than one command may do/;
+const tooMuchMemory = /^-ERR This command needs more than 64 MB of temporary memory/;
+const many = (count, make) => Array.from({ length: count }, (_, at) => make(at));
+
+/** A target whose key `d` has that document. */
+function holding(document) {
+  const target = new InProcessTarget();
+  expect(target.run(["JSON.SET", "d", "$", JSON.stringify(document)])).toBe("+OK\r\n");
+  return target;
+}
+
+function liveBytes() {
+  Bun.gc(true);
+  const { heapSize, extraMemorySize } = heapStats();
+  return heapSize + extraMemorySize;
+}
+
+test("the work of all paths of a command counts together, and a refused command changes nothing", () => {
+  const target = holding(many(20_000, (id) => ({ id, p: 1 })));
+  const before = target.run(["JSON.GET", "d"]);
+  const assignments = (count) => many(count, (id) => ["d", `$[?(@.id==${id})].p`, "2"]).flat();
+  expect(target.run(["JSON.MSET", ...assignments(1000)])).toMatch(tooMuchWork);
+  expect(target.run(["JSON.GET", "d"]) === before).toBe(true);
+  expect(target.run(["JSON.MSET", ...assignments(3)])).toBe("+OK\r\n");
+});
+
+test("the matches of all paths of a command count as its temporary memory", () => {
+  const target = holding(many(300, () => "x".repeat(1000)));
+  const { keyspace } = target;
+  keyspace.limits = { ...keyspace.limits, memoryBytes: 50 * 2 ** 20 };
+  expect(target.run(["JSON.GET", "d", ...many(1000, (at) => `$[:${300 + at}]`)])).toMatch(tooMuchMemory);
+});
+
+test("a regular expression is refused before it is compiled", () => {
+  const target = holding(["a"]);
+  const large = `$[?(@ =~ "(${".?".repeat(490)}){999}")]`;
+  expect(target.run(["JSON.GET", "d", large])).toStartWith("-ERR regular expression exceeds");
+  const folding = `$[?(@ =~ "(?i)${String.raw`[\\x{42}-\\x{1e942}]`.repeat(45)}")]`;
+  expect(target.run(["JSON.DEL", "d", folding])).toMatch(tooMuchWork);
+  expect(target.run(["JSON.DEL", "d", '$[?(@ =~ "(?i)^[A-Z]$")]'])).toBe(":1\r\n");
+});
+
+test("a glob draws on the budget", () => {
+  const target = new InProcessTarget();
+  target.run(["SET", "a".repeat(200_000), "v"]);
+  expect(target.run(["KEYS", `*${"a?".repeat(10_000)}b*`])).toMatch(tooMuchWork);
+  expect(target.run(["KEYS", "*a?b*"])).toBe("*0\r\n");
+});
+
+test("a logged command has no budget below feature level 15", () => {
+  const [older, newer] = [guaranteesLevel - 1, guaranteesLevel].map((level) => {
+    const target = holding(["x".repeat(10)]);
+    target.keyspace.level = level;
+    target.keyspace.limits = { ...target.keyspace.limits, memoryBytes: 2 ** 20 };
+    return target.run(["JSON.SET", "e", "$", `[${'"",'.repeat(1_600_000)}0]`]);
+  });
+  expect(older).toBe("+OK\r\n");
+  expect(newer).toMatch(tooMuchMemory);
+});
+
+test("what is left of a document does not keep the text that it came from", () => {
+  const target = new InProcessTarget();
+  const count = sized({ quick: 40, long: 300 });
+  const before = liveBytes();
+  for (let at = 0; at < count; at++) {
+    const text = `{"id":"${String(at).padEnd(36, "-")}","payload":"${"x".repeat(2 ** 20)}"}`;
+    target.run(["JSON.SET", `job:${at}`, "$", text]);
+    expect(target.run(["JSON.DEL", `job:${at}`, "$.payload"])).toBe(":1\r\n");
+  }
+  expect(liveBytes() - before).toBeLessThan(15 * 2 ** 20);
+  expect(target.run(["DBSIZE"])).toBe(`:${count}\r\n`);
+});
+
+test("strings that grow by single bytes take about what they count", () => {
+  const before = liveBytes();
+  const target = holding(many(2000, () => ""));
+  for (let round = 0; round < 300; round++) target.run(["JSON.STRAPPEND", "d", "$[*]", '"x"']);
+  expect(liveBytes() - before).toBeLessThan(8 * 2 ** 20);
+  expect(target.keyspace.dataBytes).toBeGreaterThan(600_000);
+});

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rules } from "./rules.ts";
+import { foldersWithIo, rules } from "./rules.ts";
 import { codeOf, madeUp, sourceFiles } from "./source-text.ts";
 
 const files = sourceFiles("src", "test", "build.ts");
@@ -13,6 +13,10 @@ test.each(rules.map((rule) => [rule.name, rule] as const))("the rule notices: %s
     expect([text, rule.applies(path)]).toEqual([text, true]);
     expect([text, rule.violations(madeUp(path, text)).length]).toEqual([text, 1]);
   }
+});
+
+test.each(foldersWithIo)("src/%s, which is exempt from determinism, exists", (folder) => {
+  expect(files.some(({ path }) => path.startsWith(`src/${folder}/`))).toBe(true);
 });
 
 test("there are files to look at", () => {

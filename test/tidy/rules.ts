@@ -18,7 +18,15 @@ const parametersMax = 4;
 
 const inSource = (path: string): boolean => path.startsWith("src/");
 const everywhere = (): boolean => true;
-const inPureRoom = (path: string): boolean => /^src\/(raft|shards|keyspace|rdb|commands|resp)\//.test(path);
+/** The folders of `src` that may use promises, the process and Bun. All others, also new ones, must be deterministic. */
+export const foldersWithIo: readonly string[] = [
+  ...["archive", "cli", "config", "health", "host", "node", "object-store", "peer", "platform"],
+  ...["server", "storage", "tls", "web"],
+];
+const isDeterministic = (path: string): boolean => {
+  const folder = /^src\/([^/]+)\//.exec(path)?.[1];
+  return folder !== undefined && !foldersWithIo.includes(folder);
+};
 // A page in a browser has no other clock than its own.
 const mayTellTime = (path: string): boolean =>
   /^src\/(node|server|web\/console\/page)\/|^src\/(main|serve)\.ts$/.test(path);
@@ -37,10 +45,10 @@ export const rules: readonly Rule[] = [
   ),
   lineRule(
     "no promise, process or Bun where bytes must give the same state everywhere",
-    inPureRoom,
+    isDeterministic,
     [
       /\basync\b|\bawait\b|\bPromise\b|\bqueueMicrotask\b/,
-      /\bprocess\.|\bBun\.(?!CryptoHasher\b|hash\b)|\bfetch\(/,
+      /\bprocess\.|\bBun\.(?!CryptoHasher\b|hash\b|WebAssembly\b)|\bfetch\(/,
     ],
     ["await done;", "const p = process.pid;"],
   ),

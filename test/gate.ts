@@ -20,9 +20,9 @@ const timed = "test/integration/timed/*.test.ts";
 /** Tests that run whole nodes in this process, under virtual time. */
 const simulated = ["sim", "jepsen", "hostile", "raft"];
 
-/** How many histories the simulator runs. */
+/** How many histories the simulator runs. CI runs more: proofs.ts. */
 const seeds = sized({
-  quick: { cluster: "8", shards: "4", crossShard: "5" },
+  quick: { cluster: "2", shards: "2", crossShard: "2" },
   long: { cluster: "24", shards: "10", crossShard: "30" },
 });
 
@@ -55,11 +55,16 @@ const lessCompiling = {
 const withinRunner = { ...lessCompiling, MIMALLOC_PURGE_DELAY: "-1", BUN_JSC_useConcurrentGC: "0" };
 
 /** Most processes of the integration tests live for seconds: nothing in them is worth optimizing, nor compiling for a few hundred runs. */
-const hardlyCompiling = { BUN_JSC_useDFGJIT: "0", BUN_JSC_thresholdForJITAfterWarmUp: "2000" };
+const hardlyCompiling = {
+  BUN_JSC_useDFGJIT: "0",
+  BUN_JSC_thresholdForJITAfterWarmUp: "2000",
+  BUN_JSC_useConcurrentGC: "0",
+  BUN_JSC_numberOfGCMarkers: "1",
+};
 
 /**
- * Where the integration tests have the files of their nodes: in memory if there is room. To sync them takes a tenth of the time otherwise; timed
- * tests do it on a disk.
+ * Where the unit and integration tests have their files: in memory if there is room, so that a slow disk does not slow them. Timed tests
+ * use a disk.
  */
 const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
 
@@ -86,7 +91,7 @@ const stages: readonly Stage[] = [
           patience,
           `--path-ignore-patterns=test/{integration,bench/timed,${simulated.join(",")}}/**`,
         ],
-        withinRunner,
+        { ...withinRunner, TMPDIR: nodesFolder },
       ),
   },
   {

@@ -12,7 +12,9 @@ const host = "127.0.0.1";
 export async function chatServer(redisPort) {
   const [publisher, subscriber] = [0, 1].map(() => new Redis(redisPort, host).on("error", () => undefined));
   const http = createServer();
-  const server = new Server(http, { adapter: createAdapter(publisher, subscriber) });
+  const server = new Server(http, {
+    adapter: createAdapter(publisher, subscriber, { requestsTimeout: 30_000 }),
+  });
   await new Promise((resolve) => http.listen(0, host, resolve));
   const client = io(`http://${host}:${http.address().port}`, { transports: ["websocket"] });
   const received = [];

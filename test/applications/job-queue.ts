@@ -6,6 +6,7 @@ import { expect } from "bun:test";
 import { type ConnectionOptions, FlowProducer, type Job, Queue, QueueEvents, Worker } from "bullmq";
 import { until } from "../support/until.ts";
 import { type Application, Pulse, Shift } from "./application.ts";
+import { Pace } from "../support/pace.ts";
 
 /**
  * Short, so that the jobs whose worker missed the reply that gave them to it come back within the test; long enough for any
@@ -87,6 +88,7 @@ export class JobQueue implements Application {
   }
 
   async #produce(): Promise<void> {
+    const pace = new Pace(300);
     while (!this.shift.isOver) {
       const at = this.#next++;
       try {
@@ -96,7 +98,7 @@ export class JobQueue implements Application {
         // It may be in the queue or not; the jobs say by themselves whether they run.
         this.shift.note(error);
       }
-      await Bun.sleep(300);
+      await pace.pause();
     }
   }
 

@@ -7,6 +7,7 @@ import session, { type Session } from "express-session";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Application, Pulse, Shift } from "./application.ts";
+import { Pace } from "../support/pace.ts";
 
 const browsers = 4;
 const visitsPerSession = 10;
@@ -56,6 +57,7 @@ export class WebSessions implements Application {
     // What the page may say on the next visit.
     let least = 1;
     let most = 1;
+    const pace = new Pace(100);
     while (!this.shift.isOver) {
       const isLogout = least > visitsPerSession;
       const response = await this.#fetch(isLogout ? "/logout" : "/", cookie);
@@ -83,7 +85,7 @@ export class WebSessions implements Application {
         isRight: true,
       });
       least = most = visits + 1;
-      await Bun.sleep(100);
+      await pace.pause();
     }
   }
 

@@ -4,6 +4,7 @@
 import { expect } from "bun:test";
 import { FollowingClient } from "./following-client.ts";
 import type { RespClientOptions } from "./resp-client.ts";
+import { Pace } from "./pace.ts";
 
 export interface CounterLoadOptions {
   /** Of the nodes to write to. */
@@ -101,6 +102,7 @@ export class CounterLoad {
   }
 
   async #count(counter: Counter): Promise<void> {
+    const pace = new Pace(pauseMs);
     while (!this.#stopping) {
       counter.attempts++;
       const outcome = await counter.client.call("INCR", counter.key);
@@ -116,7 +118,7 @@ export class CounterLoad {
       counter.value = value;
       counter.acknowledged++;
       this.acknowledgedAtMs.push(performance.now());
-      await Bun.sleep(pauseMs);
+      await pace.pause();
     }
   }
 }

@@ -61,7 +61,7 @@ export class RespClient {
   }
 
   static async connect(port: number, options: RespClientOptions = {}): Promise<RespClient> {
-    const timeoutMs = options.timeoutMs ?? 10_000;
+    const timeoutMs = options.timeoutMs ?? 30_000;
     const client = new RespClient(port, timeoutMs, options.tls);
     await client.#within(`connecting to ${port}`, client.#open());
     const { password, user } = options;

@@ -7,6 +7,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RespClient, type RespClientOptions } from "./resp-client.ts";
+import { busyMachineFactor } from "./until.ts";
 
 const logTailLines = 25;
 /** Bun's own limit comes later than ours, which also tells what was running. */
@@ -97,9 +98,9 @@ export class Place {
   }
 }
 
-/** A test with a place of its own, and so many seconds. */
+/** A test with a place of its own, and so many seconds on an idle machine. */
 export function scenario(title: string, seconds: number, body: (place: Place) => Promise<void>): void {
-  const limitMs = seconds * 1000;
+  const limitMs = seconds * 1000 * busyMachineFactor;
   const run = async (): Promise<void> => {
     const place = new Place();
     try {

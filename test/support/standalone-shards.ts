@@ -2,11 +2,14 @@
 
 import { keySlot } from "../../src/base/key-slot.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
+import { sized } from "./long-tests.ts";
 import type { Place } from "./scenario.ts";
 import { until } from "./until.ts";
 import type { VlotProcess } from "./vlot-process.ts";
 
 const slotCount = 16_384;
+/** Without it, the migrations take most of the processor time. */
+const migrationPauseMs = sized({ quick: 700, long: 0 });
 
 export class StandaloneShards {
   readonly shards: readonly Cluster[];
@@ -77,8 +80,10 @@ export class StandaloneShards {
     const state = { isWanted: true, count: 0 };
     const { length } = this.shards;
     const migrating = (async () => {
-      for (; state.isWanted; state.count++)
+      for (; state.isWanted; state.count++) {
         await this.migrate(slots, state.count % length, (state.count + 1) % length);
+        await Bun.sleep(migrationPauseMs);
+      }
     })();
     return async () => {
       state.isWanted = false;

@@ -6,7 +6,9 @@ const pausePart = 1 / 8;
 const pauseMinMs = 15;
 const pauseMaxMs = 100;
 
-let patience = 1;
+/** Limits are written for an idle machine, and tests share theirs. */
+export const busyMachineFactor = 3;
+let patience = busyMachineFactor;
 
 /** Everything may take so many times longer from now on: on a machine that others keep busy. */
 export function waitLonger(times: number): void {

@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { until } from "../../support/until.ts";
 import { Pulse } from "../application.ts";
 import type { StockClient } from "./stock-client.ts";
+import { Pace } from "../../support/pace.ts";
 
 /** All that a client does on a cluster in peace. */
 export async function useEverything(client: StockClient, round: string): Promise<void> {
@@ -49,7 +50,7 @@ export function count(client: StockClient): Watch {
   async function work(): Promise<void> {
     let value = 0;
     let unknown = 0;
-    for (; !isOver; await Bun.sleep(30)) {
+    for (const pace = new Pace(100); !isOver; await pace.pause()) {
       const next = await client.increment(`count of ${client.name}`).catch((error) => {
         failures.push(String(error));
         return null;

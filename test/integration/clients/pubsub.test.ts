@@ -9,6 +9,7 @@ import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { Pace } from "../../support/pace.ts";
 
 /** Gathers what a plain connection of ioredis to `node` hears on `channel`. */
 async function listenWithIoRedis(place: Place, node: VlotProcess, channel: string): Promise<string[]> {
@@ -49,12 +50,13 @@ class Publisher {
 
   async #publish(nodes: readonly VlotProcess[], channel: string, name: string): Promise<void> {
     const clients = await Promise.all(nodes.map((node) => node.connect(5000)));
+    const pace = new Pace(2);
     while (!this.#stopped) {
       const client = clients[this.sent % clients.length];
       const message = `${name}:${this.sent++}`;
       const reply = await client?.ask("PUBLISH", channel, message);
       if (typeof reply === "number") this.acknowledged.push(message);
-      await Bun.sleep(2);
+      await pace.pause();
     }
   }
 

@@ -126,6 +126,7 @@ scenario("links that new rules cut off come back with a cluster-password", 60, a
   await member.kill();
   member.launch();
   await until("it is refused", () => member.log.includes("NOAUTH"));
+  await until("it has the new rules", async () => String(await member.ask("PING")).startsWith("-NOAUTH"));
   for (const client of [
     ...root.filter(({ port }) => port !== member.port),
     await place.connect(member.port, { password: "p" }),

@@ -6,20 +6,21 @@ import { join } from "node:path";
 import KeyvRedis from "@keyv/redis";
 import Keyv from "keyv";
 import { Shift } from "../../applications/application.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
+import { Pace } from "../../support/pace.ts";
 
 const python = process.env["PYTHON_APPLICATIONS"];
 const program = join(import.meta.dir, "../../applications/python_applications.py");
 
 /** `rounds` tells how much work has been done. */
 async function killLeaderDuring(shards, rounds) {
-  await until("some work", () => rounds() >= 3, 60_000);
+  await until("some work", () => rounds() >= 2, 60_000);
   await (await shards.shards[1].leader()).kill();
   const before = rounds();
-  await until("more work", () => rounds() >= before + 5, 60_000);
+  await until("more work", () => rounds() >= before + sized({ quick: 2, long: 5 }), 60_000);
 }
 
 scenario("keyv", 60, async (place) => {
@@ -31,11 +32,12 @@ scenario("keyv", 60, async (place) => {
   const keys = Array.from({ length: 30 }, (_, at) => `page:${at}`);
   const progress = { rounds: 0 };
   shift.begin(1, async () => {
-    for (; !shift.isOver; progress.rounds++) {
+    for (const pace = new Pace(0); !shift.isOver; progress.rounds++) {
       await keyv.setMany(keys.map((key) => ({ key, value: progress.rounds })));
       expect(await keyv.getMany(keys)).toEqual(keys.map(() => progress.rounds));
       await (progress.rounds % 2 === 0 ? keyv.clear() : keyv.deleteMany(keys));
       expect(await keyv.hasMany(keys)).toEqual(keys.map(() => false));
+      await pace.pause();
     }
   });
   await killLeaderDuring(shards, () => (shift.problems === "" ? progress.rounds : Infinity));

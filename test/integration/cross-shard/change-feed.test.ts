@@ -10,6 +10,7 @@ import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { Pace } from "../../support/pace.ts";
 
 interface Line {
   readonly stream: string;
@@ -21,7 +22,7 @@ interface Line {
 
 const rounds = sized({ quick: 1, long: 6 });
 /** Without it, the writers take both cores. */
-const writePauseMs = 3;
+const writePauseMs = sized({ quick: 50, long: 3 });
 const keys = Array.from({ length: 8 }, (_, at) => `list:${at}`);
 
 scenario("vlot feed prints each write once, in order for each key", 120, async (place) => {
@@ -165,10 +166,11 @@ function keepPushing(node: VlotProcess): () => Promise<string[]> {
   const acknowledged: string[] = [];
   const writers = keys.map(async (key) => {
     const client = await node.connect();
+    const pace = new Pace(writePauseMs);
     while (state.isWanted) {
       const token = String(state.count++);
       if (typeof (await client.ask("RPUSH", key, token)) === "number") acknowledged.push(token);
-      await Bun.sleep(writePauseMs);
+      await pace.pause();
     }
     client.close();
   });

@@ -53,7 +53,7 @@ scenario("forwarded writes run once and get their replies; no notification is lo
   }
 });
 
-const rounds = 100;
+const rounds = sized({ quick: 25, long: 100 });
 const pipelineLength = 10;
 
 async function increment(node: VlotProcess, key: string): Promise<unknown[]> {

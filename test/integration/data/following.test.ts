@@ -80,7 +80,9 @@ async function write(client: RespClient): Promise<number> {
     )
       return count;
     count += commands.length;
-    await Bun.sleep(Math.max(0, startedMs + (at + 1) * burstMs - performance.now()));
+    // Later more slowly, so that an import on a busy machine catches up.
+    const isEarly = at * burstMs < seconds * 1000;
+    await Bun.sleep(isEarly ? Math.max(0, startedMs + (at + 1) * burstMs - performance.now()) : 10 * burstMs);
   }
 }
 

@@ -30,6 +30,7 @@ import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
 const seedCount = Number(process.env["SEEDS"] ?? 400);
+const tinySeedCount = seedCount * sized({ quick: 0.5, long: 1 });
 
 const tiny: HistoryShape = { operations: 7, clients: 3, unknownOneIn: 5, durationMax: 6, pauseMax: 3 };
 const long: HistoryShape = { operations: 400, clients: 8, unknownOneIn: 40, durationMax: 40, pauseMax: 10 };
@@ -107,7 +108,7 @@ test.each(models)(
   (_, { history }) => {
     let good = 0;
     let bad = 0;
-    forSeeds(seedCount, (random) => {
+    forSeeds(tinySeedCount, (random) => {
       const values = [2, 3, Infinity][random.below(3)] as number;
       const original = history(random, tiny, { keys: 1 + random.below(2), values });
       expect(original.isLinearizableByForce(), original.text()).toBe(true);
@@ -122,8 +123,8 @@ test.each(models)(
     });
     if (only !== undefined) return;
     // Of both kinds, or the agreement proves nothing.
-    expect(good).toBeGreaterThan(seedCount / 100);
-    expect(bad).toBeGreaterThan(seedCount / 4);
+    expect(good).toBeGreaterThan(tinySeedCount / 100);
+    expect(bad).toBeGreaterThan(tinySeedCount / 4);
   },
   60_000,
 );

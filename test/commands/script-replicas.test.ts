@@ -14,10 +14,11 @@ import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { CommandGenerator } from "../differential/generator/generator.ts";
 import { startMs } from "./harness.ts";
+import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env.SEED ?? 1);
 const table = new CommandTable(allCommands);
-const commandCount = 4000;
+const commandCount = sized({ quick: 2000, long: 4000 });
 const betweenEntriesMs = 1500;
 const snapshotEvery = 200;
 

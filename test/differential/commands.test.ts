@@ -14,7 +14,7 @@ import { withRedis } from "./targets/with-redis.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 16_000, long: 50_000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 10_000, long: 50_000 }));
 const group = process.env["GROUP"];
 /** Without Redis 7.2, the installed server is asked the commands on strings, whose replies are the same in every version since 7.0. */
 const has72 = realServers["redis-7.2"].path !== null;

@@ -20,7 +20,7 @@ import type { Args } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 120, long: 300 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 60, long: 300 }));
 
 /** Sizes on both sides of the limits at which encodings change. */
 const sizes = [1, 3, 20, 127, 128, 129, 512, 513, 2000];

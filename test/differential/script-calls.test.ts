@@ -12,7 +12,7 @@ import { withRedis } from "./targets/with-redis.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 4000, long: 10_000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 2000, long: 10_000 }));
 const differencesMax = 8;
 
 /** What differs from node to node is only for scripts that write nothing. */

@@ -12,7 +12,7 @@ import { withRedis } from "./targets/with-redis.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 400, long: 1000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 200, long: 1000 }));
 
 /** One set that is small enough for a listpack, one town, one world. */
 const sets = [

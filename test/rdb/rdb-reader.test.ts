@@ -8,6 +8,7 @@ import { LeftOut } from "../../src/rdb/values/value-format.ts";
 import { contentOf } from "../support/value-content.ts";
 import { checksumOf, logged, rdbFile, recordsOf, string } from "./rdb-bytes.ts";
 import { laterValues, values } from "./values.ts";
+import { sized } from "../support/long-tests.ts";
 
 const plain = { kind: "key", database: 0, expireAtMs: null, idleSeconds: null } as const;
 const lastKey = `\x00${string("last")}${string("value")}`;
@@ -235,7 +236,7 @@ test.each(files)("RdbReader says where a file that was cut anywhere ends: a %s",
 test.each(files)("RdbReader ends with a result or an error whatever bytes have changed: a %s", (_, file) => {
   const random = new SeededRandom(1);
   const codes = new Set<string | undefined>();
-  for (let round = 0; round < 500; round++) {
+  for (let round = 0; round < sized({ quick: 200, long: 500 }); round++) {
     const damaged = Buffer.from(file);
     for (let changes = 1 + random.below(4); changes > 0; changes--) {
       damaged[9 + random.below(damaged.length - 17)] = random.below(256);

@@ -23,7 +23,7 @@ test(`random pipelines equal a plain computation (SEED=${seed})`, () => {
   const documents = randomDocuments(random, 60);
   for (const args of [...definitions, ...documents.toReversed().flatMap(writesOf)]) node.ask(args);
   let rowCount = 0;
-  const rounds = sized({ quick: 250, long: 10_000 });
+  const rounds = sized({ quick: 120, long: 10_000 });
   for (let round = 0; round < rounds; round++) {
     const expected = randomAggregation(random, documents);
     const { args, total, rows } = expected;

@@ -11,7 +11,7 @@ import { definitions, pick, randomWrite, some } from "./random-writes.ts";
 const seed = Number(process.env["SEED"] ?? 1);
 
 test.each([
-  { keyCount: 15, rounds: sized({ quick: 25, long: 1000 }) },
+  { keyCount: 15, rounds: sized({ quick: 12, long: 1000 }) },
   { keyCount: sized({ quick: 600, long: 3000 }), rounds: sized({ quick: 2, long: 20 }) },
 ])(
   `queries equal a scan, with $keyCount keys for each prefix (SEED=${seed})`,

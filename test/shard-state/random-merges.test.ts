@@ -6,7 +6,7 @@ import { runRandomMerges } from "./random-merges.ts";
 import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
-const count = Number(process.env["SEEDS"] ?? sized({ quick: 20, long: 60 }));
+const count = Number(process.env["SEEDS"] ?? sized({ quick: 10, long: 60 }));
 
 test("clusters that meet have no slot twice, whoever meets whom and whatever becomes of messages", () => {
   const first = only === undefined ? 1 : Number(only);

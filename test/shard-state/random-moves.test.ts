@@ -6,7 +6,7 @@ import { runRandomMoves } from "./random-moves.ts";
 import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
-const count = Number(process.env["SEEDS"] ?? sized({ quick: 15, long: 40 }));
+const count = Number(process.env["SEEDS"] ?? sized({ quick: 8, long: 40 }));
 
 test("slots that move lose, double and revive no key, whatever becomes of leaders and messages", () => {
   const total = { accepted: 0, refused: 0, answered: 0 };

@@ -15,7 +15,7 @@ interface ModelEntry {
   readonly body: string;
 }
 
-const seedCount = Number(process.env["SEEDS"] ?? sized({ quick: 40, long: 100 }));
+const seedCount = Number(process.env["SEEDS"] ?? sized({ quick: 20, long: 100 }));
 const stepsPerSeed = 60;
 
 class History {

@@ -14,6 +14,7 @@ import { SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
 import { snapshotName } from "../../src/storage/snapshots/snapshot-store.ts";
 import { codeOf, commandEntry, smallSegmentBytes, textOf } from "./log-fixture.ts";
 import { MemoryDisk, powerLasts } from "./memory-disk.ts";
+import { sized } from "../support/long-tests.ts";
 
 const path = "var/data";
 const snapshots = `${path}/node/snapshots`;
@@ -260,7 +261,7 @@ describe("whenever the power goes, or the process, the next start resumes", () =
     const states = new Set<string>();
     const kept = contentOf(damagedDisk(), `${path}/node`);
     for (let cutAt = 1, finished = false; !finished; cutAt++) {
-      for (let seed = 1; seed <= 8; seed++) {
+      for (let seed = 1; seed <= sized({ quick: 4, long: 8 }); seed++) {
         const disk = damagedDisk();
         const accepted = new Set<number>();
         disk.cutPowerAfter(cutAt);

@@ -9,13 +9,15 @@ import { textOf } from "../../sim/world/virtual-client.ts";
 import { usualNetwork } from "../../sim/world/virtual-network.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 import { RecordingRequester } from "../recording-requester.ts";
+import { sized } from "../../support/long-tests.ts";
 
 /** Followers sync it beside their other work, as a leader does all. */
 const large = "x".repeat(5000);
 
 /** What the slow log says of the writes that waited, once there are such. */
-function waitsIn(world: VirtualWorld): readonly string[] {
-  for (let count = 0; count < 30; count++) expect(textOf(world.call("n1", ["SET", "k", large]))).toBe("OK");
+function waitsIn(world: VirtualWorld, writeCount: number): readonly string[] {
+  for (let count = 0; count < writeCount; count++)
+    expect(textOf(world.call("n1", ["SET", "k", large]))).toBe("OK");
   const log = world.call("n1", ["SLOWLOG", "GET", "-1"]);
   const calls = log.kind === "array" ? log.items : [];
   return calls.map((call) => JSON.stringify(call)).filter((call) => call.includes("(waited"));
@@ -30,10 +32,10 @@ test.each([
   world.formCluster();
   // The usual network delays one packet in 200 by up to 40 ms, which the slow log rightly counts as network time.
   world.network.character = { ...usualNetwork, slowEvery: 0 };
-  expect(waitsIn(world)).toEqual([]);
+  expect(waitsIn(world, sized({ quick: 8, long: 30 }))).toEqual([]);
   for (const [at, machine] of world.machines.entries())
     machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: syncMs[at]!, backgroundMsMax: syncMs[at]! + 1 };
-  const waits = waitsIn(world);
+  const waits = waitsIn(world, sized({ quick: 16, long: 30 }));
   expect(waits.length).toBeGreaterThan(2);
   for (const wait of waits)
     expect(wait).toMatch(
@@ -45,7 +47,7 @@ test("the slow log tells of writes that waited for the network", () => {
   const world = new VirtualWorld({ seed: 2, machines: 3 });
   world.formCluster();
   world.network.character = { ...usualNetwork, delayMsMax: 120 };
-  const waits = waitsIn(world);
+  const waits = waitsIn(world, 30);
   expect(waits.length).toBeGreaterThan(2);
   for (const wait of waits)
     expect(wait).toMatch(/waited (\d+) ms for n[23]:6379: disk 0, network \1, CPU 0\)/);

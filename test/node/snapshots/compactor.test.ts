@@ -6,6 +6,7 @@ import { logPath, recordsOn, snapshotsPath } from "../../sim/faults/log-places.t
 import { textOf } from "../../sim/world/virtual-client.ts";
 import type { VirtualMachine } from "../../sim/world/virtual-machine.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 /** Where the checksum lies in a record. */
 const crcOffset = 8;
@@ -45,7 +46,7 @@ function digests(world: VirtualWorld): unknown[] {
 describe("the log is compacted", () => {
   test("when it has grown, again and again, and its files stay small", () => {
     const world = formed(1, 3);
-    for (let round = 0; round < 8; round++) {
+    for (let round = 0; round < sized({ quick: 5, long: 8 }); round++) {
       write(world, 100, 5);
       for (const machine of world.machines) expect(logBytes(machine)).toBeLessThan(4 * logMaxBytes);
     }

@@ -57,7 +57,9 @@ export function clusterWithStraggler(seed: number): { world: VirtualWorld; strag
 
 /** Index of the last entry that the node has applied. */
 export function appliedBy(world: VirtualWorld, name: string): number {
-  return world.machine(name).process?.node.digest().appliedIndex ?? 0;
+  const replica = world.machine(name).process?.node.member?.replica;
+  replica?.finishEntry();
+  return replica?.stateMachine.appliedIndex ?? 0;
 }
 
 /** How many snapshots the process has taken over from leaders. */

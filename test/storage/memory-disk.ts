@@ -22,11 +22,13 @@ import {
   extended,
   FileNode,
   type Kept,
+  onlyExtends,
   type PendingWrite,
   sectorBytes,
   settleFile,
   store,
   type TreeNode,
+  zeros,
 } from "./memory-tree.ts";
 
 /** Thrown by the operation during which the power goes, and by every one after it until `crash`. */
@@ -262,7 +264,7 @@ export class MemoryDisk implements Disk {
     const handle = this.#handle(path, file);
     if (sizeBytes === 0) return handle;
     try {
-      handle.write(new Uint8Array(sizeBytes), 0);
+      handle.write(zeros(sizeBytes), 0);
     } catch (error) {
       if (error instanceof DiskError) {
         handle.close();
@@ -375,7 +377,7 @@ export class MemoryDisk implements Disk {
         checkOpen();
         const from = file.live.length;
         assert(!isMapped && sizeBytes >= from, "a file that is not mapped grows");
-        if (sizeBytes > from) disk.#write(path, file, new Uint8Array(sizeBytes - from), from);
+        if (sizeBytes > from) disk.#write(path, file, zeros(sizeBytes - from), from);
       },
       sync: () => {
         check();
@@ -456,6 +458,7 @@ export class MemoryDisk implements Disk {
 
   #write(path: string, file: FileNode, bytes: Uint8Array, offset: number): void {
     this.#begin();
+    const isImplied = onlyExtends(file.live, bytes, offset);
     const growth = offset + bytes.length - file.live.length;
     if (growth > 0) {
       assert(file.mappings === 0, "a mapped file does not grow");
@@ -464,9 +467,10 @@ export class MemoryDisk implements Disk {
       file.live = extended(file.live, offset + bytes.length);
     }
     const failure = this.#takeWriteError();
+    const kept = failure === null ? bytes : bytes.subarray(0, failure.keptBytes);
     // A copy even if `bytes` is a Buffer, whose `slice` is none.
-    const stored = new Uint8Array(failure === null ? bytes : bytes.subarray(0, failure.keptBytes));
-    file.live.set(stored, offset);
+    const stored = isImplied ? kept : new Uint8Array(kept);
+    if (!isImplied) file.live.set(stored, offset);
     file.pending.push({ offset, bytes: stored });
     this.watch?.("write", path, stored);
     this.#step();

@@ -90,9 +90,29 @@ export function settleFile(file: FileNode, kept: Kept): void {
 }
 
 export function store(file: FileNode, bytes: Uint8Array, offset: number): void {
+  const isImplied = onlyExtends(file.durable, bytes, offset);
   if (offset + bytes.length > file.durable.length)
     file.durable = extended(file.durable, offset + bytes.length);
-  file.durable.set(bytes, offset);
+  if (!isImplied) file.durable.set(bytes, offset);
+}
+
+/** By length. Files are preallocated in few sizes, and most of that space is never used, so it is worth not copying zeros into it. */
+const knownZeros = new Map<number, Uint8Array>();
+const knownZerosMax = 64;
+
+/** So many zeros, shared by all callers; not to be changed. */
+export function zeros(length: number): Uint8Array {
+  let bytes = knownZeros.get(length);
+  if (bytes === undefined) {
+    if (knownZeros.size === knownZerosMax) knownZeros.clear();
+    knownZeros.set(length, (bytes = new Uint8Array(length)));
+  }
+  return bytes;
+}
+
+/** Whether writing `bytes` at `offset` only extends `image` with `zeros`. */
+export function onlyExtends(image: Uint8Array, bytes: Uint8Array, offset: number): boolean {
+  return offset >= image.length && bytes === knownZeros.get(bytes.length);
 }
 
 /** The image with zeros behind it, up to `length`. Files grow by small pieces: room is made for as much again, rather than a copy for each. */

@@ -14,6 +14,7 @@ const pages = [
   [0, 2048],
   [4096, 6144],
 ];
+const copyOffsets = pages.flat();
 const crcOffset = 124;
 const copyBytes = 128;
 
@@ -23,6 +24,9 @@ export class DurableHardState {
   #last: DurableState | null = null;
   /** What was there when somebody damaged it: the node had it on disk, and owes nobody that it stays there. */
   #damaged: DurableState | null = null;
+  /** The durable image at the last read, and the words of all copies in it. The file is read after every step and rarely changes. */
+  #image: { readonly bytes: Uint8Array; readonly view: DataView } | null = null;
+  readonly #words = new Int32Array((copyOffsets.length * copyBytes) / 4);
 
   constructor(disk: MemoryDisk, path: string) {
     this.#disk = disk;
@@ -48,6 +52,7 @@ export class DurableHardState {
   read(): DurableState | null {
     const bytes = this.#disk.durable(this.#path);
     if (bytes === null) return null;
+    if (!this.#recordCopies(bytes) && this.#last !== null) return this.#last;
     const [first = [], second = []] = pages.map((offsets) => this.#statesAt(bytes, offsets));
     let newest: DurableState | null = null;
     for (const state of first) {
@@ -61,7 +66,29 @@ export class DurableHardState {
   /** The highest secured index in any good copy. */
   get securedIndex(): LogIndex {
     const bytes = this.#disk.durable(this.#path) ?? new Uint8Array();
-    return Math.max(0, ...this.#statesAt(bytes, pages.flat()).map((state) => state.securedIndex));
+    return Math.max(0, ...this.#statesAt(bytes, copyOffsets).map((state) => state.securedIndex));
+  }
+
+  /** Records the copies in `bytes`; returns whether they may differ from those that were recorded before. */
+  #recordCopies(bytes: Uint8Array): boolean {
+    let hasChanged = false;
+    if (this.#image?.bytes !== bytes) {
+      this.#image = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+      hasChanged = true;
+    }
+    const { view } = this.#image;
+    const words = this.#words;
+    let count = 0;
+    for (const offset of copyOffsets) {
+      if (offset + copyBytes > bytes.length) return true;
+      for (let at = offset; at < offset + copyBytes; at += 4, count++) {
+        const word = view.getInt32(at, true);
+        if (word === words[count]) continue;
+        words[count] = word;
+        hasChanged = true;
+      }
+    }
+    return hasChanged;
   }
 
   #statesAt(bytes: Uint8Array, offsets: readonly number[]): DurableState[] {

@@ -97,7 +97,7 @@ export class VirtualClient {
 
   #received(chunk: Uint8Array): void {
     if (this.#isOver) return;
-    this.#parser.push(Uint8Array.from(chunk));
+    this.#parser.push(new Uint8Array(chunk));
     for (let reply = this.#parser.next(); reply !== null && !this.#isOver; reply = this.#parser.next()) {
       if (reply.kind === "push") {
         this.pushes.push(reply);

@@ -108,7 +108,7 @@ export class VirtualEnd {
     const taken = Math.min(bytes.length, this.#network.character.pipeBytes - other.inboxBytes);
     if (taken < bytes.length) other.#writerWaits = true;
     if (taken <= 0) return 0;
-    const sent = Buffer.from(bytes.subarray(0, taken));
+    const sent = Buffer.from(taken === bytes.length ? bytes : bytes.subarray(0, taken));
     if (other.#isClient) this.#network.clientTap?.answered(this, sent);
     this.#send(sent);
     this.#watch?.sent(sent);

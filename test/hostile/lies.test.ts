@@ -53,6 +53,6 @@ function write(world: VirtualWorld, target: string, number: number): void {
 
 testHistories(
   "whatever a member says, no node ends, hangs or takes back what it knew",
-  sized({ quick: 4, long: 12 }),
+  sized({ quick: 2, long: 12 }),
   liesToAll,
 );

@@ -74,7 +74,7 @@ function falseSnapshots(seed: number): Counts {
 
 testHistories(
   "no snapshot ends a node, whatever it says, or takes back what the node knew",
-  sized({ quick: 6, long: 16 }),
+  sized({ quick: 3, long: 16 }),
   falseSnapshots,
 );
 

@@ -14,7 +14,7 @@ import type { ForgedFrame } from "./forgery.ts";
 import { LyingMember } from "./lying-member.ts";
 import { sized } from "../support/long-tests.ts";
 
-const attacks = 120;
+const attacks = sized({ quick: 50, long: 120 });
 const pauseMsMax = 25;
 
 class Stranger {

@@ -15,6 +15,7 @@ import { testHistories } from "../sim/histories.ts";
 import { codeOf, commandEntry, logDirectory, logOptions, newLog, textOf } from "../storage/log-fixture.ts";
 import { MemoryDisk, powerLasts } from "../storage/memory-disk.ts";
 import { ask, asksForVote, clusterOf, cutOff, leaderOf, othersThan, sendAll } from "./scene.ts";
+import { sized } from "../support/long-tests.ts";
 
 /** A log of some entries over several segments, all of it durable. */
 function longLog(count: number): { readonly disk: MemoryDisk; readonly log: Log } {
@@ -158,47 +159,55 @@ testHistories("redisraft #51, #189: memory and store are one log without a gap",
 });
 
 // The rewriting of the log had dropped the vote. (That compaction keeps it: snapshot-delivery.test.ts.)
-testHistories("redisraft #52: a vote is remembered over a kill and over a power cut", 8, (seed) => {
-  const world = clusterOf(seed, 3);
-  for (const name of ["n2", "n3"]) world.machine(name).cutPower();
-  world.run(1000);
-  const term = 1000 + (world.machine("n1").process?.node.currentTerm ?? 0);
-  const restart = (): void => {
-    if (seed % 2 === 0) world.machine("n1").kill();
-    else world.machine("n1").cutPower();
-    world.machine("n1").start();
-  };
-  expect(asksForVote(world, "n1", { from: 71, term })).toBe(true);
-  restart();
-  expect(world.machine("n1").process?.node.currentTerm).toBeGreaterThanOrEqual(term);
-  expect(asksForVote(world, "n1", { from: 72, term })).toBe(false);
-  restart();
-  expect(asksForVote(world, "n1", { from: 73, term })).toBe(false);
-  return { voted: 1 };
-});
+testHistories(
+  "redisraft #52: a vote is remembered over a kill and over a power cut",
+  sized({ quick: 2, long: 8 }),
+  (seed) => {
+    const world = clusterOf(seed, 3);
+    for (const name of ["n2", "n3"]) world.machine(name).cutPower();
+    world.run(1000);
+    const term = 1000 + (world.machine("n1").process?.node.currentTerm ?? 0);
+    const restart = (): void => {
+      if (seed % 2 === 0) world.machine("n1").kill();
+      else world.machine("n1").cutPower();
+      world.machine("n1").start();
+    };
+    expect(asksForVote(world, "n1", { from: 71, term })).toBe(true);
+    restart();
+    expect(world.machine("n1").process?.node.currentTerm).toBeGreaterThanOrEqual(term);
+    expect(asksForVote(world, "n1", { from: 72, term })).toBe(false);
+    restart();
+    expect(asksForVote(world, "n1", { from: 73, term })).toBe(false);
+    return { voted: 1 };
+  },
+);
 
 // Every node loses its power at once, in the moment in which the client is told.
-testHistories("redisraft #53: after a restart the log is what was acknowledged", 6, (seed) => {
-  const world = clusterOf(seed, 3);
-  let sent = 0;
-  for (let round = 0; round < 4; round++) {
-    const answers = sendAll(
-      world,
-      leaderOf(world),
-      ..."abcdefgh".split("").map((token) => `APPEND list ${token}`),
-    );
-    sent += 8;
-    world.runUntil("some are acknowledged", () => answers.length > world.random.below(7));
-    const acknowledged = Math.max(0, ...answers.map(Number).filter(Number.isInteger));
-    for (const machine of world.running) machine.cutPower();
-    for (const machine of world.machines) expect(machine.start()).toBe(true);
-    world.settle();
-    const list = ask(world, leaderOf(world), "GET list");
-    expect(list.length).toBeGreaterThanOrEqual(acknowledged);
-    expect(list.length).toBeLessThanOrEqual(sent);
-  }
-  return { rounds: 4 };
-});
+testHistories(
+  "redisraft #53: after a restart the log is what was acknowledged",
+  sized({ quick: 2, long: 6 }),
+  (seed) => {
+    const world = clusterOf(seed, 3);
+    let sent = 0;
+    for (let round = 0; round < 4; round++) {
+      const answers = sendAll(
+        world,
+        leaderOf(world),
+        ..."abcdefgh".split("").map((token) => `APPEND list ${token}`),
+      );
+      sent += 8;
+      world.runUntil("some are acknowledged", () => answers.length > world.random.below(7));
+      const acknowledged = Math.max(0, ...answers.map(Number).filter(Number.isInteger));
+      for (const machine of world.running) machine.cutPower();
+      for (const machine of world.machines) expect(machine.start()).toBe(true);
+      world.settle();
+      const list = ask(world, leaderOf(world), "GET list");
+      expect(list.length).toBeGreaterThanOrEqual(acknowledged);
+      expect(list.length).toBeLessThanOrEqual(sent);
+    }
+    return { rounds: 4 };
+  },
+);
 
 // A leader that is none sends other entries for places that the node knows as committed.
 test("redisraft #53: a follower overwrites nothing at or below its commit index, and does not end over it", () => {

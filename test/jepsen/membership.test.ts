@@ -17,6 +17,7 @@ import { appendEntries, appendEntriesResponse, requestVoteResponse } from "../ra
 import { logOptions, newLog } from "../storage/log-fixture.ts";
 import { MemoryDisk } from "../storage/memory-disk.ts";
 import { ask, clusterOf, cutOff, leaderOf, othersThan, refusal, sendAll, unknown } from "./scene.ts";
+import { sized } from "../support/long-tests.ts";
 
 const inProgress = "-ERR one voting change only";
 
@@ -118,28 +119,32 @@ test("redisraft #28: a restart brings back no removed node, wherever the log end
 });
 
 // Kill all and restart, with a removed node's machine among them; it was to archive its data and to stop.
-testHistories("redisraft #28: nor does the removed node itself come back as what it was", 4, (seed) => {
-  const world = clusterOf(seed, 4);
-  const victim = world.machine(
-    seed % 2 === 0 ? leaderOf(world) : (othersThan(world, leaderOf(world))[0] ?? ""),
-  );
-  const id = victim.process?.node.nodeId ?? 0;
-  expect(ask(world, leaderOf(world), `RAFT.NODE REMOVE ${id}`)).toMatch(/^(OK|lost|-TIMEOUT .*)$/);
-  world.runUntil("it has left", () => victim.hasLeft);
-  expect(victim.disk.list("/data")).toContain(`removed-${id}`);
-  for (const machine of world.running) machine.cutPower();
-  for (const machine of world.machines) machine.start();
-  world.runUntil("a leader", () => leaderOf(world) !== "");
-  world.run(1000);
-  expect(victim.process?.node.state).toBe("uninitialized");
-  expect(ask(world, victim.name, "GET k")).toBe("-NOCLUSTER No Raft Cluster");
-  for (const machine of world.running) {
-    if (machine === victim) continue;
-    expect(machine.process?.node.slots().map(({ host }) => host)).not.toContain(victim.name);
-    expect(machine.process?.node.usedNodeIds()).toContain(id);
-  }
-  return { removed: 1 };
-});
+testHistories(
+  "redisraft #28: nor does the removed node itself come back as what it was",
+  sized({ quick: 2, long: 4 }),
+  (seed) => {
+    const world = clusterOf(seed, 4);
+    const victim = world.machine(
+      seed % 2 === 0 ? leaderOf(world) : (othersThan(world, leaderOf(world))[0] ?? ""),
+    );
+    const id = victim.process?.node.nodeId ?? 0;
+    expect(ask(world, leaderOf(world), `RAFT.NODE REMOVE ${id}`)).toMatch(/^(OK|lost|-TIMEOUT .*)$/);
+    world.runUntil("it has left", () => victim.hasLeft);
+    expect(victim.disk.list("/data")).toContain(`removed-${id}`);
+    for (const machine of world.running) machine.cutPower();
+    for (const machine of world.machines) machine.start();
+    world.runUntil("a leader", () => leaderOf(world) !== "");
+    world.run(1000);
+    expect(victim.process?.node.state).toBe("uninitialized");
+    expect(ask(world, victim.name, "GET k")).toBe("-NOCLUSTER No Raft Cluster");
+    for (const machine of world.running) {
+      if (machine === victim) continue;
+      expect(machine.process?.node.slots().map(({ host }) => host)).not.toContain(victim.name);
+      expect(machine.process?.node.usedNodeIds()).toContain(id);
+    }
+    return { removed: 1 };
+  },
+);
 
 // What a log shows that was cut short may be the founder alone: whoever is not that founder must not act on it.
 test("redisraft #30: a node whose log shows somebody else as the only voter never leads", () => {
@@ -186,44 +191,48 @@ testHistories("redisraft #48: the configuration follows the log, whatever become
 });
 
 // Add and remove, again and again, under load, with connections that break and hang.
-testHistories("redisraft #49: links that end while their node is removed end nothing else", 2, (seed) => {
-  const world = clusterOf(seed, 3);
-  const load = new CheckedLoad(world, 3);
-  const faults = new ChosenFaults(world, ["reset", "mute", "deafen", "cut-link"]);
-  const impostor = new PeerImpostor(world, "evil");
-  load.start();
-  let removed = 0;
-  for (let round = 0; round < 4; round++) {
-    const machine = world.addMachine();
-    machine.start();
-    faults.run(60, 20);
-    world.network.heal();
-    const joined = ask(world, machine.name, `RAFT.CLUSTER JOIN ${leaderOf(world) || "n1"}:6379`);
-    if (joined !== "OK") continue;
-    const id = machine.process?.node.nodeId ?? 0;
-    impostor.ownLink(leaderOf(world) || "n1", "control", id);
-    faults.run(150, 20);
-    world.network.heal();
-    // Its links are opened anew before the old ones have ended, which they do later, and all at once.
-    for (const channel of channels) impostor.link(leaderOf(world) || "n1", channel, id);
-    world.run(2);
-    world.runUntil("its removal", () => {
-      const answer = ask(world, leaderOf(world) || "n1", `RAFT.NODE REMOVE ${id}`);
-      return answer === "OK" || answer === "-ERR node id does not exist" || machine.hasLeft;
-    });
-    impostor.closeAll();
-    world.runUntil("its end", () => machine.hasLeft || !machine.isRunning);
-    removed++;
-  }
-  world.settle();
-  load.finish();
-  return { removed, acknowledged: load.counts.acknowledged / 20 };
-});
+testHistories(
+  "redisraft #49: links that end while their node is removed end nothing else",
+  sized({ quick: 1, long: 2 }),
+  (seed) => {
+    const world = clusterOf(seed, 3);
+    const load = new CheckedLoad(world, 3);
+    const faults = new ChosenFaults(world, ["reset", "mute", "deafen", "cut-link"]);
+    const impostor = new PeerImpostor(world, "evil");
+    load.start();
+    let removed = 0;
+    for (let round = 0; round < sized({ quick: 2, long: 4 }); round++) {
+      const machine = world.addMachine();
+      machine.start();
+      faults.run(60, 20);
+      world.network.heal();
+      const joined = ask(world, machine.name, `RAFT.CLUSTER JOIN ${leaderOf(world) || "n1"}:6379`);
+      if (joined !== "OK") continue;
+      const id = machine.process?.node.nodeId ?? 0;
+      impostor.ownLink(leaderOf(world) || "n1", "control", id);
+      faults.run(150, 20);
+      world.network.heal();
+      // Its links are opened anew before the old ones have ended, which they do later, and all at once.
+      for (const channel of channels) impostor.link(leaderOf(world) || "n1", channel, id);
+      world.run(2);
+      world.runUntil("its removal", () => {
+        const answer = ask(world, leaderOf(world) || "n1", `RAFT.NODE REMOVE ${id}`);
+        return answer === "OK" || answer === "-ERR node id does not exist" || machine.hasLeft;
+      });
+      impostor.closeAll();
+      world.runUntil("its end", () => machine.hasLeft || !machine.isRunning);
+      removed++;
+    }
+    world.settle();
+    load.finish();
+    return { removed, acknowledged: load.counts.acknowledged / 20 };
+  },
+);
 
 // A round may get its majority only because the leader that was removed does not count any more; or never.
 testHistories(
   "redisraft #94: reads that wait while the leader is removed are answered, truly",
-  10,
+  sized({ quick: 4, long: 10 }),
   (seed) => {
     const world = clusterOf(seed, 3);
     const leader = leaderOf(world);

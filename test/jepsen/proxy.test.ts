@@ -9,6 +9,7 @@ import { textOf, type VirtualClient } from "../sim/world/virtual-client.ts";
 import { usualNetwork } from "../sim/world/virtual-network.ts";
 import type { VirtualWorld } from "../sim/world/virtual-world.ts";
 import { ask, clusterOf, leaderOf, othersThan, refusal, sendAll, unknown } from "./scene.ts";
+import { sized } from "../support/long-tests.ts";
 
 const electionTimeoutMs = 300;
 
@@ -43,19 +44,25 @@ test("redisraft #21: heartbeats do not wait behind what clients send, nor behind
 });
 
 // The entry gets out to the others, and what they say does not come back: the next leader commits it.
-testHistories("redisraft #23: no error says that a write is not done which is done later", 12, (seed) => {
-  const world = clusterOf(seed, 3, { "follower-proxy": seed % 2 === 0 ? "yes" : "no" });
-  const leader = leaderOf(world);
-  for (const other of othersThan(world, leader)) world.network.cut(other, leader);
-  const tokens = Array.from({ length: 5 }, (_, at) => `${at},`);
-  const answers = sendAll(world, leader, ...tokens.map((token) => `APPEND list ${token}`));
-  world.runUntil("all are answered", () => answers.length === tokens.length);
-  world.settle();
-  const list = ask(world, leaderOf(world), "GET list");
-  expect(tokens.filter((token, at) => refusal.test(answers[at] ?? "") && list.includes(token))).toEqual([]);
-  expect(tokens.filter((token, at) => /^\d+$/.test(answers[at] ?? "") && !list.includes(token))).toEqual([]);
-  return { answered: answers.length, unknown: answers.filter((answer) => unknown.test(answer)).length };
-});
+testHistories(
+  "redisraft #23: no error says that a write is not done which is done later",
+  sized({ quick: 4, long: 12 }),
+  (seed) => {
+    const world = clusterOf(seed, 3, { "follower-proxy": seed % 2 === 0 ? "yes" : "no" });
+    const leader = leaderOf(world);
+    for (const other of othersThan(world, leader)) world.network.cut(other, leader);
+    const tokens = Array.from({ length: 5 }, (_, at) => `${at},`);
+    const answers = sendAll(world, leader, ...tokens.map((token) => `APPEND list ${token}`));
+    world.runUntil("all are answered", () => answers.length === tokens.length);
+    world.settle();
+    const list = ask(world, leaderOf(world), "GET list");
+    expect(tokens.filter((token, at) => refusal.test(answers[at] ?? "") && list.includes(token))).toEqual([]);
+    expect(tokens.filter((token, at) => /^\d+$/.test(answers[at] ?? "") && !list.includes(token))).toEqual(
+      [],
+    );
+    return { answered: answers.length, unknown: answers.filter((answer) => unknown.test(answer)).length };
+  },
+);
 
 /** Commands of client `number`, each with the only answers that can be meant for it. */
 function ownCommands(number: number): readonly [string, RegExp][] {
@@ -118,13 +125,17 @@ class OwnClient {
   }
 }
 
-testHistories("redisraft #26: every answer is that to the client's own command", 5, (seed) => {
-  const world = clusterOf(seed, 3, { "follower-proxy": "yes" });
-  const random = new SeededRandom(world.random.uint32());
-  const clients = Array.from({ length: 6 }, (_, number) => new OwnClient(world, random, number));
-  const faults = new ChosenFaults(world, ["transfer", "reset", "kill"]);
-  faults.run(1200, 100);
-  faults.end();
-  world.settle();
-  return { answered: clients.reduce((sum, { counts }) => sum + counts.answered, 0) / 10 };
-});
+testHistories(
+  "redisraft #26: every answer is that to the client's own command",
+  sized({ quick: 2, long: 5 }),
+  (seed) => {
+    const world = clusterOf(seed, 3, { "follower-proxy": "yes" });
+    const random = new SeededRandom(world.random.uint32());
+    const clients = Array.from({ length: 6 }, (_, number) => new OwnClient(world, random, number));
+    const faults = new ChosenFaults(world, ["transfer", "reset", "kill"]);
+    faults.run(1200, 100);
+    faults.end();
+    world.settle();
+    return { answered: clients.reduce((sum, { counts }) => sum + counts.answered, 0) / 10 };
+  },
+);

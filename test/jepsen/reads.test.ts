@@ -15,6 +15,7 @@ import {
   sendAll,
   unknown,
 } from "./scene.ts";
+import { sized } from "../support/long-tests.ts";
 
 const readForMs = 700;
 
@@ -24,44 +25,52 @@ function appended(world: VirtualWorld, times: number): string {
 }
 
 // Kill all, restart all, and once more with a majority killed while the rest reads.
-testHistories("redisraft #18: no empty read after all nodes were killed", 4, (seed) => {
-  const world = clusterOf(seed, 3);
-  const full = appended(world, 20);
-  let read = 0;
-  const heard = (answer: string): void => {
-    if (refusal.test(answer) || unknown.test(answer)) return;
-    expect(answer).toBe(full);
-    read++;
-  };
-  for (const machine of world.machines) machine.kill();
-  for (const machine of world.machines) machine.start();
-  askAllFor(world, readForMs, "GET list", heard);
-  for (const name of othersThan(world, leaderOf(world))) world.machine(name).cutPower();
-  world.run(10);
-  for (const machine of world.machines) if (!machine.isRunning) machine.start();
-  askAllFor(world, readForMs, "GET list", heard);
-  return { read };
-});
+testHistories(
+  "redisraft #18: no empty read after all nodes were killed",
+  sized({ quick: 2, long: 4 }),
+  (seed) => {
+    const world = clusterOf(seed, 3);
+    const full = appended(world, 20);
+    let read = 0;
+    const heard = (answer: string): void => {
+      if (refusal.test(answer) || unknown.test(answer)) return;
+      expect(answer).toBe(full);
+      read++;
+    };
+    for (const machine of world.machines) machine.kill();
+    for (const machine of world.machines) machine.start();
+    askAllFor(world, readForMs, "GET list", heard);
+    for (const name of othersThan(world, leaderOf(world))) world.machine(name).cutPower();
+    world.run(10);
+    for (const machine of world.machines) if (!machine.isRunning) machine.start();
+    askAllFor(world, readForMs, "GET list", heard);
+    return { read };
+  },
+);
 
 // A leader commits, tells its client, and stops before it has told anybody else. Whoever follows has the entry, and does
 // not know at first that it is committed.
-testHistories("redisraft #19: no stale read from the leader after a pause", 12, (seed) => {
-  const world = clusterOf(seed, 3);
-  const old = leaderOf(world);
-  ask(world, old, "SET k old");
-  const answers = sendAll(world, old, "SET k new");
-  world.runUntil("it is acknowledged", () => answers.length > 0);
-  expect(answers).toEqual(["OK"]);
-  world.machine(old).process?.standStill(readForMs);
-  cutOff(world, old);
-  let read = 0;
-  askAllFor(world, readForMs, "GET k", (answer) => {
-    if (refusal.test(answer) || unknown.test(answer)) return;
-    expect(answer).toBe("new");
-    read++;
-  });
-  return { read };
-});
+testHistories(
+  "redisraft #19: no stale read from the leader after a pause",
+  sized({ quick: 4, long: 12 }),
+  (seed) => {
+    const world = clusterOf(seed, 3);
+    const old = leaderOf(world);
+    ask(world, old, "SET k old");
+    const answers = sendAll(world, old, "SET k new");
+    world.runUntil("it is acknowledged", () => answers.length > 0);
+    expect(answers).toEqual(["OK"]);
+    world.machine(old).process?.standStill(readForMs);
+    cutOff(world, old);
+    let read = 0;
+    askAllFor(world, readForMs, "GET k", (answer) => {
+      if (refusal.test(answer) || unknown.test(answer)) return;
+      expect(answer).toBe("new");
+      read++;
+    });
+    return { read };
+  },
+);
 
 // The one that was paused wakes up and still takes itself for the leader: its clock has not moved on.
 test("redisraft #19: no stale read from the paused leader itself", () => {
@@ -87,7 +96,7 @@ test("redisraft #19: no stale read from the paused leader itself", () => {
 // Cluster after cluster that once had one voter, and more, and one again: its log shows a single voter at its beginning.
 testHistories(
   "redisraft #30: no empty read after a restart, whatever membership the log shows",
-  4,
+  sized({ quick: 2, long: 4 }),
   (seed) => {
     const world = clusterOf(seed, 1);
     const full = appended(world, 5);

@@ -22,11 +22,12 @@ import {
   meddle,
   receivedBy,
 } from "./snapshot-scene.ts";
+import { sized } from "../support/long-tests.ts";
 
 // Log and snapshot were switched in two steps, and between them there was a gap that no start survived.
 testHistories(
   "redisraft #43: a leader's snapshot takes the place of the log, wherever that ends",
-  30,
+  sized({ quick: 10, long: 30 }),
   (seed) => {
     const { world, straggler } = clusterWithStraggler(seed);
     let ended = 0;
@@ -164,14 +165,15 @@ test("redisraft #449, #519: the leader's snapshot comes in while a node loads it
 test("redisraft #449, #519: the leader's snapshot comes in while a node makes its own, for which somebody waits", () => {
   const world = compactingCluster(451, 3);
   const [name = ""] = othersThan(world, leaderOf(world));
-  fill(world, "large", 100, 70_000);
+  const keys = sized({ quick: 40, long: 100 });
+  fill(world, "large", keys, 70_000);
   world.settle();
   compact(world, name);
   fill(world, "large", 1);
   world.settle();
   cutOff(world, name);
   world.run(1000);
-  fill(world, "large", 100);
+  fill(world, "large", keys);
   for (const other of othersThan(world, name)) compact(world, other);
   world.network.heal();
   const answers = sendAll(world, name, "RAFT.DEBUG COMPACT");

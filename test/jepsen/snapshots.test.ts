@@ -18,6 +18,7 @@ import { logDirectory, logOptions, newLog } from "../storage/log-fixture.ts";
 import { MemoryDisk } from "../storage/memory-disk.ts";
 import { ask, leaderOf, othersThan, sendAll } from "./scene.ts";
 import { compact, compactingCluster, expectAgreement, fill, meddle } from "./snapshot-scene.ts";
+import { sized } from "../support/long-tests.ts";
 
 // Every operation on the disk is once the last: of the snapshot's making, of putting it in force, of shortening the log.
 for (const end of ["killed", "power cut"] as const) {
@@ -84,7 +85,7 @@ function appendCommand(index: number, term: number): Entry {
 // them. What is committed at the beginning is what the snapshot has.
 testHistories(
   "redisraft #49, #54: a snapshot is made while the log changes, and has none of it",
-  40,
+  sized({ quick: 15, long: 40 }),
   (seed) => {
     const random = new SeededRandom(seed);
     const disk = new MemoryDisk();

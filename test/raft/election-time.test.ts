@@ -6,8 +6,9 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { defaultTuning } from "../../src/raft/options.ts";
 import { LocalCluster } from "./local-cluster.ts";
 import { MemoryNode, membershipOf } from "./memory-node.ts";
+import { sized } from "../support/long-tests.ts";
 
-const seeds = 200;
+const seeds = sized({ quick: 80, long: 200 });
 const ids = [1, 2, 3];
 
 /** Milliseconds without a leader; `lags` says whether node 2 lacks the last entry. */

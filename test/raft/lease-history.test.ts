@@ -3,9 +3,10 @@
 import { expect, test } from "bun:test";
 import { messageOf } from "../../src/base/message-of.ts";
 import { allowedRates, type ClockRates, LeaseHistory } from "./lease-history.ts";
+import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
-const seedCount = Number(process.env["SEEDS"] ?? 20);
+const seedCount = Number(process.env["SEEDS"] ?? sized({ quick: 8, long: 20 }));
 const historyMs = 10_000;
 /** Faster than others by more than a lease allows for. */
 const wildRates: ClockRates = [0.4, 2.5];
@@ -35,6 +36,8 @@ test(
 
 test("clocks whose rates differ by more than is allowed let one outlive it", () => {
   expect(() => {
+    // This seed shows it at present; the others take over when a change of the core alters its history.
+    run(27, wildRates);
     for (let seed = 1; seed <= 60; seed++) run(seed, wildRates);
   }).toThrow(/no lease in term \d+ that ends in .* has a leader/);
 });

@@ -7,7 +7,7 @@ import { RandomCluster, RunStatistics } from "./random-cluster.ts";
 import { sized } from "../support/long-tests.ts";
 
 const only = process.env["SEED"];
-const seedCount = Number(process.env["SEEDS"] ?? sized({ quick: 100, long: 300 }));
+const seedCount = Number(process.env["SEEDS"] ?? sized({ quick: 60, long: 300 }));
 const stepsPerRun = 500;
 
 function run(seed: number): RunStatistics {

@@ -3,8 +3,10 @@
 import { expect, test } from "bun:test";
 import { runSeed, type SeedResult } from "./history.ts";
 import { runSeeds } from "./seed-pool.ts";
+import { sized } from "../support/long-tests.ts";
 
-const seeds = [1, 2];
+/** Seed 52 has a short history of two nodes and one client. */
+const seeds = sized({ quick: [1, 52], long: [1, 2] });
 const limitMs = 60_000;
 
 /** Of histories that ran once, nobody reading along: all others are held against them. */
@@ -41,16 +43,19 @@ test(
 test(
   "another process runs the same history",
   async () => {
+    const repeated = seeds.slice(0, sized({ quick: 1, long: seeds.length }));
     const results: SeedResult[] = [];
     await runSeeds({
       from: 1,
-      count: seeds.length,
+      count: repeated.length,
       jobs: 1,
       minutesMax: Infinity,
       traceLinesMax: 0,
       done: (result) => results.push(result),
     });
-    expect(results.map(({ seed, hash }) => [seed, hash])).toEqual(seeds.map((seed) => [seed, hashOf(seed)]));
+    expect(results.map(({ seed, hash }) => [seed, hash])).toEqual(
+      repeated.map((seed) => [seed, hashOf(seed)]),
+    );
   },
   limitMs,
 );

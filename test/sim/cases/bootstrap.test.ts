@@ -5,6 +5,7 @@ import { assert } from "../../../src/base/assert.ts";
 import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { type Counts, testHistories } from "../histories.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function selfStarting(seed: number, machines: number, expect: number, listedCount = machines): Counts {
   const addresses = Array.from({ length: listedCount }, (_, at) => `n${machines - at}:6379`)
@@ -29,9 +30,17 @@ function isComplete(world: VirtualWorld, machines: number): boolean {
   return leader !== undefined && leader.process?.node.raftStatus().votingNodeCount === machines;
 }
 
-testHistories("three nodes that expect three", 15, (seed) => selfStarting(seed, 3, 3));
-testHistories("three nodes that expect two", 15, (seed) => selfStarting(seed, 3, 2));
-testHistories("five nodes that expect three", 15, (seed) => selfStarting(seed, 5, 3));
-testHistories("five nodes of which the two with the lowest addresses are not listed", 6, (seed) =>
-  selfStarting(seed, 5, 3, 3),
+testHistories("three nodes that expect three", sized({ quick: 4, long: 15 }), (seed) =>
+  selfStarting(seed, 3, 3),
+);
+testHistories("three nodes that expect two", sized({ quick: 4, long: 15 }), (seed) =>
+  selfStarting(seed, 3, 2),
+);
+testHistories("five nodes that expect three", sized({ quick: 4, long: 15 }), (seed) =>
+  selfStarting(seed, 5, 3),
+);
+testHistories(
+  "five nodes of which the two with the lowest addresses are not listed",
+  sized({ quick: 2, long: 6 }),
+  (seed) => selfStarting(seed, 5, 3, 3),
 );

@@ -17,6 +17,8 @@ const majorityFull = "-MISCONF Errors writing to the Raft log: ENOSPC on a major
 const fillerBytes = 100_000;
 const filler = "x".repeat(fillerBytes);
 const writesMax = 100;
+/** Enough for more than two further segments. */
+const overflowWrites = sized({ quick: 25, long: writesMax });
 
 function worldOf(machines: number, settings: Record<string, string> = {}): VirtualWorld {
   const world = new VirtualWorld({ seed: 7, machines, settings });
@@ -30,8 +32,8 @@ function ask(world: VirtualWorld, target: string, ...args: string[]): string {
 }
 
 /** Writes through `target` until an answer is not OK, and returns that. */
-function fill(world: VirtualWorld, target: string, value = filler): string {
-  for (let write = 0; write < writesMax; write++) {
+function fill(world: VirtualWorld, target: string, value = filler, writes = writesMax): string {
+  for (let write = 0; write < writes; write++) {
     const answer = ask(world, target, "SET", "filler", value);
     if (answer !== "OK") return answer;
   }
@@ -120,7 +122,7 @@ test("a leader that is full lets another lead, follows it, and catches up when i
   expect(refusal === ownDiskFull || refusal.startsWith("-MOVED")).toBe(true);
   world.runUntil("another leads", () => world.leader !== undefined && world.leader !== full, 1000);
   const successor = leaderName(world);
-  expect(fill(world, successor)).toBe("OK");
+  expect(fill(world, successor, filler, overflowWrites)).toBe("OK");
   expect(ask(world, successor, "GET", "k")).toBe("v");
   expect(isFull(full)).toBe(true);
   expect(ask(world, successor, "RAFT.INFO")).toMatch(new RegExp(`addr=${full.name},.*,full=yes`));
@@ -143,7 +145,7 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
     VirtualMachine,
   ];
   full.disk.freeBytes = 0;
-  expect(fill(world, leader.name)).toBe("OK");
+  expect(fill(world, leader.name, filler, overflowWrites)).toBe("OK");
   expect(isFull(full)).toBe(true);
   const term = leader.process?.node.currentTerm;
   const counts = (): { appendEntriesReceived: number; appendEntriesWithEntriesReceived: number } =>
@@ -295,14 +297,19 @@ test("a write that is refused is told why, also when the reason goes away at tha
 });
 
 function underFullDisks(seed: number, proxy: boolean): Counts {
-  const settings = { "follower-proxy": proxy ? "yes" : "no", "log-segment-size": "32kb" };
+  // Smaller segments fill up in fewer rounds.
+  const { rounds, segmentSize } = sized({
+    quick: { rounds: 4, segmentSize: "8kb" },
+    long: { rounds: 12, segmentSize: "32kb" },
+  });
+  const settings = { "follower-proxy": proxy ? "yes" : "no", "log-segment-size": segmentSize };
   const world = new VirtualWorld({ seed, machines: 3, settings });
   world.formCluster();
   const load = new CheckedLoad(world, 4);
   const faults = new ChosenFaults(world, ["kill", "isolate"]);
   load.start();
   const counts: Counts = { full: 0, majorityFull: 0, refused: 0 };
-  for (let round = 0; round < 12; round++) {
+  for (let round = 0; round < rounds; round++) {
     for (const { disk } of world.machines) disk.freeBytes = world.random.below(3) > 0 ? 0 : plentyBytes;
     faults.run(round % 3 === 0 ? 400 : 0, 200);
     world.run(400);

@@ -8,6 +8,7 @@ import type { FaultKind } from "../faults/fault-kinds.ts";
 import { type Counts, testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const lifeMsMax = 300;
 const pauseMsMax = 20;
@@ -128,6 +129,8 @@ function withClocks(seed: number, kinds: readonly FaultKind[]): Counts {
   };
 }
 
-testHistories("a key that was seen expired never comes back, though leaders and clocks change", 6, (seed) =>
-  withClocks(seed, ["wall-jump", "transfer", "kill"]),
+testHistories(
+  "a key that was seen expired never comes back, though leaders and clocks change",
+  sized({ quick: 3, long: 6 }),
+  (seed) => withClocks(seed, ["wall-jump", "transfer", "kill"]),
 );

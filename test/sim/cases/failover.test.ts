@@ -267,24 +267,28 @@ describe("the proxy", () => {
 
 // With one of three nodes down, the leader and one follower are the majority: what they have acknowledged must be on the
 // disks of both, for the follower may lose its power in the moment of its answer, and the leader may be the next to go.
-testHistories("a follower vouches for nothing that its disk would lose", 30, (seed) => {
-  const world = clusterOf(seed);
-  const leader = leaderOf(world);
-  const [vouching = "", away = ""] = othersThan(world, leader);
-  world.machine(away).kill();
-  const answers = sendAll(world, leader, "INCR k");
-  world.machine(vouching).disk.cutPowerAfter(1 + (seed % 4));
-  world.run(50);
-  world.machine(vouching).disk.cutPowerAfter(Number.MAX_SAFE_INTEGER);
-  world.machine(leader).kill();
-  if (!world.machine(vouching).isRunning) world.machine(vouching).start();
-  world.machine(away).start();
-  world.runUntil("another leader", () => leaderOf(world) !== leader && leaderOf(world) !== "");
-  world.run(100);
-  const value = textOf(world.call(leaderOf(world), ["GET", "k"]));
-  if (answers[0] === "1") expect(value).toBe("1");
-  return { runs: 1 };
-});
+testHistories(
+  "a follower vouches for nothing that its disk would lose",
+  sized({ quick: 10, long: 30 }),
+  (seed) => {
+    const world = clusterOf(seed);
+    const leader = leaderOf(world);
+    const [vouching = "", away = ""] = othersThan(world, leader);
+    world.machine(away).kill();
+    const answers = sendAll(world, leader, "INCR k");
+    world.machine(vouching).disk.cutPowerAfter(1 + (seed % 4));
+    world.run(50);
+    world.machine(vouching).disk.cutPowerAfter(Number.MAX_SAFE_INTEGER);
+    world.machine(leader).kill();
+    if (!world.machine(vouching).isRunning) world.machine(vouching).start();
+    world.machine(away).start();
+    world.runUntil("another leader", () => leaderOf(world) !== leader && leaderOf(world) !== "");
+    world.run(100);
+    const value = textOf(world.call(leaderOf(world), ["GET", "k"]));
+    if (answers[0] === "1") expect(value).toBe("1");
+    return { runs: 1 };
+  },
+);
 
 // An election takes less time than commands are held: nobody sees more of it than a redirection.
 testHistories("the death of a leader is no error for its clients", sized({ quick: 1, long: 3 }), (seed) => {
@@ -302,7 +306,7 @@ testHistories("the death of a leader is no error for its clients", sized({ quick
 
 testHistories(
   "an orderly stop hands leadership over and loses no command",
-  sized({ quick: 2, long: 4 }),
+  sized({ quick: 1, long: 4 }),
   (seed) => {
     const world = clusterOf(seed);
     const load = new CheckedLoad(world, 4);

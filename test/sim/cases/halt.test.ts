@@ -96,7 +96,7 @@ function startOperator(world, random, mayForce) {
 
 testHistories(
   "halted nodes serve again and lose no acknowledged write, whatever else fails",
-  sized({ quick: 2, long: 5 }),
+  sized({ quick: 1, long: 5 }),
   (seed) => {
     const random = new SeededRandom(seed);
     const settings = { "follower-mode": "proxy", "log-segment-size": "16kb", "log-max-file-size": "2kb" };

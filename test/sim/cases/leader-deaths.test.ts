@@ -7,7 +7,7 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
 import { sized } from "../../support/long-tests.ts";
 
-const deaths = 8;
+const deaths = sized({ quick: 3, long: 8 });
 const clients = 6;
 const seeds = sized({ quick: [1], long: [1, 2] });
 

@@ -14,7 +14,7 @@ import { sized } from "../../support/long-tests.ts";
 
 const votersMin = 3;
 const machinesMax = 8;
-const changes = 6;
+const changes = sized({ quick: 4, long: 6 });
 
 class Operator {
   added = 0;

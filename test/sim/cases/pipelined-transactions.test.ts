@@ -6,6 +6,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { testHistories } from "../histories.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function clusterOf(seed) {
   const world = new VirtualWorld({ seed, machines: 3, settings: { "follower-mode": "proxy" } });
@@ -85,38 +86,42 @@ test.each(["n1", "n2"])(
   },
 );
 
-testHistories("each pipelined transaction runs once and in order while leaders change", 12, (seed) => {
-  const random = new SeededRandom(seed);
-  const world = clusterOf(seed);
-  const own = world.machines[seed % 3];
-  const client = world.connect(own.name);
-  const [expected, replies] = [[], []];
-  const send = (command, reply) => {
-    expected.push(reply);
-    client.send(command.split(" "), (answer) => replies.push(answer === null ? "lost" : textOf(answer)));
-    // Some transactions arrive in parts.
-    if (random.below(6) === 0) world.run(random.below(3) / 4);
-  };
-  let count = 0;
-  for (let round = 0; round < 8; round++) {
-    const { leader } = world;
-    for (let step = 0; step < 30; step++) {
-      if (step === 15 && leader !== undefined && leader !== own && random.below(2) === 0) leader.kill();
-      else if (step === 15 && leader !== undefined)
-        world.connect(leader.name).send(["RAFT.TRANSFER_LEADER"], () => undefined);
-      const kind = random.below(4);
-      if (kind === 0) send("INCR n", String(++count));
-      else if (kind === 1 && count > 0) send("GET n", String(count));
-      else {
-        const isRead = kind === 2 && count > 0;
-        send("MULTI", "OK");
-        for (let left = 2; left > 0; left--) send(isRead ? "GET n" : "INCR n", "QUEUED");
-        send("EXEC", isRead ? `[${count}, ${count}]` : `[${++count}, ${++count}]`);
+testHistories(
+  "each pipelined transaction runs once and in order while leaders change",
+  sized({ quick: 4, long: 12 }),
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const world = clusterOf(seed);
+    const own = world.machines[seed % 3];
+    const client = world.connect(own.name);
+    const [expected, replies] = [[], []];
+    const send = (command, reply) => {
+      expected.push(reply);
+      client.send(command.split(" "), (answer) => replies.push(answer === null ? "lost" : textOf(answer)));
+      // Some transactions arrive in parts.
+      if (random.below(6) === 0) world.run(random.below(3) / 4);
+    };
+    let count = 0;
+    for (let round = 0; round < 8; round++) {
+      const { leader } = world;
+      for (let step = 0; step < 30; step++) {
+        if (step === 15 && leader !== undefined && leader !== own && random.below(2) === 0) leader.kill();
+        else if (step === 15 && leader !== undefined)
+          world.connect(leader.name).send(["RAFT.TRANSFER_LEADER"], () => undefined);
+        const kind = random.below(4);
+        if (kind === 0) send("INCR n", String(++count));
+        else if (kind === 1 && count > 0) send("GET n", String(count));
+        else {
+          const isRead = kind === 2 && count > 0;
+          send("MULTI", "OK");
+          for (let left = 2; left > 0; left--) send(isRead ? "GET n" : "INCR n", "QUEUED");
+          send("EXEC", isRead ? `[${count}, ${count}]` : `[${++count}, ${++count}]`);
+        }
       }
+      world.runUntil("all replies", () => replies.length === expected.length);
+      world.settle();
     }
-    world.runUntil("all replies", () => replies.length === expected.length);
-    world.settle();
-  }
-  expect(replies).toEqual(expected);
-  return { sentAgain: own.process.node.member.proxyOrigin.failedRequests };
-});
+    expect(replies).toEqual(expected);
+    return { sentAgain: own.process.node.member.proxyOrigin.failedRequests };
+  },
+);

@@ -10,6 +10,7 @@ import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function formed(seed: number, machines = 3, settings: Settings = {}): VirtualWorld {
   const world = new VirtualWorld({ seed, machines, settings });
@@ -171,4 +172,8 @@ function movingUnderLoad(seed: number): Counts {
   return { moved, leadersMoved, acknowledged: load.counts.acknowledged / 50 };
 }
 
-testHistories("nodes move under load, again before the cluster has heard of it", 2, movingUnderLoad);
+testHistories(
+  "nodes move under load, again before the cluster has heard of it",
+  sized({ quick: 1, long: 2 }),
+  movingUnderLoad,
+);

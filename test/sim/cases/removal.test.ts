@@ -9,6 +9,7 @@ import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { dataPath, virtualPort } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
+import { sized } from "../../support/long-tests.ts";
 
 function formed(seed: number, machines = 3): { world: VirtualWorld; leader: VirtualMachine } {
   const world = new VirtualWorld({ seed, machines });
@@ -22,21 +23,25 @@ function remove(world: VirtualWorld, machine: VirtualMachine): void {
   world.expectCall(world.leader?.name ?? "", ["RAFT.NODE", "REMOVE", String(idOf(machine))], /^OK$/);
 }
 
-testHistories("the removal of a leader is no more than a redirection for its clients", 2, (seed) => {
-  const { world, leader } = formed(seed);
-  const load = new CheckedLoad(world, 4);
-  load.start();
-  world.run(200);
-  remove(world, leader);
-  // Far less than the 300 ms that an election timeout takes.
-  world.runUntil("another leads", () => world.leader !== leader && world.leader !== undefined, 100);
-  world.runUntil("the old leader has left", () => leader.hasLeft);
-  world.run(300);
-  load.finish();
-  expect([...load.errors.keys()].filter((code) => code !== "-MOVED")).toEqual([]);
-  expect(load.counts.unknown).toBe(0);
-  return { acknowledged: load.counts.acknowledged, moved: load.errors.get("-MOVED") ?? 0 };
-});
+testHistories(
+  "the removal of a leader is no more than a redirection for its clients",
+  sized({ quick: 1, long: 2 }),
+  (seed) => {
+    const { world, leader } = formed(seed);
+    const load = new CheckedLoad(world, 4);
+    load.start();
+    world.run(200);
+    remove(world, leader);
+    // Far less than the 300 ms that an election timeout takes.
+    world.runUntil("another leads", () => world.leader !== leader && world.leader !== undefined, 100);
+    world.runUntil("the old leader has left", () => leader.hasLeft);
+    world.run(300);
+    load.finish();
+    expect([...load.errors.keys()].filter((code) => code !== "-MOVED")).toEqual([]);
+    expect(load.counts.unknown).toBe(0);
+    return { acknowledged: load.counts.acknowledged, moved: load.errors.get("-MOVED") ?? 0 };
+  },
+);
 
 describe("RAFT.NODE REMOVE", () => {
   test("takes out a node that is dead, and the others do without it", () => {

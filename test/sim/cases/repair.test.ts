@@ -89,8 +89,10 @@ function damagedUnderLoad(seed: number, { machines, victims: victimCount }: Scen
   return { leadersHit: leadersHit * 2, leadersKilled, acknowledged: load.counts.acknowledged / 50 };
 }
 
-testHistories("one of three is damaged under load, and the leader dies meanwhile", 4, (seed) =>
-  damagedUnderLoad(seed, { machines: 3, victims: 1 }),
+testHistories(
+  "one of three is damaged under load, and the leader dies meanwhile",
+  sized({ quick: 2, long: 4 }),
+  (seed) => damagedUnderLoad(seed, { machines: 3, victims: 1 }),
 );
 
 testHistories(
@@ -125,7 +127,7 @@ function lagging(seed: number): {
 // One flipped byte loses acknowledged writes of RedisRaft: the damaged node cuts its log there, goes on voting, and with
 // the third node behind and the leader gone it elects somebody, or is elected, without them.
 test("a damaged node elects nobody who lacks what it had acknowledged, while the only other holder is away", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sized({ quick: 3, long: 10 }); seed++) {
     const { world, leader, damaged, behind } = lagging(seed);
     const oldId = idOf(damaged);
     damaged.kill();
@@ -203,8 +205,8 @@ test.each(sized({ quick: ["power cut"] as const, long: ["power cut", "killed"] a
   "%s at any operation of the disk: the next start resumes, under the same id",
   (end) => {
     let struck = 0;
-    for (let operation = 1, whole = false; !whole; operation++) {
-      const { world, victim, oldId } = withDamaged(operation);
+    for (let operation = 1, whole = false; !whole; operation += sized({ quick: 3, long: 1 })) {
+      const { world, victim, oldId } = withDamaged(operation, { "log-segment-size": "16kb" });
       victim.endInOperation(operation, end);
       victim.start();
       const isUp = (): boolean =>

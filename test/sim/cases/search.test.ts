@@ -56,8 +56,10 @@ test(`queries equal a scan on every node, also after a failover, and from a rece
   let found = 0;
   let foundVectors = 0;
   for (let round = 0; round < sized({ quick: 3, long: 30 }); round++) {
-    for (let count = 0; count < 40; count++) pick(random, askers)(randomWrite(random, 12));
-    for (let count = 0; count < 30; count++) pick(random, askers)(randomVectorWrite(random));
+    for (let count = 0; count < sized({ quick: 20, long: 40 }); count++)
+      pick(random, askers)(randomWrite(random, 12));
+    for (let count = 0; count < sized({ quick: 15, long: 30 }); count++)
+      pick(random, askers)(randomVectorWrite(random));
     events[round % events.length]();
     // No TTL is left to end between the scan and the queries.
     world.run(400);

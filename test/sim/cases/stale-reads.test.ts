@@ -7,6 +7,7 @@ import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const ageMsMax = 800;
 const electionTimeoutMs = 300;
@@ -91,26 +92,31 @@ class Reader {
   }
 }
 
-testHistories("reads of clients that have sent READONLY are young enough", 5, (seed) => {
-  const world = new VirtualWorld({ seed, machines: 3, settings });
-  world.formCluster();
-  const names = world.machines.map(({ name }) => name);
-  const writer = new Writer(world);
-  const readers = names.map((name) => new Reader(world, writer, name));
-  for (let round = 0; round < 250; round++) {
-    world.run(20);
-    writer.step();
-    for (const reader of readers) reader.step();
-    if (world.random.below(25) === 0) world.network.cut(names[round % 3] ?? "", names[(round + 1) % 3] ?? "");
-    if (world.random.below(100) === 0) world.network.heal();
-    if (world.random.below(50) === 0)
-      world.machine(names[round % 3] ?? "").process?.standStill(1000 + world.random.below(2000));
-  }
-  const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
-  return {
-    written: writer.acknowledged.length,
-    answered: sum(readers.map(({ answers }) => answers)),
-    old: sum(readers.map(({ oldAnswers }) => oldAnswers)),
-    refused: sum(readers.map(({ refusals }) => refusals)),
-  };
-});
+testHistories(
+  "reads of clients that have sent READONLY are young enough",
+  sized({ quick: 2, long: 5 }),
+  (seed) => {
+    const world = new VirtualWorld({ seed, machines: 3, settings });
+    world.formCluster();
+    const names = world.machines.map(({ name }) => name);
+    const writer = new Writer(world);
+    const readers = names.map((name) => new Reader(world, writer, name));
+    for (let round = 0; round < 250; round++) {
+      world.run(20);
+      writer.step();
+      for (const reader of readers) reader.step();
+      if (world.random.below(25) === 0)
+        world.network.cut(names[round % 3] ?? "", names[(round + 1) % 3] ?? "");
+      if (world.random.below(100) === 0) world.network.heal();
+      if (world.random.below(50) === 0)
+        world.machine(names[round % 3] ?? "").process?.standStill(1000 + world.random.below(2000));
+    }
+    const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
+    return {
+      written: writer.acknowledged.length,
+      answered: sum(readers.map(({ answers }) => answers)),
+      old: sum(readers.map(({ oldAnswers }) => oldAnswers)),
+      refused: sum(readers.map(({ refusals }) => refusals)),
+    };
+  },
+);

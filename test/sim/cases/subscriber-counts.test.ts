@@ -98,7 +98,7 @@ test("the subscribers of a killed leader stop counting, and one can subscribe wi
 
 testHistories(
   "the counts are right again after kills, partitions and snapshots",
-  sized({ quick: 2, long: 6 }),
+  sized({ quick: 1, long: 6 }),
   (seed) => {
     const random = new SeededRandom(seed);
     const world = clusterOf({ "log-segment-size": "16kb", "log-max-file-size": "2kb" }, seed);

@@ -14,6 +14,7 @@ import { testHistories } from "../histories.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
 import { broken, brokenByWrite, formed, memberOn, violationIn } from "./tampering.ts";
+import { sized } from "../../support/long-tests.ts";
 
 const hardStatePath = "/data/node/hard-state";
 const segmentPath = "/data/node/log/0000000000000001.segment";
@@ -376,7 +377,7 @@ function underFaults(
 
 testHistories(
   "the invariants hold under all faults",
-  4,
+  sized({ quick: 2, long: 4 }),
   (seed) => underFaults(seed, true, seed % 2 === 0).counts,
 );
 

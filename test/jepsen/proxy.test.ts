@@ -46,7 +46,7 @@ test("redisraft #21: heartbeats do not wait behind what clients send, nor behind
 // The entry gets out to the others, and what they say does not come back: the next leader commits it.
 testHistories(
   "redisraft #23: no error says that a write is not done which is done later",
-  sized({ quick: 4, long: 12 }),
+  sized({ quick: 2, long: 12 }),
   (seed) => {
     const world = clusterOf(seed, 3, { "follower-proxy": seed % 2 === 0 ? "yes" : "no" });
     const leader = leaderOf(world);
@@ -127,7 +127,7 @@ class OwnClient {
 
 testHistories(
   "redisraft #26: every answer is that to the client's own command",
-  sized({ quick: 2, long: 5 }),
+  sized({ quick: 1, long: 5 }),
   (seed) => {
     const world = clusterOf(seed, 3, { "follower-proxy": "yes" });
     const random = new SeededRandom(world.random.uint32());

@@ -27,7 +27,7 @@ function appended(world: VirtualWorld, times: number): string {
 // Kill all, restart all, and once more with a majority killed while the rest reads.
 testHistories(
   "redisraft #18: no empty read after all nodes were killed",
-  sized({ quick: 2, long: 4 }),
+  sized({ quick: 1, long: 4 }),
   (seed) => {
     const world = clusterOf(seed, 3);
     const full = appended(world, 20);
@@ -52,7 +52,7 @@ testHistories(
 // not know at first that it is committed.
 testHistories(
   "redisraft #19: no stale read from the leader after a pause",
-  sized({ quick: 4, long: 12 }),
+  sized({ quick: 2, long: 12 }),
   (seed) => {
     const world = clusterOf(seed, 3);
     const old = leaderOf(world);

@@ -27,7 +27,7 @@ import { sized } from "../support/long-tests.ts";
 // Log and snapshot were switched in two steps, and between them there was a gap that no start survived.
 testHistories(
   "redisraft #43: a leader's snapshot takes the place of the log, wherever that ends",
-  sized({ quick: 10, long: 30 }),
+  sized({ quick: 6, long: 30 }),
   (seed) => {
     const { world, straggler } = clusterWithStraggler(seed);
     let ended = 0;

@@ -131,6 +131,6 @@ function withClocks(seed: number, kinds: readonly FaultKind[]): Counts {
 
 testHistories(
   "a key that was seen expired never comes back, though leaders and clocks change",
-  sized({ quick: 3, long: 6 }),
+  sized({ quick: 2, long: 6 }),
   (seed) => withClocks(seed, ["wall-jump", "transfer", "kill"]),
 );

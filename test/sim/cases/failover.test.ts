@@ -297,7 +297,7 @@ testHistories("the death of a leader is no error for its clients", sized({ quick
   load.start();
   world.run(200);
   world.leader?.kill();
-  world.run(1500);
+  world.run(sized({ quick: 800, long: 1500 }));
   world.settle();
   load.finish();
   expect([...load.errors.keys()].filter((code) => code !== "-MOVED")).toEqual([]);

@@ -52,7 +52,13 @@ const lessCompiling = {
  * Where all of a test happens in the runner: the runtime keeps the memory that it has, and collects garbage without threads that compete with
  * the other workers. A fifth less processor time.
  */
-const withinRunner = { ...lessCompiling, MIMALLOC_PURGE_DELAY: "-1", BUN_JSC_useConcurrentGC: "0" };
+const withinRunner = {
+  ...lessCompiling,
+  MIMALLOC_PURGE_DELAY: "-1",
+  BUN_JSC_useConcurrentGC: "0",
+  // Beyond this number, each new WebAssembly memory costs a full garbage collection.
+  BUN_JSC_maxNumWasmFastMemories: "512",
+};
 
 /** Most processes of the integration tests live for seconds: nothing in them is worth optimizing, nor compiling for a few hundred runs. */
 const hardlyCompiling = {

@@ -47,3 +47,11 @@ export function shortened(text: string, bytesMax: number): string {
   if (text.length <= bytesMax) return text;
   return `${flatCopyOf(text.slice(0, bytesMax))}... (${text.length - bytesMax} more bytes)`;
 }
+
+/** The first `bytesMax` bytes as printable ASCII, to stand between double quotes in a message. */
+export function escapedBytes(bytes: string, bytesMax: number): string {
+  const shown = bytes
+    .slice(0, bytesMax)
+    .replace(/[^ -~]|["\\]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`);
+  return bytes.length > bytesMax ? `${shown}...` : shown;
+}

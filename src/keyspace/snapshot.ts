@@ -30,6 +30,7 @@ import { databaseCount, Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
 import { presentParts, type StatePart, stateParts } from "./part-table.ts";
 import { isString, type Value } from "./value.ts";
+import { escapedBytes } from "../base/byte-strings.ts";
 
 /** Counts up when older versions would misread a chunk of a kind that they know. */
 const formatVersion = 1;
@@ -318,7 +319,7 @@ export class KeyspaceLoader {
     const read = collectionReaders[form];
     if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
     const steps = read(reader);
-    const step = steps.next();
+    const step = namingKey(loading, () => steps.next());
     if (step.done === true) loading.key.value = step.value;
     else this.#partial = { ...loading, steps };
     return step.done === true;
@@ -326,12 +327,23 @@ export class KeyspaceLoader {
 
   /** Reads on in the next chunk; false when that ends in the midst of the collection as well. */
   #completePartial(partial: PartialKey, reader: ChunkReader): boolean {
-    const step = partial.steps.next(reader);
+    const step = namingKey(partial, () => partial.steps.next(reader));
     if (step.done !== true) return false;
     partial.key.value = step.value;
     restore(partial);
     this.#partial = null;
     return true;
+  }
+}
+
+/** Adds the key to the error of a value that cannot be decoded. */
+function namingKey<T>({ database, key }: LoadingKey, decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    if (error instanceof SnapshotFormatError)
+      error.message += ` (key "${escapedBytes(key.key, 128)}" of database ${database.index})`;
+    throw error;
   }
 }
 

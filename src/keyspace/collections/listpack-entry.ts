@@ -167,7 +167,11 @@ export function writeEntry(
   const size = sizeOf(text, integer);
   if (integer === null) writeText(pack, offset, text);
   else writeInteger(pack, offset, integer, size);
-  const end = offset + size;
+  writeLength(pack, offset + size, size);
+}
+
+/** Writes at `end` the length of the entry that ends there. */
+export function writeLength(pack: Buffer, end: number, size: number): void {
   if (size < 0x80) {
     pack[end] = size;
     return;

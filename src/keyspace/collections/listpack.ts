@@ -16,6 +16,7 @@ import {
   lengthBytes,
   sizeOf,
   writeEntry,
+  writeLength,
 } from "./listpack-entry.ts";
 
 export type Listpack = Buffer;
@@ -178,8 +179,15 @@ export function joinedPacks(first: Listpack, second: Listpack): Listpack {
 /**
  * The entries that `bytes` hold, as a pack of their own; null when they are not a sound listpack, or hold more than
  * `countMax`. Everything is checked, so that no walk over the result can leave it.
+ *
+ * The length behind each entry is written anew: a wrong one can reach back into the entry, and still be read correctly until that changes.
+ * Versions before 0.15 stored such lengths in snapshots, which are therefore read with `ignoresLengths`.
  */
-export function checkedListpack(bytes: Uint8Array, countMax = countedEntriesMax): Listpack | null {
+export function checkedListpack(
+  bytes: Uint8Array,
+  countMax = countedEntriesMax,
+  ignoresLengths = false,
+): Listpack | null {
   const pack = Buffer.allocUnsafeSlow(bytes.length);
   pack.set(bytes);
   if (pack.length < firstEntry + endBytes || bytesOfPack(pack) !== pack.length) return null;
@@ -190,7 +198,9 @@ export function checkedListpack(bytes: Uint8Array, countMax = countedEntriesMax)
     const head = pack[offset]!;
     if (head > 0xf4 || offset + headBytes(head) >= pack.length) return null;
     const next = nextEntry(pack, offset);
-    if (next >= pack.length || previousEntry(pack, next) !== offset) return null;
+    if (next >= pack.length || (!ignoresLengths && previousEntry(pack, next) !== offset)) return null;
+    const size = entryBytes(pack, offset);
+    writeLength(pack, offset + size, size);
     offset = next;
     count++;
   }

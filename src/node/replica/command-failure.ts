@@ -9,6 +9,7 @@ import type { CommandTable } from "../../commands/table.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import type { CommandPosition } from "../../raft/types.ts";
 import type { LoggedCall } from "../requests/batch.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
 
 /** A command of the log. The texts are printable ASCII: other bytes, quotes and backslashes are written as `\xNN`. */
 export interface NamedCommand extends CommandPosition {
@@ -69,8 +70,5 @@ function firstKeyOf(args: readonly string[], commands: CommandTable): string | u
 }
 
 function escaped(bytes: string): string {
-  const shown = bytes
-    .slice(0, shownBytesMax)
-    .replace(/[^ -~]|["\\]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`);
-  return bytes.length > shownBytesMax ? `${shown}...` : shown;
+  return escapedBytes(bytes, shownBytesMax);
 }

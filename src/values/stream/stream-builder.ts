@@ -52,8 +52,8 @@ export class StreamBuilder {
   }
 
   /** A node for {@link addNode}. `bytes` is a listpack; it is copied. */
-  nodeOf(id: StreamId, bytes: Uint8Array): StreamNode {
-    const node = StreamNode.checked(id, bytes);
+  nodeOf(id: StreamId, bytes: Uint8Array, isFromSnapshot = false): StreamNode {
+    const node = StreamNode.checked(id, bytes, isFromSnapshot);
     if (node === null) throw this.#damage("a node of a stream is none");
     return node;
   }
@@ -165,7 +165,7 @@ export function* readStream(from: PartReader, isExtended = false): PartSteps<Str
   for (let left = countFrom(reader); left > 0; left--) {
     reader = yield* more(reader);
     const id = readId(reader);
-    builder.addNode(builder.nodeOf(id, bytesOf(reader.text())));
+    builder.addNode(builder.nodeOf(id, bytesOf(reader.text()), true));
   }
   reader = yield* more(reader);
   // The count of entries follows from the nodes.

@@ -77,8 +77,8 @@ export class StreamNode implements StreamId {
   }
 
   /** The node whose listpack is `bytes`; null when that has not the parts of a node. Its entries may be in any order. */
-  static checked(id: StreamId, bytes: Uint8Array): StreamNode | null {
-    const pack = checkedListpack(bytes, Infinity);
+  static checked(id: StreamId, bytes: Uint8Array, isFromSnapshot = false): StreamNode | null {
+    const pack = checkedListpack(bytes, Infinity, isFromSnapshot);
     return pack !== null && isSoundNode(pack) ? new StreamNode(id, pack) : null;
   }
 

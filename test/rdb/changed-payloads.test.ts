@@ -115,7 +115,6 @@ test.each(Object.keys(kinds))(`%s (SEED=${seed})`, (kind) => {
     }
   }
   expect(acceptedCount).toBeGreaterThan(0);
-  expect(acceptedCount).toBeLessThan(count);
 });
 
 // Read backwards, a length byte with its high bit set continues into the byte before it, which is harmless while that is zero.

@@ -22,6 +22,8 @@ export const crossShardErrors = {
     "TRYAGAIN The command was not executed: an earlier command of its pipeline has failed",
   /** No client gets it: the commands are sent one by one instead. */
   repliesTooLarge: "ERR the replies of the pipeline may be too large for one transaction",
+  repliesTookTooMuch:
+    "ERR The command was not executed: the replies before it in a pipeline over several shards exceed 64 MB. Send it again",
   backupBegins: "TRYAGAIN The command was not executed: a backup is about to begin",
   pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",
   pinsWhileShardsChange:

@@ -5,6 +5,7 @@ export const standaloneErrors = {
     `ERR '${name}' would cover only one of the cluster's shards, so follower-mode standalone refuses it: use a cluster client, or redis-cli --cluster call`,
   otherShardChannel:
     "ERR the shard channel belongs to another shard, and follower-mode standalone cannot subscribe to it: use SUBSCRIBE and PUBLISH",
+  otherShardKey: "ERR the key belongs to another shard, and DEBUG shows only the data of this node",
   notForwarded: "TRYAGAIN The command was not executed: this node cannot forward it at the moment",
 } as const;
 

@@ -5,6 +5,7 @@
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { DataContext } from "../context.ts";
@@ -12,11 +13,13 @@ import { publishCommand } from "../pubsub/publishing.ts";
 import { usesNamedKeysOnly } from "../shard-entries/ownership.ts";
 import type { CommandTable } from "../table.ts";
 import { type InnerCall, transactionOf } from "../transactions/execute.ts";
-import { type FoundCall, foundCalls, isTransaction, namedKeysOf } from "./footprint.ts";
+import { type FoundCall, foundCalls, idOfKey, isTransaction, namedKeysOf } from "./footprint.ts";
 import type { NamedKey } from "./text-lists.ts";
 
 /** All replies of a part are in memory at once, on every replica. Changing it needs a feature level. */
 const replyBytesMax = 16 * 1024 * 1024;
+/** Commands such as SETRANGE make values that are far larger than their arguments. Beyond this, the rest of a part is refused. */
+const actualReplyBytesMax = 4 * replyBytesMax;
 
 /** The keys of a command or MULTI that can be in such a transaction, none for PUBLISH; null if it cannot. */
 export function pipelinedKeysOf(commands: CommandTable, call: FoundCall): readonly NamedKey[] | null {
@@ -38,18 +41,24 @@ function isPlain({ command, args }: FoundCall): boolean {
   return usesNamedKeysOnly(command) && command.waits?.(args) !== true;
 }
 
-/** Whether the replies may be too large, by the values that the calls name. A fast command returns few elements of a collection. */
+/** Whether the replies may be too large, by the values that the calls name and the arguments of earlier writes to them. A fast command returns few elements of a collection. */
 export function mayReplyTooMuch(
   keyspace: Keyspace,
   commands: CommandTable,
   calls: readonly InnerCall[],
 ): boolean {
   let bytes = 0;
+  const writtenBytes = new Map<string, number>();
   for (const call of foundCalls(commands, calls).flatMap((each) => plainCallsOf(commands, each) ?? [])) {
-    const isFast = call.command.flags.includes("fast");
-    for (const { dbIndex, key } of namedKeysOf(call)) {
-      const entry = keyspace.db(dbIndex).peek(key, true);
-      if (entry !== undefined && (!isFast || entry.type === "string")) bytes += entry.recordBytes;
+    const { flags } = call.command;
+    const addedBytes = flags.includes("write") ? call.args.reduce((sum, { length }) => sum + length, 0) : 0;
+    for (const named of namedKeysOf(call)) {
+      const entry = keyspace.db(named.dbIndex).peek(named.key, true);
+      const earlierBytes = writtenBytes.get(idOfKey(named)) ?? 0;
+      writtenBytes.set(idOfKey(named), earlierBytes + addedBytes);
+      if (addedBytes === 0) bytes += earlierBytes;
+      if (entry !== undefined && (!flags.includes("fast") || entry.type === "string"))
+        bytes += entry.recordBytes;
     }
   }
   return bytes > replyBytesMax;
@@ -65,12 +74,15 @@ export function runSeparately(
   caller: Caller = context.caller,
 ): string[] {
   buffer.protocol = protocol;
+  let bytes = 0;
   return calls.map(({ args, dbIndex }) => {
     const found = context.commands.lookupAt(context.keyspace.level, args);
     if (found.kind === "error") buffer.error(found.text);
+    else if (bytes > actualReplyBytesMax) buffer.error(crossShardErrors.repliesTookTooMuch);
     else if (found.command.scope !== "data" || (found.isWrite && !context.isLogged))
       buffer.error(errorFor.unknownCommand(args));
     else context.executeSeparately({ command: found.command, args, dbIndex, caller }, buffer);
+    bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());
   });
 }

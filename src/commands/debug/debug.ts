@@ -5,6 +5,8 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { encodingOf, referenceCount } from "../../keyspace/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { standaloneErrors } from "../../resp/standalone-errors.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import type { Command, LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 import { helpSubcommand } from "../help.ts";
@@ -112,17 +114,29 @@ function answerDigest({ client, cluster, reply, server }: LocalContext): void {
   goOn();
 }
 
-function answerValueDigests({ client, cluster, reply }: LocalContext, args: readonly string[]): void {
+/** A client in `standalone` mode expects every key on every node, and would take one of another shard for missing. */
+function hasHiddenKey({ client, cluster, config }: LocalContext, keys: readonly string[]): boolean {
+  const { keyspace } = cluster;
+  if (keyspace?.shard == null || config.get("follower-mode") !== "standalone") return false;
+  const { pins, shard } = keyspace;
+  return keys.some((key) => !shard.table.isOwn(slotOfKey(pins, client.dbIndex, key)));
+}
+
+function answerValueDigests(context: LocalContext, args: readonly string[]): void {
+  const { client, cluster, reply } = context;
   const { keyspace } = cluster;
   if (keyspace === null) return reply.error(errors.noCluster);
+  if (hasHiddenKey(context, args.slice(2))) return reply.error(standaloneErrors.otherShardKey);
   reply.array(args.length - 2);
   for (const key of args.slice(2)) reply.simple(digestOfValue(keyspace.db(client.dbIndex).peek(key)));
 }
 
 /** In the form that clients take apart. There is no address; the number of the key in its database stands for it. */
-function describeObject({ client, cluster, reply, server }: LocalContext, args: readonly string[]): void {
+function describeObject(context: LocalContext, args: readonly string[]): void {
+  const { client, cluster, reply, server } = context;
   const { keyspace } = cluster;
   if (keyspace === null) return reply.error(errors.noCluster);
+  if (hasHiddenKey(context, [args[2]!])) return reply.error(standaloneErrors.otherShardKey);
   const entry = keyspace.db(client.dbIndex).peek(args[2] as string);
   if (entry === undefined) return reply.error(errors.noSuchKey);
   const payload = dumpOf(entry.value);

@@ -100,6 +100,12 @@ test("a command that is refused for memory, permissions or size fails alone", ()
   ]);
 });
 
+test("DEBUG does not take a key of another shard for a missing one", () => {
+  const talk = new StandaloneWorld([1, 1]).connect("an1", "MSET {a}k v {b}k v");
+  const replies = talk.ask("DEBUG OBJECT {b}k", "DEBUG DIGEST-VALUE {a}k {b}k", "DEBUG OBJECT {a}k");
+  expect(replies.map((reply) => reply.includes("belongs to another shard"))).toEqual([true, true, false]);
+});
+
 test("writes behind one that found no shard are not executed, and the next pipeline is", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const talk = world.connect("an1", "SET {c}k old");

@@ -1,6 +1,7 @@
 // The process that serves clients as a node of a cluster. Everything that touches the machine (clock, disk, network,
 // chance, signals, files of its own) is made here and handed in; how the parts belong together is in serving-node.ts.
 
+import { totalmem } from "node:os";
 import { ArchiveError } from "./archive/archive-error.ts";
 import { archiveSettingsOf, openArchive } from "./archive/open-archive.ts";
 import type { Archive } from "./archive/shard-archive.ts";
@@ -49,6 +50,7 @@ import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { CertificateError } from "./tls/certificate-files.ts";
 import { Security, type SecurityOptions } from "./tls/security.ts";
+import { IndexMarkerFile } from "./storage/notes/index-marker.ts";
 
 export interface ServeOptions {
   readonly config: Config;
@@ -244,6 +246,7 @@ class ServingProcess {
   #makeServing(): ServingNode {
     const disk = new SystemDisk();
     const directory = this.#config.get("dir");
+    const bootId = platform.bootId(systemClock.wallMs());
     return new ServingNode({
       config: this.#config,
       configFile: this.#options.configFile,
@@ -255,7 +258,9 @@ class ServingProcess {
       heartbeats: this.#makeHeartbeats(),
       disk,
       directory,
-      applyMarker: new ApplyMarkerFile(disk, directory, platform.bootId(systemClock.wallMs())),
+      applyMarker: new ApplyMarkerFile(disk, directory, bootId),
+      indexMarker: new IndexMarkerFile(disk, directory, bootId),
+      machineBytes: Math.min(totalmem(), platform.memoryLimitBytes() ?? Infinity),
       commands: new CommandTable(allCommands),
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,

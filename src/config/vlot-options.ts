@@ -270,6 +270,16 @@ export const vlotOptions = [
     help: "Maximum work of one script or function before it is stopped with an error. A step is one Lua instruction or the equivalent work in a command, about 5 to 10 ns. A script may run a tenth of the limit, at most 2,000 million steps, without calling a command. A stopped script is refused for a minute. A running script blocks all nodes; the default allows 30 to 60 seconds. Outside scripts, a write that is known to need more than four times this limit, or four times the default if that is larger, is refused.",
   },
   {
+    name: "search-max-memory",
+    group: "process",
+    type: "memory",
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    default: "0",
+    when: "runtime",
+    help: "Maximum memory of all search indexes on this node. Above it, the node suspends indexes: they take no memory, and queries on them fail. 0 means the memory of the machine or container, less the data and 128 MB. A change resumes suspended indexes.",
+  },
+  {
     name: "slowlog-log-waiting-longer-than",
     group: "process",
     type: "integer",

@@ -37,6 +37,7 @@ const rules: readonly NodeRule[] = [
   diskNearlyFull,
   slowSyncs,
   memoryNearlyFull,
+  indexesSuspended,
   clientsNearlyFull,
   unlimitedInContainer,
   snapshotsFail,
@@ -149,6 +150,16 @@ export function turnsClientsAway(node: Pick<NodeView, "address" | "role">): Find
     severity: leads ? "down" : "risk",
     text: `${node.address} has reached maxclients and refuses new connections.${leads ? " It is the leader, so new clients cannot write." : ""}`,
     advice: clientsAdvice,
+    command: "",
+  };
+}
+
+function indexesSuspended({ node, number, text }: Subject): Finding | null {
+  if ((number("search_indexes_suspended") ?? 0) === 0) return null;
+  return {
+    severity: "risk",
+    text: `${node.address} has suspended search indexes, and cannot answer queries on them: ${text("search_suspended_names")}. Its log has the cause.`,
+    advice: "Drop an index, or give the node more memory and raise search-max-memory.",
     command: "",
   };
 }

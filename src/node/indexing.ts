@@ -9,17 +9,16 @@ import { foundCalls, isTransaction } from "../commands/cross-shard/footprint.ts"
 import { keysTouched } from "../commands/shard-entries/ownership.ts";
 import type { CommandTable } from "../commands/table.ts";
 import { transactionOf } from "../commands/transactions/execute.ts";
-import type { Config } from "../config/config.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { hasFencedSlots } from "../search/index-view.ts";
 import { indexesOf } from "../search/indexes.ts";
 import { coversKey } from "../search/schema.ts";
 import type { SearchIndex } from "../search/search-index.ts";
+import { IndexMemory, type IndexMemoryOptions } from "./index-memory.ts";
 import type { Request, Requester } from "./requests/request.ts";
 
-export interface IndexingOptions {
+export interface IndexingOptions extends IndexMemoryOptions {
   readonly clock: Clock;
-  readonly config: Config;
   readonly commands: CommandTable;
   /** The one that is in use. */
   readonly keyspace: () => Keyspace;
@@ -32,12 +31,14 @@ const keysPerStepMax = 4000;
 const graphChangesPerStepMax = 200;
 /** So much work on changed keys makes an index far behind. */
 const backlogMsMax = 50;
+const none: readonly string[] = [];
 
 /** One for each member. */
 export class Indexing {
   /** The command that `holds` was last asked about is held here. That wait has its own limit, and ends without an error. */
   isHolding = false;
   readonly #options: IndexingOptions;
+  readonly #memory: IndexMemory;
   readonly #heldSinceMs = new WeakMap<Requester, number>();
   #timer: Timer | null = null;
   /** Some index existed at the last look. */
@@ -52,11 +53,13 @@ export class Indexing {
 
   constructor(options: IndexingOptions) {
     this.#options = options;
+    this.#memory = new IndexMemory(options);
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#memory.stop();
   }
 
   /** To be called when entries have been applied, and now and then. */
@@ -88,17 +91,21 @@ export class Indexing {
 
   /** Whether a follower has to leave the read to the leader. */
   isBehindFor(read: Invocation): boolean {
-    return (this.#isActive || read.command.queriedIndex !== undefined) && this.#isBehindForRead(read, false);
+    if (!this.#isActive && read.command.queriedIndex === undefined) return false;
+    const isSuspended = (name: string): boolean =>
+      typeof indexesOf(this.#options.keyspace()).find(name)?.suspension === "string";
+    return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(isSuspended);
+  }
+
+  #queriedNames(read: Invocation): readonly string[] {
+    if (!isTransaction(read)) return read.command.queriedIndex === undefined ? none : namesIn([read]);
+    return namesIn(foundCalls(this.#options.commands, transactionOf(read.args)?.calls ?? []));
   }
 
   /** `followsWrites`: open writes of the same requester may create the index, or change many keys. */
   #isBehindForRead(read: Invocation, followsWrites: boolean): boolean {
-    const { commands, keyspace } = this.#options;
-    if (read.command.queriedIndex === undefined && !isTransaction(read)) return false;
-    const calls = isTransaction(read) ? foundCalls(commands, transactionOf(read.args)?.calls ?? []) : [read];
-    return calls.some(({ command, args }) => {
-      const name = command.queriedIndex?.(args);
-      if (name === undefined) return false;
+    const { keyspace } = this.#options;
+    return this.#queriedNames(read).some((name) => {
       if (followsWrites) return true;
       const index = indexesOf(keyspace()).find(name);
       return index !== undefined && (index.isBuilding || isFarBehind(index, 0) || hasFencedSlots(keyspace()));
@@ -121,7 +128,8 @@ export class Indexing {
   #continue(): void {
     const { all } = indexesOf(this.#options.keyspace());
     this.#isActive = all.length > 0;
-    if (this.#timer === null && !this.#isStopped && all.some(hasWork))
+    const isLimitNew = this.#memory.followOption(all);
+    if (this.#timer === null && !this.#isStopped && (isLimitNew || all.some(hasWork)))
       this.#timer = this.#options.clock.after(0, this.#step);
     if (!this.#isAwaited) return;
     this.#isAwaited = false;
@@ -144,12 +152,17 @@ export class Indexing {
       count++
     )
       growing[this.#graphTurn++ % growing.length]!.contents.maintainGraphs();
+    this.#memory.check(keyspace());
     this.#continue();
   };
 }
 
-function hasWork({ contents, isCurrent }: SearchIndex): boolean {
-  return !isCurrent || contents.graphBacklog > 0;
+function namesIn(calls: readonly Invocation[]): readonly string[] {
+  return calls.flatMap(({ command, args }) => command.queriedIndex?.(args) ?? []);
+}
+
+function hasWork({ contents, hasKeysToIndex }: SearchIndex): boolean {
+  return hasKeysToIndex || contents.graphBacklog > 0;
 }
 
 function isFarBehind({ changedCount, msPerKey }: SearchIndex, comingCount: number): boolean {

@@ -17,6 +17,7 @@ import type { Disk } from "../storage/disk/disk.ts";
 import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
 import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
 import type { ProxyTargetOptions } from "./followers/proxy-target.ts";
+import type { IndexMemoryOptions } from "./index-memory.ts";
 import type { Advertised } from "./membership/relocation.ts";
 import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
@@ -28,7 +29,7 @@ export interface Siblings {
 }
 import type { MigrationLimits } from "./shard-coordination/stepwise-copy.ts";
 
-export interface ClusterMemberOptions {
+export interface ClusterMemberOptions extends Pick<IndexMemoryOptions, "indexMarker" | "machineBytes"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;

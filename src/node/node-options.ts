@@ -15,7 +15,7 @@ import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 export interface ClusterNodeOptions extends Pick<
   ClusterMemberOptions,
-  "applyMarker" | "archive" | "executedFor" | "migrationLimits" | "siblings"
+  "applyMarker" | "archive" | "executedFor" | "indexMarker" | "machineBytes" | "migrationLimits" | "siblings"
 > {
   readonly config: Config;
   readonly clock: Clock;

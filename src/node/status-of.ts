@@ -203,5 +203,6 @@ function searchStatusOf(keyspace: Keyspace): KeyspaceStatus["search"] {
     buildingCount: all.filter(({ isBuilding }) => isBuilding).length,
     changedKeyCount: all.reduce((sum, { changedCount }) => sum + changedCount, 0),
     failureCount: all.reduce((sum, { contents }) => sum + contents.failureCount, 0),
+    suspendedNames: all.filter(({ suspension }) => suspension !== null).map(({ name }) => name),
   };
 }

@@ -190,6 +190,7 @@ export interface SearchStatus {
   /** Changed keys that are not indexed yet. */
   readonly changedKeyCount: number;
   readonly failureCount: number;
+  readonly suspendedNames: readonly string[];
 }
 
 /** Where INFO gets the node's numbers. */

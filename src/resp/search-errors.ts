@@ -18,6 +18,8 @@ export const searchErrors = {
   scriptOnShards: "ERR a script cannot read an index on several shards: send the command by itself",
   notCurrent: (name: string, progress: number): string =>
     `TRYAGAIN the index ${shortened(name, 128)} is still being built or updated (${Math.floor(100 * progress)}% of the keys scanned): see FT.INFO`,
+  suspended: (name: string, cause: string): string =>
+    `ERR the index ${shortened(name, 128)} is suspended on this node: ${cause}. Drop an index, or add memory and set search-max-memory`,
   inShardedTransaction:
     "ERR in a sharded cluster, search commands cannot be part of a transaction: send the command by itself",
   shardsChange: "TRYAGAIN The command was not executed: the cluster has just become one of several shards",

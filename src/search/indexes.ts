@@ -44,7 +44,7 @@ export class Indexes implements IndexListener {
     return resolved === undefined ? undefined : this.#byName.get(resolved);
   }
 
-  /** An index whose definition has changed starts empty. */
+  /** An index whose definition has changed starts empty. When one is dropped, there may be memory for the suspended ones. */
   followDefinitions(): void {
     const keyspace = this.#keyspace;
     const revision = keyspace.definitions.revision("index");
@@ -56,6 +56,7 @@ export class Indexes implements IndexListener {
       const schema = schemaOf(definition);
       return schema === null ? [] : new SearchIndex(name, definition, schema, keyspace.db(0));
     });
+    if (this.all.length < this.#byName.size) for (const index of this.all) index.resume();
     this.#byName = new Map(this.all.map((index) => [index.name, index]));
     keyspace.indexListener = this.all.length > 0 ? this : null;
   }

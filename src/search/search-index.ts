@@ -4,6 +4,8 @@
 import type { Database } from "../keyspace/database.ts";
 import { IndexContents } from "./index-contents.ts";
 import { coversKey, type Schema } from "./schema.ts";
+import { escapedBytes } from "../base/byte-strings.ts";
+import { leaveBytes } from "../keyspace/left-behind.ts";
 
 /** With more changed keys, their names are dropped and the index is built again: that bounds the memory of a node that cannot keep up. */
 const changedKeysMax = 1_000_000;
@@ -22,6 +24,8 @@ export class SearchIndex {
   indexingMs = 0;
   /** A recent mean; at first that of an expensive index. */
   msPerKey = 0.5;
+  /** Why this node does not keep the index, as a part of a sentence; null while it does. */
+  suspension: string | null = null;
   readonly #database: Database;
   readonly #changed = new Set<string>();
   /** One iterator for many keys: a new one would pass the places of all deleted entries again. */
@@ -45,11 +49,16 @@ export class SearchIndex {
   }
 
   get isCurrent(): boolean {
-    return this.#changed.size === 0 && !this.isBuilding;
+    return !this.hasKeysToIndex && this.suspension === null;
+  }
+
+  get hasKeysToIndex(): boolean {
+    return this.#changed.size > 0 || this.isBuilding;
   }
 
   /** Of the scan, from 0 to 1. */
   get progress(): number {
+    if (this.suspension !== null) return 0;
     return this.isBuilding ? Math.min(0.99, this.#scannedCount / Math.max(1, this.#database.size)) : 1;
   }
 
@@ -58,7 +67,7 @@ export class SearchIndex {
   }
 
   keyChanged(key: string): void {
-    if (!coversKey(this.schema, key)) return;
+    if (this.suspension !== null || !coversKey(this.schema, key)) return;
     if (this.#changed.size < changedKeysMax) this.#changed.add(key);
     else this.rebuild();
   }
@@ -71,15 +80,32 @@ export class SearchIndex {
     this.#cursor = 0;
     this.#scanned = [];
     this.#scannedCount = 0;
+    this.suspension = null;
+  }
+
+  /** Drops the contents, and does nothing until `resume` or `rebuild`. */
+  suspend(cause: string): void {
+    leaveBytes(this.contents.bytes);
+    this.rebuild();
+    this.#cursor = null;
+    this.suspension = cause;
+  }
+
+  resume(): void {
+    if (this.suspension !== null) this.rebuild();
   }
 
   /** Works until it is current, the clock shows `untilMs`, or `countMax` keys are done. To be called between commands or by a read. */
   advance(monotonicMs: () => number, untilMs: number, countMax: number = Infinity): void {
-    if (this.isCurrent) return;
+    if (!this.hasKeysToIndex) return;
     const startMs = monotonicMs();
     let nowMs = startMs;
     let indexedCount = 0;
-    for (let count = 0; count < countMax && !this.isCurrent && (count === 0 || nowMs < untilMs); count++) {
+    for (
+      let count = 0;
+      count < countMax && this.hasKeysToIndex && (count === 0 || nowMs < untilMs);
+      count++
+    ) {
       if (this.#indexNext()) indexedCount++;
       nowMs = monotonicMs();
     }
@@ -93,8 +119,14 @@ export class SearchIndex {
     this.#isScansTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isScansTurn);
     const key = this.#isScansTurn ? this.#takeScanned() : this.#takeChanged();
     // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
-    if (key !== undefined) this.contents.update(key, this.#database.peekStored(key));
-    return key !== undefined;
+    if (key === undefined) return false;
+    try {
+      this.contents.update(key, this.#database.peekStored(key));
+    } catch (error) {
+      // A restart would index the same key again.
+      this.suspend(`indexing a key has failed with ${escapedBytes(String(error), 200)}`);
+    }
+    return true;
   }
 
   #takeChanged(): string {

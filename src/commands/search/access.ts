@@ -104,6 +104,7 @@ export function openIndex(
   const index = findIndex(context, call, searchErrors.noSuchIndex(call[1]!));
   if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
   catchUp(context, index);
+  if (index.suspension !== null) throw new SearchError(searchErrors.suspended(index.name, index.suspension));
   if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
   index.useCount++;
   return new IndexView(

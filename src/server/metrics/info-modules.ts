@@ -3,6 +3,7 @@
 import { builtInModules } from "../../commands/server/built-in-modules.ts";
 import type { SearchStatus } from "../../node/status.ts";
 import type { Field, Section } from "./info-section.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
 
 /** The section Search is left out while there is no index. */
 export function moduleSections(search: () => SearchStatus | null): readonly Section[] {
@@ -15,6 +16,11 @@ export function moduleSections(search: () => SearchStatus | null): readonly Sect
       ["search_indexes_building", status.buildingCount],
       ["search_keys_to_index", status.changedKeyCount],
       ["search_errors_indexing_failures", status.failureCount],
+      ["search_indexes_suspended", status.suspendedNames.length],
+      [
+        "search_suspended_names",
+        status.suspendedNames.map((name) => `"${escapedBytes(name, 64)}"`).join(" "),
+      ],
     ];
   };
   return [

@@ -32,6 +32,7 @@ import { foundingMembership, type Identity, identityPath, readIdentity } from ".
 import { junctionProblem } from "../snapshots/snapshot-store.ts";
 import { readReplacementNote, replacementNotePath, replacementPending } from "../notes/replacement-note.ts";
 import { readUsersNote, usersNotePath } from "../notes/users-note.ts";
+import { indexMarkerName } from "../notes/index-marker.ts";
 
 export interface CheckedNode {
   readonly path: string;
@@ -187,7 +188,7 @@ class DirectoryCheck {
     let promise = "";
     for (const name of names) {
       const path = `${this.#path}/${name}`;
-      if (name === lockName || name === nodeName || name === applyMarkerName) continue;
+      if ([lockName, nodeName, applyMarkerName, indexMarkerName].includes(name)) continue;
       if (name === unfinishedName) {
         findings.add("repair", { path }, "incomplete node files that were never used: will be removed");
       } else if (name === promiseName) {

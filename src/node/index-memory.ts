@@ -1,0 +1,121 @@
+// Keeps search indexes from killing their node. Above a limit, indexes are suspended: they give their memory back, and fail queries with an
+// error that says why. The limit is `search-max-memory`, or what the machine has left; it is lowered after two deaths in a row in a build.
+
+import type { Logger } from "../base/logger.ts";
+import { escapedBytes } from "../base/byte-strings.ts";
+import type { Config } from "../config/config.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
+import { indexesOf } from "../search/indexes.ts";
+import type { SearchIndex } from "../search/search-index.ts";
+import type { IndexMarkerFile } from "../storage/notes/index-marker.ts";
+
+export interface IndexMemoryOptions {
+  readonly config: Config;
+  readonly logger: Logger;
+  /** Of the machine or the container. Left out where it is not known. */
+  readonly machineBytes?: number | undefined;
+  /** Left out where nothing is kept across restarts. */
+  readonly indexMarker?: Pick<IndexMarkerFile, "read" | "remove" | "write"> | undefined;
+}
+
+const megabyte = 1024 * 1024;
+/** What a node needs beside its data and indexes. */
+const processBytes = 128 * megabyte;
+/** Smaller indexes are never the cause of a lack of memory. */
+const harmlessBytes = 16 * megabyte;
+const deathsMax = 2;
+/** Of the size at which the node has died. */
+const survivableShare = 3 / 4;
+/** With more vectors that wait for their graph, an index counts as being built. */
+const graphBacklogMax = 10_000;
+
+/** One for each member. */
+export class IndexMemory {
+  readonly #options: IndexMemoryOptions;
+  readonly #reported = new WeakSet<SearchIndex>();
+  #deathCount: number;
+  #survivableBytes: number;
+  /** `search-max-memory` at the last check. */
+  #configuredBytes: number;
+
+  constructor(options: IndexMemoryOptions) {
+    const found = options.indexMarker?.read() ?? null;
+    this.#options = options;
+    this.#configuredBytes = options.config.get("search-max-memory");
+    this.#deathCount = found === null ? 0 : found.deathCount + 1;
+    this.#survivableBytes = this.#deathCount < deathsMax ? Infinity : found!.indexBytes * survivableShare;
+  }
+
+  /** The node stops in order. */
+  stop(): void {
+    this.#options.indexMarker?.remove();
+  }
+
+  /** Resumes all indexes if `search-max-memory` has changed, and then returns true. Cheap. */
+  followOption(all: readonly SearchIndex[]): boolean {
+    const configuredBytes = this.#options.config.get("search-max-memory");
+    if (configuredBytes === this.#configuredBytes) return false;
+    this.#configuredBytes = configuredBytes;
+    this.#survivableBytes = Infinity;
+    for (const index of all) index.resume();
+    return true;
+  }
+
+  /** To be called after each step of indexing. O(fields). */
+  check(keyspace: Keyspace): void {
+    const indexes = indexesOf(keyspace);
+    const { limitBytes, cause } = this.#limitFor(keyspace);
+    let { bytes } = indexes;
+    for (; bytes > limitBytes; { bytes } = indexes) {
+      const index = toSuspend(indexes.all);
+      if (index === undefined) break;
+      index.suspend(`the indexes need more than ${Math.floor(limitBytes / megabyte)} MB, ${cause}`);
+    }
+    for (const index of indexes.all) this.#report(index);
+    this.#mark(indexes.all.some(isBeingBuilt), bytes);
+  }
+
+  #limitFor({ dataBytes }: Keyspace): { readonly limitBytes: number; readonly cause: string } {
+    const { machineBytes = Infinity } = this.#options;
+    const usual =
+      this.#configuredBytes > 0
+        ? { limitBytes: this.#configuredBytes, cause: "the limit of search-max-memory" }
+        : {
+            limitBytes: Math.max(harmlessBytes, machineBytes - processBytes - dataBytes),
+            cause: "which is what the machine has beside the data",
+          };
+    if (usual.limitBytes <= this.#survivableBytes) return usual;
+    return { limitBytes: this.#survivableBytes, cause: "and the node has died twice while it built them" };
+  }
+
+  #report(index: SearchIndex): void {
+    if (index.suspension === null) return void this.#reported.delete(index);
+    if (this.#reported.has(index)) return;
+    this.#reported.add(index);
+    this.#options.logger.warning(
+      `Suspended the search index "${escapedBytes(index.name, 128)}": ${index.suspension}. ` +
+        "It is built again when an index is dropped, when search-max-memory changes, and after a restart.",
+    );
+  }
+
+  #mark(isBuilding: boolean, indexBytes: number): void {
+    const { indexMarker } = this.#options;
+    if (!isBuilding) {
+      this.#deathCount = 0;
+      indexMarker?.remove();
+    } else if (indexBytes > harmlessBytes) indexMarker?.write({ indexBytes, deathCount: this.#deathCount });
+  }
+}
+
+function isBeingBuilt({ contents, isBuilding }: SearchIndex): boolean {
+  return isBuilding || contents.graphBacklog > graphBacklogMax;
+}
+
+/** The largest of those that are being built, since complete ones are in use; or else the largest of all. */
+function toSuspend(all: readonly SearchIndex[]): SearchIndex | undefined {
+  const active = all.filter(({ contents, suspension }) => suspension === null && contents.keys.idLimit > 1);
+  const building = active.filter(({ isBuilding }) => isBuilding);
+  return (building.length > 0 ? building : active)
+    .toSorted((one, other) => one.contents.bytes - other.contents.bytes)
+    .at(-1);
+}

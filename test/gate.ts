@@ -124,7 +124,7 @@ const stages: readonly Stage[] = [
     run: () =>
       tests(
         "integration",
-        ["./test/integration/", "--parallel=5", slowFirst, "--no-isolate", `--path-ignore-patterns=${timed}`],
+        ["./test/integration/", "--parallel=4", slowFirst, "--no-isolate", `--path-ignore-patterns=${timed}`],
         { ...hardlyCompiling, TMPDIR: nodesFolder },
       ),
   },

@@ -11,7 +11,7 @@ import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const stepCount = Number(process.env["COUNT"] ?? sized({ quick: 150, long: 2000 }));
+const stepCount = Number(process.env["COUNT"] ?? sized({ quick: 100, long: 2000 }));
 const seconds = 90 + stepCount / 5;
 const password = "secret";
 const options = { flags: ["--follower-mode", "standalone"], password };

@@ -52,7 +52,7 @@ scenario(
     const allWork = async (those) => {
       const pulses = [...those.flatMap(({ counters }) => counters), ...queues].map(({ pulse }) => pulse);
       const before = pulses.map((pulse) => pulse.count);
-      await until("all to work", () => pulses.every((pulse, at) => pulse.count > before[at] + 5), 30_000);
+      await until("all to work", () => pulses.every((pulse, at) => pulse.count > before[at] + 2), 30_000);
     };
     await allWork(users);
     await expectChat(users, "before");

@@ -108,7 +108,8 @@ else {
     ]);
     const proxy = new CuttingProxy(place, port, 1e12);
     const source = `redis://127.0.0.1:${proxy.port}`;
-    const cluster = await Cluster.form(place, 3);
+    // A killed leader is replaced at once, and a busy machine must not depose the next one.
+    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "10000"] });
     const leader = await cluster.leader();
     const args = [source, "--into", leader.address];
     const first = follow(place, "first", args);

@@ -6,9 +6,10 @@ import { Cluster } from "../../support/cluster.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+import { sized } from "../../support/long-tests.ts";
 
-const valueBytes = 10_000;
-const roomBytes = 20_000_000;
+const valueBytes = sized({ quick: 2000, long: 10_000 });
+const roomBytes = 2000 * valueBytes;
 /** Until the first key goes: on a busy machine it takes long to write so much. */
 const patienceMs = 40_000;
 

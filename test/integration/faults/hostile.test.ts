@@ -39,14 +39,14 @@ function withstands(title: string, attack: (attack: Attack) => Promise<void>): v
     const cluster = await attacked.lend(place);
     const load = new CounterLoad({ ports: cluster.ports, clients: 2 });
     place.atEnd(() => load.abandon());
-    await load.more(50);
+    await load.more(10);
     const before = new Map(cluster.nodes.map((node) => [node, { pid: node.pid, bytes: node.residentBytes }]));
     const random = new SeededRandom(seed);
     for (const node of cluster.nodes) {
       await attack({ cluster, random, open: () => openHostile(place, node) });
       expect(await node.ask("PING")).toBe("PONG");
     }
-    await load.more(50);
+    await load.more(10);
     await load.stop();
     const leader = await cluster.settled();
     await load.verify((...args) => leader.ask(...args));

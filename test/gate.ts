@@ -20,17 +20,22 @@ const timed = "test/integration/timed/*.test.ts";
 /** Tests that run whole nodes in this process, under virtual time. */
 const simulated = ["sim", "jepsen", "hostile", "raft"];
 
-/** How many histories the simulator runs. CI runs more: proofs.ts. */
-const seeds = sized({
-  quick: { cluster: "2", shards: "2", crossShard: "2" },
-  long: { cluster: "24", shards: "10", crossShard: "30" },
+/** The simulator's runs. The simulated tests include histories of one cluster, and CI runs more of each kind: proofs.ts. */
+const simulations = sized<Readonly<Record<string, readonly string[]>>>({
+  quick: { "cross-shard": ["--cross-shard", "--seeds", "2"] },
+  long: {
+    simulator: ["--seeds", "24"],
+    shards: ["--shards", "--seeds", "10"],
+    "cross-shard": ["--cross-shard", "--seeds", "30"],
+  },
 });
 
 /** The integration tests that take longest start first, so that the stage does not end with one file running and a core idle. */
 const slowFiles = [
   "data/{redis-data,following,following-servers}",
-  "clients/{applications,standalone,cluster-clients}",
-  "cluster/{failover,processes,shard-backup,shards,startup,upgrade}",
+  "archive/accident",
+  "clients/{applications,standalone,cluster-clients,interleaved.oracle}",
+  "cluster/{failover,processes,shard-backup,shards,startup,upgrade,rejoin}",
   "cross-shard/{change-feed,differential,keyless,search}",
   "redis-replicas/random-load",
   "faults/{names,nemesis,tls-input}",
@@ -60,10 +65,16 @@ const withinRunner = {
   BUN_JSC_maxNumWasmFastMemories: "512",
 };
 
-/** Most processes of the integration tests live for seconds: nothing in them is worth optimizing, nor compiling for a few hundred runs. */
+/**
+ * Most processes of the integration tests live for seconds: nothing in them is worth optimizing, compiling for a few hundred runs, or
+ * collecting early.
+ */
 const hardlyCompiling = {
   BUN_JSC_useDFGJIT: "0",
-  BUN_JSC_thresholdForJITAfterWarmUp: "2000",
+  BUN_JSC_thresholdForJITAfterWarmUp: "5000",
+  BUN_JSC_thresholdForJITSoon: "1000",
+  BUN_GC_TIMER_DISABLE: "1",
+  MIMALLOC_PURGE_DELAY: "2000",
   BUN_JSC_useConcurrentGC: "0",
   BUN_JSC_numberOfGCMarkers: "1",
 };
@@ -109,15 +120,10 @@ const stages: readonly Stage[] = [
         withinRunner,
       ),
   },
-  { name: "simulator", run: () => check(["test/sim/simulate.ts", "--seeds", seeds.cluster], withinRunner) },
-  {
-    name: "shards",
-    run: () => check(["test/sim/simulate.ts", "--shards", "--seeds", seeds.shards], withinRunner),
-  },
-  {
-    name: "cross-shard",
-    run: () => check(["test/sim/simulate.ts", "--cross-shard", "--seeds", seeds.crossShard], withinRunner),
-  },
+  ...Object.entries(simulations).map(([name, args]) => ({
+    name,
+    run: () => check(["test/sim/simulate.ts", ...args], withinRunner),
+  })),
   { name: "build", run: () => check(["build.ts"]) },
   {
     name: "integration",

@@ -5,6 +5,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { Indexing } from "../../src/node/indexing.ts";
 import { NodeState } from "./node-state.ts";
+import { Config } from "../../src/config/config.ts";
 
 const commands = new CommandTable(allCommands);
 
@@ -18,11 +19,10 @@ function slowNode() {
     after: (_, step) => clock.due.push(step),
   };
   const offers = { count: 0 };
-  const config = { get: () => 10_000 };
   const indexing = new Indexing({
     clock,
     commands,
-    config,
+    config: new Config(),
     keyspace: () => state.keyspace,
     offerHeld: () => offers.count++,
   });

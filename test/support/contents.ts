@@ -4,8 +4,13 @@ import { bytesOf } from "../../src/base/byte-strings.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { databaseCount } from "../../src/keyspace/keyspace.ts";
 import { dumpOf, restoredValue } from "../../src/rdb/dump.ts";
+import { sized } from "./long-tests.ts";
 import { RespClient, type RespClientOptions } from "./resp-client.ts";
 import { contentOf } from "./value-content.ts";
+
+export const sampleKeyCount = sized({ quick: 400, long: 2000 });
+/** Above the limits of all compact encodings. */
+export const largeSampleSize = sized({ quick: 600, long: 2000 });
 
 /** Every key with its database, value and deadline, one line each. Keys that expire meanwhile are left out. */
 export async function contentsOf(port: number, options: RespClientOptions = {}): Promise<string[]> {
@@ -44,9 +49,9 @@ export async function writeSamples(port: number, options: RespClientOptions = {}
     ["SET", "", ""],
     ["SET", "integer", "-9007199254740993"],
     ["SET", "deadline", "v", "PXAT", later],
-    ...Array.from({ length: 2000 }, (_, at) => ["SET", `key:${at}`, String(at * 7919)]),
+    ...Array.from({ length: sampleKeyCount }, (_, at) => ["SET", `key:${at}`, String(at * 7919)]),
     ["APPEND", "key:3", "0"],
-    ...[3, 2000].flatMap((size) => collectionsOf(size)),
+    ...[3, largeSampleSize].flatMap((size) => collectionsOf(size)),
     ["SELECT", "15"],
     ["SET", "deadline", "other", "PXAT", later],
   ]);

@@ -9,7 +9,7 @@ import type { VlotProcess } from "./vlot-process.ts";
 
 const slotCount = 16_384;
 /** Without it, the migrations take most of the processor time. */
-const migrationPauseMs = sized({ quick: 700, long: 0 });
+const migrationPauseMs = sized({ quick: 1000, long: 0 });
 
 export class StandaloneShards {
   readonly shards: readonly Cluster[];

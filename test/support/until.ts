@@ -2,9 +2,9 @@
 // will take.
 
 /** Between two questions: a part of the time that has passed, for many questions take the processor from those who are to answer. */
-const pausePart = 1 / 8;
-const pauseMinMs = 15;
-const pauseMaxMs = 100;
+const pausePart = 1 / 5;
+const pauseMinMs = 25;
+const pauseMaxMs = 150;
 
 /** Limits are written for an idle machine, and tests share theirs. */
 export const busyMachineFactor = 3;

@@ -47,7 +47,7 @@ scenario("applications keep their promises while leaders are killed", 150, async
   const works = async (): Promise<void> => {
     const before = applications.map(({ pulse }) => pulse.count);
     for (const [at, { name, pulse, shift }] of applications.entries()) {
-      const isAtWork = (): boolean => pulse.count > (before[at] ?? 0) + 5;
+      const isAtWork = (): boolean => pulse.count > (before[at] ?? 0) + sized({ quick: 2, long: 5 });
       await until(`${name} is at work`, isAtWork, 30_000).catch((error) => {
         throw new Error(`On the way there were ${shift.problems}`, { cause: error });
       });

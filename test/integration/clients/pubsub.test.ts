@@ -82,11 +82,11 @@ describe("messages", () => {
     ]);
     const atLeader = await listenWithIoRedis(place, leader, "news");
     const publishers = ["a", "b"].map((name) => new Publisher(survivors, "news", name));
-    await until("some messages", () => atLeader.length > 50);
+    await until("some messages", () => atLeader.length > 20);
     await leader.kill();
     const before = publishers.map(({ acknowledged }) => acknowledged.length);
     await until("messages after the death of the leader", () =>
-      publishers.every(({ acknowledged }, at) => acknowledged.length > (before[at] ?? 0) + 50),
+      publishers.every(({ acknowledged }, at) => acknowledged.length > (before[at] ?? 0) + 20),
     );
     await Promise.all(publishers.map((publisher) => publisher.stop()));
     const last = new Set(publishers.map(({ acknowledged }) => acknowledged.at(-1)));

@@ -4,7 +4,7 @@ import { expect } from "bun:test";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
-import { contentsOf, writeSamples } from "../../support/contents.ts";
+import { contentsOf, sampleKeyCount, writeSamples } from "../../support/contents.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { CuttingProxy } from "../../support/cutting-proxy.ts";
 import { foundedNode } from "../../support/founded-node.ts";
@@ -53,7 +53,7 @@ scenario(
 
     expect((await runVlot(place, ["backup", leader.address, "at-rest.vlot", "--quiet"])).output).toBe("");
     const source = await contentsOf(leader.port);
-    expect(source.length).toBeGreaterThan(2000);
+    expect(source.length).toBeGreaterThan(sampleKeyCount);
     expect(await contentsOf((await foundedNode(place, "r3", ["restore", "at-rest.vlot"])).port)).toEqual(
       source,
     );

@@ -4,7 +4,7 @@ import { expect } from "bun:test";
 import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
-import { contentsOf, writeSamples } from "../../support/contents.ts";
+import { contentsOf, sampleKeyCount, writeSamples } from "../../support/contents.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -25,7 +25,7 @@ scenario("a backup of two shards holds all keys, for as many shards as one likes
   await one.ask("CLUSTER", "MEET", "127.0.0.1", String(two.port));
   const target = String(await two.ask("CLUSTER", "MYID"));
   await one.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3000", "9000", "NODE", target);
-  await until("the slots to arrive", async () => Number(await two.ask("DBSIZE")) > 500);
+  await until("the slots to arrive", async () => Number(await two.ask("DBSIZE")) > sampleKeyCount / 4);
   await until("the keys to be gone here", async () => Bun.deepEquals(await contentsOfAll(nodes), contents));
 
   const backup = await runVlot(place, ["backup", two.address, "whole"]);
@@ -47,8 +47,8 @@ scenario("a backup of two shards holds all keys, for as many shards as one likes
   await until("both to know each other", async () =>
     String(await second.ask("CLUSTER", "INFO")).includes("cluster_slots_assigned:16384"),
   );
-  expect(Number(await first.ask("DBSIZE"))).toBeGreaterThan(500);
-  expect(Number(await second.ask("DBSIZE"))).toBeGreaterThan(500);
+  expect(Number(await first.ask("DBSIZE"))).toBeGreaterThan(sampleKeyCount / 4);
+  expect(Number(await second.ask("DBSIZE"))).toBeGreaterThan(sampleKeyCount / 4);
 
   renameSync(join(place.folder, "whole/2.vlot"), join(place.folder, "whole/2"));
   const lacking = await runVlot(place, ["restore", "whole", "--dir", "r9", "--port", "7000"]);

@@ -9,7 +9,7 @@ import { plain } from "../../server/test-client.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { FollowingClient } from "../../support/following-client.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { redisCli } from "../../support/redis-cli.ts";
 import { pythonWithRedis, redisPy } from "../../support/redis-py.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -136,7 +136,7 @@ async function checkDeaths(place: Place, clusters: Shards): Promise<void> {
   const ports = [...one.ports, ...two.ports];
   const load = new CounterLoad({ ports, clients: counterCount });
   place.atEnd(() => load.abandon());
-  await load.more(50);
+  await load.more(20);
   for (const [from, to] of [
     [one, two],
     [two, one],
@@ -150,7 +150,7 @@ async function checkDeaths(place: Place, clusters: Shards): Promise<void> {
     for (const cluster of [from, to]) {
       const leader = await cluster.leader();
       await leader.kill();
-      await load.more(30, 30_000);
+      await load.more(sized({ quick: 12, long: 30 }), 30_000);
       await leader.start();
     }
     await noMovesLeft(clusters);

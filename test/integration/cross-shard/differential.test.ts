@@ -17,7 +17,7 @@ import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 200, long: 5000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 120, long: 5000 }));
 const transactionLength = 3;
 
 /** Shards refuse SWAPDB, and take a connection that sends CLUSTER for a cluster client. */

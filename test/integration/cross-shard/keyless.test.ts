@@ -9,7 +9,7 @@ import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
 scenario("commands without keys cover all shards", 120, async (place) => {
-  const shards = await StandaloneShards.form(place, [1, 3, 1]);
+  const shards = await StandaloneShards.form(place, sized({ quick: [1, 2, 1], long: [1, 3, 1] }));
   const clients = await Promise.all(shards.nodes.map((node) => node.connect()));
   await findsScripts(shards, clients);
   await countsSubscribers(shards, clients[0]!);
@@ -171,7 +171,7 @@ async function listsKeysWhileMigrating(
 ): Promise<void> {
   const stopMigrating = shards.keepMigrating();
   for (let round = 0; round < sized({ quick: 2, long: 300 }); round++) {
-    expect(await scanAll(clients, ["COUNT", "30"])).toEqual([...names]);
+    expect(await scanAll(clients, ["COUNT", sized({ quick: "100", long: "30" })])).toEqual([...names]);
     for (const each of clients) {
       expect(await each.ask("DBSIZE")).toBe(names.length);
       expect(((await each.ask("KEYS", "*")) as string[]).sort()).toEqual([...names]);

@@ -8,7 +8,7 @@ import { realServers } from "../../differential/targets/real-servers.ts";
 import { redisServerPath } from "../../differential/targets/redis-server.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { contentsOf, writeSamples } from "../../support/contents.ts";
+import { contentsOf, largeSampleSize, writeSamples } from "../../support/contents.ts";
 import { CuttingProxy } from "../../support/cutting-proxy.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { follow, saysFollowing, startRedis } from "../../support/live-import.ts";
@@ -162,7 +162,7 @@ else {
     );
     // Other versions have other digits for fractions.
     if (realServers["redis-7.2"].path === null)
-      for (const side of [redis, last]) await side.ask("DEL", "zset:3", "zset:2000");
+      for (const side of [redis, last]) await side.ask("DEL", "zset:3", `zset:${largeSampleSize}`);
     expect(await last.ask("DEBUG", "DIGEST")).toBe(await redis.ask("DEBUG", "DIGEST"));
     expect(await last.ask("FCALL", "f", "0")).toBe(1);
     expect(new Set(await cluster.digests()).size).toBe(1);

@@ -9,6 +9,7 @@ import { freePorts } from "../../support/free-ports.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
+import { sized } from "../../support/long-tests.ts";
 
 /** What is done to the file `running`; `other` is another version. */
 const ways: Readonly<Record<string, (running: string, other: string) => void>> = {
@@ -23,7 +24,7 @@ const ways: Readonly<Record<string, (running: string, other: string) => void>> =
 };
 
 describe("an executable that nodes run", () => {
-  for (const [way, change] of Object.entries(ways))
+  for (const way of sized({ quick: ["removed", "replaced by a package manager"], long: Object.keys(ways) }))
     scenario(`can be ${way}: they compact and back up as before`, 20, async (place) => {
       const running = join(place.folder, "vlot");
       copyFileSync(vlotExecutable(), running);
@@ -33,7 +34,7 @@ describe("an executable that nodes run", () => {
       const [port = 0, secondPort = 0] = freePorts(2);
       const node = new VlotProcess(place, { name: "n1", port, flags: ["--init"], executable: running });
       await node.start();
-      change(running, other);
+      ways[way]!(running, other);
 
       expect(await node.ask("SET", "k", "v")).toBe("OK");
       expect(await node.ask("SAVE")).toBe("OK");

@@ -2,9 +2,11 @@
 
 import { heapStats } from "bun:jsc";
 import { expect, test } from "bun:test";
+import { Budget, BudgetError } from "../../src/base/budget.ts";
+import { matchesGlob } from "../../src/base/glob.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
-import { sized } from "../support/long-tests.ts";
+import { long, sized } from "../support/long-tests.ts";
 
 const tooMuchWork = /^-ERR This command needs more work than one command may do/;
 const tooMuchMemory = /^-ERR This command needs more than 64 MB of temporary memory/;
@@ -48,11 +50,18 @@ test("a regular expression is refused before it is compiled", () => {
   expect(target.run(["JSON.DEL", "d", '$[?(@ =~ "(?i)^[A-Z]$")]'])).toBe(":1\r\n");
 });
 
-test("a glob draws on the budget", () => {
+long(test)("KEYS stops a glob that backtracks", () => {
   const target = new InProcessTarget();
   target.run(["SET", "a".repeat(200_000), "v"]);
   expect(target.run(["KEYS", `*${"a?".repeat(10_000)}b*`])).toMatch(tooMuchWork);
   expect(target.run(["KEYS", "*a?b*"])).toBe("*0\r\n");
+});
+
+test("a glob that backtracks draws on the budget", () => {
+  const budget = new Budget({ stepsMax: 100_000, bytesMax: 0 });
+  const text = "a".repeat(5000);
+  expect(matchesGlob("*a?b*", text, false, budget)).toBe(false);
+  expect(() => matchesGlob(`*${"a?".repeat(500)}b*`, text, false, budget)).toThrow(BudgetError);
 });
 
 test("a logged command has no budget below feature level 15", () => {

@@ -112,6 +112,8 @@ export class ShardCalls {
       (slot) => proxy.shardOfSlot(slot) !== shardId,
     );
     if (!hasMoved && this.#submit(open, request)) return;
+    // In the search for a new leader, the node at hand may be the dead one.
+    if (open.skipped > 0) open.skipped++;
     if (hasMoved || clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
     else this.#wait(open);
   }

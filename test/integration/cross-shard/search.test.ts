@@ -117,8 +117,11 @@ async function compares({ clients, documents, one, random }, rounds) {
     const client = pick(random, clients);
     const aggregation = randomAggregation(random, documents);
     const { args, total, rows } = aggregation;
-    for (const each of [one, client])
-      expect(asExpected(await each.ask(...args), aggregation)).toEqual({ args, total, rows });
+    for (const each of [one, client]) {
+      const reply = await each.ask(...args);
+      expect(reply).toBeArray();
+      expect(asExpected(reply, aggregation)).toEqual({ args, total, rows });
+    }
     for (const call of [randomSearch(random), ["FT.TAGVALS", "hash", "tags"]]) {
       const expected = await one.ask(...call);
       expect(expected).toBeArray();

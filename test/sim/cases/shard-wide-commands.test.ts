@@ -113,3 +113,18 @@ test("WATCH works with a shard at the previous feature level", () => {
   world.connect("an1", "SET {b}k 1");
   expect([hasRun(changed), hasRun(unchanged)]).toEqual([false, true]);
 });
+
+test("a read of all shards that is under way when a leader dies finds the next leader", () => {
+  const world = new StandaloneWorld([1, 3, 1]);
+  world.connect("an1", "MSET {a}k 1 {b}k 1 {c}k 1");
+  for (let delayMs = 0; delayMs < 2; delayMs += 0.25) {
+    const { leader } = world.shards[1];
+    const talks = ["an1", "cn1"].map((name) => world.connect(name, "DBSIZE"));
+    for (const talk of talks) talk.send("DBSIZE");
+    world.whole.run(delayMs);
+    leader.kill();
+    expect(talks.flatMap((talk) => talk.ask())).toEqual(["3", "3"]);
+    leader.start();
+    world.whole.run(500);
+  }
+});

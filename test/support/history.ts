@@ -5,7 +5,12 @@ import { dirname, join } from "node:path";
 const root = join(import.meta.dir, "..", "..");
 
 /** The released commits that tests build and upgrade from, by their feature level. */
-export const releasedCommits = { level4: "dfa6065", level7: "3b9bbf8", level8: "37b9cdc" };
+export const releasedCommits = {
+  level4: "dfa6065",
+  level7: "3b9bbf8",
+  level8: "37b9cdc",
+  level14: "b293d9d",
+};
 
 export function hasCommit(commit) {
   if (Bun.which("git") === null) return false;

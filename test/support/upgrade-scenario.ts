@@ -5,14 +5,17 @@ import { executableOf, vlotExecutable } from "./executable.ts";
 import { hasCommit } from "./history.ts";
 import { scenario } from "./scenario.ts";
 
-const buildTimeoutMs = 90_000;
+const buildTimeoutMs = 300_000;
 
 /** Returns `scenario`, with the executable of `commit` built beforehand; without that commit, one that does nothing: the gate says so. */
 export function scenarioFrom(commit) {
   if (!hasCommit(commit)) return () => undefined;
-  beforeAll(() => {
-    executableOf(commit);
-    vlotExecutable();
-  }, buildTimeoutMs);
-  return scenario;
+  return (...definition) => {
+    // Here, so that a file whose scenarios are all long builds nothing in the quick run.
+    beforeAll(() => {
+      executableOf(commit);
+      vlotExecutable();
+    }, buildTimeoutMs);
+    scenario(...definition);
+  };
 }

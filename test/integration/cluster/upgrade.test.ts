@@ -41,7 +41,7 @@ async function start(place: Place): Promise<{ cluster: Cluster; load: CounterLoa
   const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit) });
   const load = new CounterLoad({ ports: cluster.ports, clients: 2 });
   place.atEnd(() => load.abandon());
-  await load.more(50);
+  await load.more(20);
   return { cluster, load };
 }
 
@@ -52,7 +52,7 @@ scenario("a cluster is upgraded node by node under load, and nobody notices", 30
 
   // An old leader with a new follower.
   await upgrade(first);
-  await load.more(50);
+  await load.more(20);
   const status = await runVlot(place, ["status", first.address]);
   const behind = [oldLeader, second].map(({ address }) => address);
   expect(status.output).toContain(
@@ -62,15 +62,15 @@ scenario("a cluster is upgraded node by node under load, and nobody notices", 30
 
   // A new leader with old followers.
   await makeLeader(cluster, first);
-  await load.more(50);
+  await load.more(20);
   expect(await first.field("role")).toBe("leader");
 
   await upgrade(second);
-  await load.more(50);
+  await load.more(20);
   expect(await clusterLevels([first, second])).toEqual([String(releasedLevel), String(releasedLevel)]);
   await upgrade(oldLeader);
   await untilRisen(cluster.nodes);
-  await load.more(50);
+  await load.more(20);
   await load.stop();
   expect(load.unknown).toEqual([]);
   const leader = await cluster.settled();

@@ -97,9 +97,14 @@ export function readsIndirectly(command: DataCommand): boolean {
 /** A command that was denied, and where it stood. */
 export interface DeniedCall {
   readonly context: DeniedAttempt["context"];
-  readonly denial: Denial;
-  readonly found: FoundCommand;
+  readonly denial: Pick<Denial, "position" | "reason">;
+  readonly found: Pick<FoundCommand, "fullName">;
   readonly args: readonly string[];
+}
+
+/** The denial of the keys behind an index or a change feed. ACL LOG shows its name as the key. */
+export function indirectDenial(fullName: string, name: string): DeniedCall {
+  return { context: "toplevel", denial: { reason: "key", position: 0 }, found: { fullName }, args: [name] };
 }
 
 /** Adds a denial to the report of `call`, which gets one if it has none. */

@@ -73,7 +73,7 @@ export interface DataContext {
   readonly part: PartScope | null;
   /** To be told of commands that this one answers or refuses in the place of running them. */
   readonly innerCalls: InnerCalls;
-  /** A command within this one was denied: for ACL LOG on the node of the client. */
+  /** This command, or one within it, was denied: for ACL LOG on the node of the client. */
   denied(call: DeniedCall): void;
   /** Whether the client tracks keys. `tracked` is then to be told of each key that is read without being named in the arguments. */
   readonly isTracked: boolean;

@@ -277,7 +277,8 @@ export class Execution implements DataContext {
   }
 
   denied(call: DeniedCall): void {
-    if (this.#reported !== null) reportDenial(this.#reported, call);
+    const heard = this.#reported ?? (this.#isHeard ? this.#call : null);
+    if (heard !== null) reportDenial(heard, call);
   }
 
   execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void {

@@ -267,7 +267,7 @@ export const vlotOptions = [
     default: "5000000000",
     when: "runtime",
     scope: "cluster",
-    help: "Maximum work of one script or function before it is stopped with an error. A step is one Lua instruction or the equivalent work in a command, about 5 to 10 ns. A script may run a tenth of the limit, at most 2,000 million steps, without calling a command. A stopped script is refused for a minute. A running script blocks all nodes; the default allows 30 to 60 seconds. Outside scripts, a write that is known to need more than four times this limit, or four times the default if that is larger, is refused.",
+    help: "Maximum work of one script or function before it is stopped with an error. A step is one Lua instruction or the equivalent work in a command, about 5 to 10 ns. A script may run a tenth of the limit, at most 2,000 million steps, without calling a command. A stopped script is refused for a minute. A running script blocks all nodes; the default allows 30 to 60 seconds. Outside scripts, a write that is known to need more than four times this limit, or four times the default if that is larger, is refused. Values above the default also raise the work that one command may spend on JSON paths and patterns.",
   },
   {
     name: "search-max-memory",

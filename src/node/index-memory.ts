@@ -69,7 +69,7 @@ export class IndexMemory {
     for (; bytes > limitBytes; { bytes } = indexes) {
       const index = toSuspend(indexes.all);
       if (index === undefined) break;
-      index.suspend(`the indexes need more than ${Math.floor(limitBytes / megabyte)} MB, ${cause}`);
+      index.suspend(`the indexes need more than ${Math.floor(limitBytes)} bytes, ${cause}`);
     }
     for (const index of indexes.all) this.#report(index);
     this.#mark(indexes.all.some(isBeingBuilt), bytes);
@@ -94,7 +94,7 @@ export class IndexMemory {
     this.#reported.add(index);
     this.#options.logger.warning(
       `Suspended the search index "${escapedBytes(index.name, 128)}": ${index.suspension}. ` +
-        "It is built again when an index is dropped, when search-max-memory changes, and after a restart.",
+        "It is built again when another index is dropped, when search-max-memory changes, and after a restart.",
     );
   }
 

@@ -54,6 +54,7 @@ export class Indexing {
   constructor(options: IndexingOptions) {
     this.#options = options;
     this.#memory = new IndexMemory(options);
+    options.config.onChange("search-max-memory", () => this.look());
   }
 
   stop(): void {

@@ -11,9 +11,12 @@ import { standaloneErrors } from "./standalone-errors.ts";
 const texts: ReadonlySet<unknown> = new Set(
   [crossShardErrors, errors, feedErrors, searchErrors, shardErrors, standaloneErrors]
     .flatMap((table): unknown[] => Object.values(table))
-    .filter((text) => typeof text === "string" && /^(LOADING|THROTTLED|TIMEOUT|TRYAGAIN) /.test(text)),
+    .filter(
+      (text) => typeof text === "string" && /^(CLUSTERDOWN|LOADING|THROTTLED|TIMEOUT|TRYAGAIN) /.test(text),
+    ),
 );
-const withVariableText = /^(CLUSTERDOWN |MISCONF |TRYAGAIN slot \d+ is on its way )/;
+const withVariableText =
+  /^(CLUSTERDOWN (No raft leader|The node has halted)|MISCONF Errors writing |TRYAGAIN slot \d+ is on its way )/;
 
 /** `error` is the text of an error reply, without its mark and line end. */
 export function isUnavailable(error: string): boolean {

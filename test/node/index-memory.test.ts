@@ -48,7 +48,7 @@ test("indexes that the machine has no memory for are suspended, and the others a
   expect(suspended).toHaveLength(2);
   for (const name of names)
     expect(target.run(["FT.SEARCH", name, "*", "LIMIT", "0", "0"])).toStartWith(
-      suspended.includes(name) ? `-ERR the index ${name} is suspended on this node` : "*1\r\n:128",
+      suspended.includes(name) ? `-ERR the index ${name} is suspended on a node` : "*1\r\n:128",
     );
 });
 
@@ -78,5 +78,7 @@ test("a follower leaves a suspended index to the leader, and builds it again whe
   expect([limit(follower, 1), ...follower.ask(query)]).toEqual(['"books"', "[1, one]"]);
   expect([limit(leader, 1), ...leader.ask("HSET two t word", "DEL one")]).toEqual(['"books"', "1", "1"]);
   expect(follower.ask(query)[0]).toContain("the limit of search-max-memory");
+  expect(follower.ask("FT.INFO books")[0]).toContain("indexing, 0, percent_indexed, 0,");
   expect([limit(follower, 0), ...follower.ask(query)]).toEqual(["", "[1, two]"]);
+  expect(leader.ask("CONFIG SET search-max-memory 0", query)).toEqual(["OK", "[1, two]"]);
 });

@@ -83,7 +83,7 @@ export class PointInTime {
     const { histories, target, scratch, progress } = options;
     if (target.toIndex !== Infinity && histories.length > 1) {
       const ids = histories.map(({ shardId }) => shardId).join(", ");
-      const text = `each shard has its own indexes: use --at, or choose one shard with --from-shard: ${ids}`;
+      const text = `each shard has its own log indexes: use --at, or choose one shard with --from-shard: ${ids}`;
       throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
     }
     this.#options = options;
@@ -145,7 +145,12 @@ export class PointInTime {
       this.#plans.get(history)?.end === null && available.last === point.index ? Infinity : point.stampMs,
     );
     const firstMs = Math.min(...endsMs);
-    if (this.#options.mode === "whole" && endsMs.some((endMs) => endMs > firstMs))
+    // At a time that all shards reach, they all end at that moment.
+    if (
+      this.#options.mode === "whole" &&
+      firstMs < this.#options.target.atMs &&
+      endsMs.some((endMs) => endMs > firstMs)
+    )
       console.log(
         `The shards end at different times, the first at ${timeText(firstMs)}. Unless that shard was idle, its later writes are lost while those of the others are restored. ` +
           "--at with that time gives one moment on all shards.",
@@ -181,7 +186,7 @@ export class PointInTime {
     if (isCutBack)
       console.log(
         printable(
-          `  Left out: entries ${index + 1} to ${available.last}, up to ${timeText(available.stampMs)}. ${reasonText(stop)}.`,
+          `  Left out: ${rangeText(index + 1, available.last)}, up to ${timeText(available.stampMs)}. ${reasonText(stop)}.`,
         ),
       );
     if (plan?.isCutShort === true)
@@ -203,4 +208,8 @@ function reasonText(stop: CutEnd["stop"]): string {
   const { kind, id, shardId } = stop.dependency;
   const subject = kind === "fence" ? "a slot migration from" : `cross-shard transaction ${id} with`;
   return `The first, at ${timeText(stop.stampMs)}, belongs to ${subject} shard ${shardId}, whose restored history ends before that`;
+}
+
+function rangeText(first: number, last: number): string {
+  return first === last ? `entry ${first}` : `entries ${first} to ${last}`;
 }

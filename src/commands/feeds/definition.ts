@@ -9,6 +9,7 @@ import { hasNumberTag } from "../../keyspace/feeds/stream-names.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
+import { indirectDenial } from "../call-report.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -128,15 +129,13 @@ function refusalOfRun(context: DataContext, args: readonly string[]): string | n
 }
 
 function refusalOf(context: DataContext, args: readonly string[]): string | null {
-  const { caller, keyspace } = context;
+  const { keyspace } = context;
   const existing = keyspace.feeds.get(args[2]!);
   if (args[1]!.toLowerCase() === drop.name)
-    return existing === undefined
-      ? feedErrors.unknown
-      : denialOfChange(context, caller.user, drop.name, existing);
+    return existing === undefined ? feedErrors.unknown : denialOf(context, drop.name, existing);
   const wanted = parseCreate(args);
   if (typeof wanted === "string") return wanted;
-  const denial = denialOfChange(context, caller.user, create.name, wanted);
+  const denial = denialOf(context, create.name, wanted);
   if (denial !== null) return denial;
   if (existing !== undefined)
     return existing.pattern === wanted.pattern && existing.hasValues === wanted.hasValues
@@ -145,6 +144,12 @@ function refusalOf(context: DataContext, args: readonly string[]): string | null
   if (keyspace.feeds.all.length >= feedCountMax) return feedErrors.tooMany(feedCountMax);
   if ((keyspace.db(0).peek(wanted.name)?.type ?? "stream") !== "stream") return errors.wrongType;
   return isOutOfMemory(keyspace, keyspace.limits) ? errors.outOfMemory : null;
+}
+
+function denialOf(context: DataContext, subcommand: string, feed: FeedDefinition): string | null {
+  const denial = denialOfChange(context, context.caller.user, subcommand, feed);
+  if (denial !== null) context.denied(indirectDenial(`changefeed|${subcommand}`, feed.name));
+  return denial;
 }
 
 /** The definition, or the error reply. */

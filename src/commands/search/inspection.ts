@@ -151,7 +151,7 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
     keyBytes: keys.bytes,
     totalBytes: contents.bytes,
     failures: contents.failureCount,
-    indexing: Number(!index.isCurrent),
+    indexing: Number(index.hasKeysToIndex),
     progress: index.progress,
     indexCount: 1,
     indexingMs: index.indexingMs,

@@ -11,13 +11,19 @@ import { selectorsAllowing } from "../acl/permission.ts";
 import type { Selector } from "../acl/selector.ts";
 import { defaultUserName } from "../acl/user.ts";
 import { restrictedUser, usersOf } from "../acl/users.ts";
+import { indirectDenial } from "../call-report.ts";
 import type { DataContext, LocalContext } from "../context.ts";
 
 type Asker = Pick<DataContext, "commands" | "isLogged" | "keyspace" | "user">;
 
 /** Throws SearchError unless the caller may read the index's keys with that command. */
 export function checkQuery(context: DataContext, call: readonly string[], schema: Schema): void {
-  if (!isPermitted(context, call, schema, false)) throw new SearchError(searchErrors.noPermission);
+  if (!isPermitted(context, call, schema, false)) deny(context, call, searchErrors.noPermission);
+}
+
+function deny(context: DataContext, call: readonly string[], error: string): never {
+  context.denied(indirectDenial(call[0]!, call[1] ?? ""));
+  throw new SearchError(error);
 }
 
 /** As `checkQuery`, for a command that changes a definition. Below feature level 15, only one that deletes keys needs write permission. */
@@ -31,7 +37,7 @@ export function checkChange(
   if (context.part !== null) return;
   checkQuery(context, call, schema);
   const writes = deletesKeys || context.keyspace.level >= guaranteesLevel;
-  if (writes && !isPermitted(context, call, schema, true)) throw new SearchError(errors.noPermissionForKey);
+  if (writes && !isPermitted(context, call, schema, true)) deny(context, call, errors.noPermissionForKey);
 }
 
 /** Throws SearchError unless the client could still run the aggregation that its cursor is from. */

@@ -180,7 +180,7 @@ export function joinedPacks(first: Listpack, second: Listpack): Listpack {
  * The entries that `bytes` hold, as a pack of their own; null when they are not a sound listpack, or hold more than
  * `countMax`. Everything is checked, so that no walk over the result can leave it.
  *
- * The length behind each entry is written anew: a wrong one can reach back into the entry, and still be read correctly until that changes.
+ * The length behind each entry is rewritten: a wrong one can reach back into the entry, and still be read correctly until that changes.
  * Versions before 0.15 stored such lengths in snapshots, which are therefore read with `ignoresLengths`.
  */
 export function checkedListpack(

@@ -4,7 +4,7 @@
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Timer } from "../../base/clock.ts";
 import { assert } from "../../base/assert.ts";
-import { type ReportedCall, reportMessage } from "../../commands/call-report.ts";
+import { CallReport, type ReportedCall, reportMessage } from "../../commands/call-report.ts";
 import { slotsOfCall } from "../../commands/shard-entries/ownership.ts";
 import { errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -245,5 +245,8 @@ class CallClient implements Requester {
   #takeReport({ report }: Request): void {
     if (report === null || this.reported === null) return;
     for (const [shardId, index] of report.published) reportMessage(this.reported, shardId, index);
+    // Every shard denies the same, and it counts once.
+    if (this.reported.report?.denials[0] !== undefined) return;
+    for (const denial of report.denials) (this.reported.report ??= new CallReport(false)).addDenial(denial);
   }
 }

@@ -174,9 +174,7 @@ long(scenario)(
       if (name.includes(`/${lostId}/`) && !before.has(name)) rmSync(join(folder, name));
 
     const dry = await runVlot(place, ["restore", url, "--dry-run"]);
-    expect(dry.output.match(/Left out: entries .*/g)).toEqual([
-      expect.stringContaining(`with shard ${lostId}`),
-    ]);
+    expect(dry.output.match(/Left out: entr.*/g)).toEqual([expect.stringContaining(`with shard ${lostId}`)]);
     expect(dry.output).toContain("The shards end at different times");
     const restored = await foundedNode(place, "restored", ["restore", url]);
     expect(await restored.ask("MGET", ...keys)).toEqual(["whole", "whole", "kept"]);

@@ -118,7 +118,13 @@ test("writes behind one that found no shard are not executed, and the next pipel
 
 test("a script's own error does not stop the writes behind it", () => {
   const talk = new StandaloneWorld([1, 1]).connect("an1");
-  for (const error of ["THROTTLED slow down", "TIMEOUT of a job", "TRYAGAIN later"])
+  for (const error of [
+    "THROTTLED slow down",
+    "TIMEOUT of a job",
+    "TRYAGAIN later",
+    "CLUSTERDOWN x",
+    "MISCONF x",
+  ])
     for (const tag of ["a", "b"])
       expect(
         talk.ask(`EVAL "return redis.error_reply('${error}')" 1 {${tag}}k`, "SET {a}k v", "SET {b}k v"),

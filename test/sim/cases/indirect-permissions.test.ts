@@ -79,6 +79,19 @@ describe.each([
     expect(permitted(as("reader"), [...queries, ...changes])).toEqual(queries);
   });
 
+  test("ACL LOG names the index or the feed", () => {
+    const admin = new Talk(worldOf(), node);
+    const lines = ["FT.SEARCH secret *", "FT.DROPINDEX secret DD", "CHANGEFEED DROP audit"];
+    const objects = lines.map((line) => {
+      admin.ask("ACL LOG RESET");
+      as("app").ask(line);
+      return /reason, key, context, toplevel, object, (\w+), username, app/.exec(
+        admin.ask("ACL LOG")[0],
+      )?.[1];
+    });
+    expect(objects).toEqual(["secret", "secret", "audit"]);
+  });
+
   test("ACL DRYRUN denies what the commands deny", () => {
     const admin = new Talk(worldOf(), node);
     const allowed = (user: string, lines: readonly string[]): string[] =>

@@ -16,6 +16,9 @@ const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
 
 /** Tests in which busy nodes must keep their leader have the machine to themselves. */
 const timed = "test/integration/timed/*.test.ts";
+/** This one has its files on a disk. The others have election timeouts that are shorter than a slow sync. */
+const timedOnDisk = "test/integration/timed/fairness.test.ts";
+const timedInMemory = [...new Glob(timed).scanSync(root)].filter((file) => file !== timedOnDisk).sort();
 
 /** Tests that run whole nodes in this process, under virtual time. */
 const simulated = ["sim", "jepsen", "hostile", "raft"];
@@ -79,10 +82,7 @@ const hardlyCompiling = {
   BUN_JSC_numberOfGCMarkers: "1",
 };
 
-/**
- * Where the unit and integration tests have their files: in memory if there is room, so that a slow disk does not slow them. Timed tests
- * use a disk.
- */
+/** Where tests have their files: in memory if there is room, so that a slow disk does not slow them. */
 const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
 
 /** For tests without a limit of their own: a machine may be busy with something else. */
@@ -131,10 +131,14 @@ const stages: readonly Stage[] = [
       tests(
         "integration",
         ["./test/integration/", "--parallel=4", slowFirst, "--no-isolate", `--path-ignore-patterns=${timed}`],
-        { ...hardlyCompiling, TMPDIR: nodesFolder },
+        {
+          ...sized<Record<string, string>>({ quick: hardlyCompiling, long: lessCompiling }),
+          TMPDIR: nodesFolder,
+        },
       ),
   },
-  { name: "timed", run: () => tests("timed", [...new Glob(timed).scanSync(root)].sort().map(pathOf)) },
+  { name: "timed", run: () => tests("timed", timedInMemory.map(pathOf), { TMPDIR: nodesFolder }) },
+  { name: "on disk", run: () => tests("on-disk", [pathOf(timedOnDisk)]) },
 ];
 
 const isWell = runStages(stages, {

@@ -18,7 +18,7 @@ export function mayPrepareInParallel({ clock, locking }: Session): boolean {
 
 /** The replies in the order of the calls; null if the transaction has to be aborted on all shards. */
 export function prepareInParallel(
-  { calls, clock, locking, requester }: Session,
+  { calls, clock, locking, reported, requester }: Session,
   all: readonly ShardCall[],
 ): Task<readonly ShardReply[] | null> {
   const { user, noTouch } = requester;
@@ -34,7 +34,7 @@ export function prepareInParallel(
       done(null);
     };
     const cancels = all.map((call, at) =>
-      calls.ask({ user, noTouch, ...call }, (reply) => {
+      calls.ask({ user, noTouch, reported, ...call }, (reply) => {
         replies[at] = reply;
         if (--openCount > 0) {
           timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp);

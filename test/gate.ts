@@ -86,7 +86,7 @@ const hardlyCompiling = {
 const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
 
 /** For tests without a limit of their own: a machine may be busy with something else. */
-const patience = "--timeout=30000";
+const patience = `--timeout=${sized({ quick: 60_000, long: 300_000 })}`;
 
 const slowFirst = `--timings=${writeTimings()}`;
 

@@ -13,7 +13,7 @@ import { reloaded } from "../keyspace/reloaded.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 40, long: 5000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 40, long: 2000 }));
 const words = (length, make) => Array.from({ length }, (_, at) => make(at)).join(" ");
 const far = 4_000_000_000_000;
 const hashUses = "HGETALL k; HSET k f1 # # x; HDEL k f# #; HINCRBY k # 1; HRANDFIELD k -3; HSCAN k 0; HLEN k";

@@ -3,6 +3,8 @@ import { silentLogger } from "../../src/base/logger.ts";
 import { systemClock } from "../../src/node/system-clock.ts";
 import { handleSignals, Shutdown } from "../../src/server/shutdown.ts";
 
+const signals = ["SIGTERM", "SIGINT"] as const;
+
 /** A process of a node that takes its time to hand over. */
 function processUnderTest(): {
   readonly seen: string[];
@@ -21,12 +23,20 @@ function processUnderTest(): {
     prepare: () => void seen.push("hand over"),
     end: () => void seen.push("end"),
   });
-  const release = handleSignals({
+  // Test files that ran before in this process may have listeners that end it.
+  const others = signals.map((signal) => process.listeners(signal));
+  for (const signal of signals) process.removeAllListeners(signal);
+  const stopHandling = handleSignals({
     logger: silentLogger,
     shutdown,
     hangUp: () => void seen.push("hang up"),
     exit: (status) => void exits.push(status),
   });
+  const release = (): void => {
+    stopHandling();
+    for (const [at, signal] of signals.entries())
+      for (const listener of others[at]!) process.on(signal, listener);
+  };
   return { seen, exits, release };
 }
 

@@ -45,7 +45,7 @@ function mark(port: number): boolean {
  * ports that a demo would take for its consoles.
  */
 export function freePortRow(count: number): number {
-  for (let attempt = 0; attempt < 100; attempt++) {
+  for (let attempt = 0; attempt < 600; attempt++) {
     const [first = 0] = freePorts(1);
     const row = Array.from({ length: count }, (_, offset) => first + offset);
     const all = [...row, ...row.map((port) => port + webPortOffset).filter((port) => port <= 0xffff)];

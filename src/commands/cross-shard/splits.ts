@@ -126,7 +126,8 @@ export function readingStreams(call: FoundCall, layout: Layout): Split {
   const isUnbalanced = (args.length - options.length) % 2 !== 0;
   return {
     steps: (isUnbalanced ? positions.slice(0, 1) : positions).map((at) => {
-      const ids = isUnbalanced ? [] : [args[at + positions.length]!];
+      // Three words are an odd number too, and satisfy the arity.
+      const ids = isUnbalanced ? [args[at]!, args[at]!] : [args[at + positions.length]!];
       return stepAt(call, layout, args[at]!, [...options, args[at]!, ...ids]);
     }),
     merge(replies) {

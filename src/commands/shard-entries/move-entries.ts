@@ -9,7 +9,7 @@
 // Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, piecePartsLevel } from "../../base/version.ts";
+import { crossShardLevel, guaranteesLevel, piecePartsLevel } from "../../base/version.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
 import { lookAheadMax } from "../../keyspace/key-table.ts";
@@ -20,7 +20,7 @@ import type { Arrival, ArrivalStatus } from "../../shard-state/move.ts";
 import { formatPins, noPins, parsePins, type Pins, slotOfKey } from "../../shard-state/pins.ts";
 import { stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
-import { hasSlot, overlap, parseSlots } from "../../shard-state/slots.ts";
+import { hasSlot, overlap, parseSlots, type SlotRange } from "../../shard-state/slots.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { unobserved } from "../cross-shard/travelling-values.ts";
@@ -29,6 +29,7 @@ import { adoptPins } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
 import { isPart } from "./piece-parts.ts";
+import { namesInSlots } from "./slot-keys.ts";
 import { applyPiece } from "./staged-pieces.ts";
 
 /** Words of the source's log. */
@@ -118,7 +119,8 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
 };
 
 const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
-  prepare({ keyspace }, shard, id, [source = "", text = "", epochText = "", shardedClusterId = "", way]) {
+  prepare(context, shard, id, [source = "", text = "", epochText = "", shardedClusterId = "", way]) {
+    const { keyspace } = context;
     const slots = parseSlots(text);
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
@@ -126,9 +128,12 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const isStepwise = way === stepwise && keyspace.level >= crossShardLevel;
     if (!shard.prepare({ id, source, slots, epoch })) return true;
     // An earlier migration of these slots has left keys, which are being removed.
-    if ([...keyspace.stagings.values()].some((other) => overlap(other.slots, slots)))
+    if ([...keyspace.stagings.values()].some((other) => overlap(other.slots, slots))) {
       shard.arrivals.delete(id);
-    else if (isStepwise) {
+      return true;
+    }
+    if (keyspace.level >= guaranteesLevel) removeLeftKeys(context, slots);
+    if (isStepwise) {
       keyspace.stagings.set(id, new Staging(slots));
       (shard.arrivals.get(id) as Arrival).progress = stepwise;
     }
@@ -192,6 +197,15 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     return true;
   },
 };
+
+/** Versions before 0.15 could miss a key when they freed a slot that had migrated away. It must not come back with the slot. */
+function removeLeftKeys({ effects, keyspace }: DataContext, slots: readonly SlotRange[]): void {
+  for (const database of keyspace.databases) {
+    const names = namesInSlots(database, slots);
+    for (const name of names) database.remove(name, "");
+    if (effects.isOn && names.length > 0) effects.addToStep(database.index, ["DEL", ...names]);
+  }
+}
 
 const pinsMark = "/";
 

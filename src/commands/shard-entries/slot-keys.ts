@@ -1,7 +1,7 @@
 // The keys of some slots, in steps: to copy them and to free them. A copy goes on under another leader where it was, so the steps go by the
 // order of creation, which replicas share. The index of keys by slot has an order of each process: what it finds is put in order first.
 
-import type { KeySight } from "../../keyspace/database.ts";
+import type { Database, KeySight } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -103,6 +103,12 @@ export class SlotWalk {
     const next = databases.find(({ index, size }) => index > dbIndex && size > 0);
     return { dbIndex, found, next: next === undefined ? null : { dbIndex: next.index, cursor: 0 } };
   }
+}
+
+/** The names of a database's live keys in the slots, sorted. Not in steps: for slots that should be empty. */
+export function namesInSlots(database: Database, slots: readonly SlotRange[]): string[] {
+  const sights = database.size === 0 ? [] : slots.flatMap((range) => database.sightsInSlots(range, Infinity));
+  return sights.flatMap((sight) => database.seen(sight)?.key ?? []).sort();
 }
 
 /** The place of the first of the keys, newest first, that is no newer than `sequence`. */

@@ -11,10 +11,11 @@ import {
   type TargetWord,
 } from "../../commands/shard-entries/move-entries.ts";
 import { partsOfPiece } from "../../commands/shard-entries/piece-parts.ts";
-import { SlotWalk, type WalkPlace, walkStart } from "../../commands/shard-entries/slot-keys.ts";
+import { namesInSlots, SlotWalk, type WalkPlace, walkStart } from "../../commands/shard-entries/slot-keys.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ArrivalStatus, Departure } from "../../shard-state/move.ts";
 import { nextStep, type Step } from "../../shard-state/next-step.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { formatProgress, parseProgress, type Progress, stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { formatSlots } from "../../shard-state/slots.ts";
@@ -136,7 +137,7 @@ export class MigrationDriver {
       case "tell":
         return this.#tell(step.word, shard, departure);
       case "free":
-        return this.#free(departure);
+        return this.#free(shard, departure);
       case "wait":
         this.#told = null;
         return this.#options.after(retryMs, this.#next);
@@ -261,14 +262,30 @@ export class MigrationDriver {
     return [String(pieceCount), formatProgress(this.#progress), ...part];
   }
 
-  /** Removes some keys of the slots; nobody can add any. */
-  #free({ slots }: Departure): void {
-    assert(this.#freePlace !== null, "keys that may be left");
+  /** Removes some keys of the slots. Nobody can add any, but a transaction that gathers one stores it again, and the walk misses it then. */
+  #free(shard: Shard, { slots }: Departure): void {
+    const place = this.#freePlace;
+    assert(place !== null, "keys that may be left");
+    const keyspace = this.#options.keyspace();
+    const leftOf = (dbIndex: number, names: readonly string[]): readonly string[] =>
+      names.filter((name) => shard.standingOf(slotOfKey(keyspace.pins, dbIndex, name)) === "elsewhere");
     this.#freeing ??= new SlotWalk(slots);
-    const step = this.#freeing.step(this.#options.keyspace(), this.#freePlace);
-    this.#freePlace = step.next;
-    if (step.found.length === 0) return this.#options.after(0, this.#next);
-    this.#write(["free", this.id, String(step.dbIndex), ...step.found.map(({ key }) => key)]);
+    const { dbIndex, found, next } = this.#freeing.step(keyspace, place);
+    const names = leftOf(
+      dbIndex,
+      found.map(({ key }) => key),
+    );
+    // The last step is repeated, so that the check below follows its entry.
+    this.#freePlace = next ?? (names.length > 0 ? place : null);
+    if (names.length > 0) return this.#write(["free", this.id, String(dbIndex), ...names]);
+    if (
+      next === null &&
+      keyspace.databases.some((each) => leftOf(each.index, namesInSlots(each, slots)).length > 0)
+    ) {
+      this.#freeing = null;
+      this.#freePlace = walkStart;
+    }
+    this.#options.after(0, this.#next);
   }
 }
 

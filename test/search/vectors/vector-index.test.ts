@@ -23,9 +23,7 @@ test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((m
   (type, metric) => {
     for (const dimensions of [3, 16, 37]) {
       const space = { type, metric, dimensions };
-      // Few banks: creating a WebAssembly memory can force a full garbage collection.
-      const bankBytes = dimensions === 37 ? sized({ quick: 32_768, long: 8192 }) : 8192;
-      const index = new VectorIndex(space, null, new VectorStore(space, bankBytes));
+      const index = new VectorIndex(space, null, new VectorStore(space, 8192));
       const next = clusteredVectors(dimensions, 3);
       const all = new Map();
       for (let count = 0; count < 400; count++) {
@@ -65,7 +63,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
   const index = new VectorIndex(
     space,
     { m: 8, efConstruction: 60 },
-    new VectorStore(space, sized({ quick: 2 ** 16, long: 2 ** 18 })),
+    new VectorStore(space, sized({ quick: 2 ** 16, long: 2 ** 20 })),
   );
   const next = clusteredVectors(space.dimensions, 10);
   const random = new SeededRandom(1);

@@ -2,6 +2,7 @@
 // and transactions and WATCH across migrations.
 
 import { expect, test } from "bun:test";
+import { keySlot } from "../../../src/base/key-slot.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const library = (version) =>
@@ -127,4 +128,33 @@ test("a read of all shards that is under way when a leader dies finds the next l
     leader.start();
     world.whole.run(500);
   }
+});
+
+// A transaction that gathers the key on its former shard stores it again. The walk that frees the slot then does not find what it has seen.
+test.each([
+  { missCount: 1, isLeft: false },
+  { missCount: Infinity, isLeft: true },
+])(
+  "a key that is missed when its slot is freed does not come back with the slot: %j",
+  ({ missCount, isLeft }) => {
+    const world = new StandaloneWorld([1, 1]);
+    const talk = world.connect("an1", "SET {g}k old");
+    const keyspace = world.keyspaceOf("an1");
+    const database = keyspace.db(0);
+    const seen = database.seen.bind(database);
+    let left = missCount;
+    database.seen = (sight) =>
+      !keyspace.shard.table.isOwn(keySlot("g")) && left-- > 0 ? undefined : seen(sight);
+    world.migrate("g", 1);
+    database.seen = seen;
+    expect(database.peek("{g}k") !== undefined).toBe(isLeft);
+    expect(talk.ask("DEL {g}k")).toEqual(["1"]);
+    world.migrate("g", 0);
+    expect(talk.ask("EXISTS {g}k")).toEqual(["0"]);
+  },
+);
+
+test("XREADGROUP on several shards names a missing ID", () => {
+  const talk = new StandaloneWorld([1, 1]).connect("an1");
+  expect(talk.ask("XREADGROUP GROUP g c STREAMS {a}x {b}x {a}y 0 0")[0]).toStartWith("-ERR Unbalanced");
 });

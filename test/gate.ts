@@ -130,7 +130,13 @@ const stages: readonly Stage[] = [
     run: () =>
       tests(
         "integration",
-        ["./test/integration/", "--parallel=4", slowFirst, "--no-isolate", `--path-ignore-patterns=${timed}`],
+        [
+          "./test/integration/",
+          `--parallel=${sized({ quick: 4, long: 3 })}`,
+          slowFirst,
+          "--no-isolate",
+          `--path-ignore-patterns=${timed}`,
+        ],
         {
           ...sized<Record<string, string>>({ quick: hardlyCompiling, long: lessCompiling }),
           TMPDIR: nodesFolder,

@@ -16,7 +16,9 @@ export interface MessageGapsOptions {
 /** One for each node. */
 export class MessageGaps {
   readonly #options: MessageGapsOptions;
-  #keyspace: Keyspace | null = null;
+  /** Weak, so that the data of a node that has left its cluster can be freed. */
+  readonly #seen = new WeakSet<Keyspace>();
+  #hadEntries = false;
   #relayGapCount = 0;
 
   constructor(options: MessageGapsOptions) {
@@ -27,11 +29,13 @@ export class MessageGaps {
   look(): void {
     const { keyspace } = this.#options.cluster;
     const relayGapCount = keyspace?.shard?.messageGapCount ?? 0;
+    const isNew = keyspace === null || !this.#seen.has(keyspace);
     // The state that a node loads when it starts or joins replaces an empty one.
-    const isSkipped = keyspace !== this.#keyspace && (this.#keyspace?.clockMs ?? 0) > 0;
+    const isSkipped = isNew && this.#hadEntries;
     if (isSkipped) this.#options.skipped();
     if (isSkipped || relayGapCount > this.#relayGapCount) this.disconnect(() => true);
-    this.#keyspace = keyspace;
+    if (isNew && keyspace !== null) this.#seen.add(keyspace);
+    this.#hadEntries = (keyspace?.clockMs ?? 0) > 0;
     this.#relayGapCount = relayGapCount;
   }
 

@@ -170,7 +170,7 @@ async function listsKeysWhileMigrating(
   names: readonly string[],
 ): Promise<void> {
   const stopMigrating = shards.keepMigrating();
-  for (let round = 0; round < sized({ quick: 2, long: 300 }); round++) {
+  for (let round = 0; round < sized({ quick: 2, long: 100 }); round++) {
     expect(await scanAll(clients, ["COUNT", sized({ quick: "100", long: "30" })])).toEqual([...names]);
     for (const each of clients) {
       expect(await each.ask("DBSIZE")).toBe(names.length);

@@ -114,7 +114,8 @@ scenario("a pinned database is one slot, which migrates as a unit", 60, async (p
 });
 
 long(scenario)("no write is lost while a database is pinned and unpinned", 120, async (place) => {
-  const shards = await StandaloneShards.form(place, [1, 2, 1]);
+  // KEYS and the changes of the pins all lock every shard, and wait for each other.
+  const shards = await StandaloneShards.form(place, [1, 2, 1], { flags: ["--leader-wait-timeout", "25000"] });
   const state = { isOver: false, changes: 0, rounds: 0 };
   const work = async (node: VlotProcess, at: number): Promise<void> => {
     const [writer, reader] = await Promise.all(

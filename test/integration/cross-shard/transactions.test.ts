@@ -154,7 +154,8 @@ long(scenario)(
   "locks outlast a restart from a snapshot, and doctor reports them until the home is back",
   90,
   async (place) => {
-    const shards = await StandaloneShards.form(place, [1, 1, 1]);
+    const flags = ["--election-timeout", "5000", "--leader-wait-timeout", "20000"];
+    const shards = await StandaloneShards.form(place, [1, 1, 1], { flags });
     const ids = await Promise.all(shards.nodes.map((node) => node.field("dbid")));
     const [home, participant, last] = [...ids.keys()].sort((one, other) => (ids[one] < ids[other] ? -1 : 1));
     const nodeOf = (at) => shards.nodes[at];
@@ -162,7 +163,8 @@ long(scenario)(
     nodeOf(last).pause();
     const client = await nodeOf(home).connect();
     const write = client.ask("MSET", ...keys.flatMap((key) => [key, "1"])).catch(() => "lost");
-    await until("the lock", async () => (await fieldOf(nodeOf(participant), "prepared")) === "1");
+    // The first attempt, which locks all shards at once, is soon aborted.
+    await until("the lock", async () => Number(await fieldOf(nodeOf(participant), "oldest_usec")) > 1e6);
     await nodeOf(home).kill();
     nodeOf(last).resume();
     expect(await write).toBe("lost");

@@ -5,6 +5,7 @@ import { guaranteesLevel } from "../../base/version.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { stringBytesMax } from "../../keyspace/value.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../shard-state/lock-set.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -43,16 +44,19 @@ export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall
 }
 
 /** About what a write can add to its keys: its arguments, and the zeros before an offset. */
-function addedBytesOf({ command, args }: FoundCall): number {
+function addedBytesOf({ command, args }: FoundCall, level: number): number {
   const argumentBytes = args.reduce((sum, { length }) => sum + length, 0);
-  if (command.name === "setrange") return argumentBytes + (Number(args[2]) || 0);
-  if (command.name === "setbit") return (Number(args[2]) || 0) / 8;
+  // The command itself refuses an offset beyond the longest string, with Redis' error.
+  const zerosOf = (offset: number): number =>
+    level >= guaranteesLevel && offset >= stringBytesMax ? 0 : offset;
+  if (command.name === "setrange") return argumentBytes + zerosOf(Number(args[2]) || 0);
+  if (command.name === "setbit") return zerosOf((Number(args[2]) || 0) / 8);
   if (command.name !== "bitfield") return argumentBytes;
   // An offset follows the subcommand and the type. With # it counts fields of that type.
   return args.reduce((most, arg, at) => {
     if (!/^(set|incrby)$/i.test(args[at - 2] ?? "")) return most;
     const bits = arg.startsWith("#") ? Number(arg.slice(1)) * Number(args[at - 1]!.slice(1)) : Number(arg);
-    return Math.max(most, bits / 8 || 0);
+    return Math.max(most, zerosOf(bits / 8 || 0));
   }, 0);
 }
 
@@ -125,7 +129,7 @@ export class Gathering {
     this.#measureWritten();
     this.#lastWritten = foreign;
     const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
-    return this.#writtenBytes + copiedBytes + addedBytesOf(call) > travelBytesMax
+    return this.#writtenBytes + copiedBytes + addedBytesOf(call, this.#keyspace.level) > travelBytesMax
       ? crossShardErrors.valuesTooLarge(travelMegabytesMax)
       : null;
   };

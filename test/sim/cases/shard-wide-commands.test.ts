@@ -158,3 +158,12 @@ test("XREADGROUP on several shards names a missing ID", () => {
   const talk = new StandaloneWorld([1, 1]).connect("an1");
   expect(talk.ask("XREADGROUP GROUP g c STREAMS {a}x {b}x {a}y 0 0")[0]).toStartWith("-ERR Unbalanced");
 });
+
+test("an offset beyond the longest string gets Redis' error, also on a key that travels", () => {
+  const talk = new StandaloneWorld([1, 1]).connect("an1", `SET {a}large ${"x".repeat(2000)}`);
+  const replyTo = (call) => talk.ask(`EVAL "return redis.pcall(unpack(ARGV))" 2 {a}large {b}k ${call}`)[0];
+  expect(replyTo("SETRANGE {b}k 536870912 x")).toStartWith("-ERR string exceeds maximum allowed size");
+  expect(replyTo("SETBIT {b}k 4294967296 1")).toStartWith("-ERR bit offset is not an integer");
+  expect(replyTo("BITFIELD {b}k SET u8 4294967296 1")).toStartWith("-ERR bit offset is not an integer");
+  expect(replyTo("SETRANGE {b}k 536870911 x")).toContain("more than 16 MB of values between shards");
+});

@@ -23,6 +23,8 @@ scenario("metrics and health say who leads, before and after the leader is kille
   const leader = await cluster.leader();
   const [follower, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
   expect(await leader.ask("SET", "key", "value")).toBe("OK");
+  // The metric of errors appears with the first one.
+  await leader.ask("INCR", "key");
 
   for (const node of cluster.nodes) {
     expect((await page(node, "/livez")).status).toBe(200);

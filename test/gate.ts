@@ -9,7 +9,7 @@ import { leftOut, otherPrograms, releasesLeftOut, s3LeftOut } from "./comparison
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
 import { sized } from "./support/long-tests.ts";
-import { countTests, type TestCount } from "./test-report.ts";
+import { countTests, failuresIn, type TestCount } from "./test-report.ts";
 
 const root = join(import.meta.dir, "..");
 const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
@@ -192,7 +192,8 @@ function check(args: readonly string[], environment?: Record<string, string>): T
 function tests(name: string, args: readonly string[], environment?: Record<string, string>): TestCount {
   const report = join(reports, `${name}.xml`);
   const status = bun(["test", ...args, "--reporter=junit", `--reporter-outfile=${report}`], environment);
-  const count = countTests(readOrEmpty(report));
+  const text = readOrEmpty(report);
+  const count = { ...countTests(text), failures: failuresIn(text) };
   const unexplained = (status !== 0 && count.failed === 0) || count.passed + count.failed === 0;
   return unexplained ? { passed: count.passed, failed: count.failed + 1 } : count;
 }

@@ -19,6 +19,7 @@ export interface Telling {
 /** Runs all; whether all is well. The last line is the count of everything. */
 export function runStages(stages: readonly Stage[], { print, nowMs, leftOut }: Telling): boolean {
   const results: string[] = [];
+  const failures: string[] = [];
   let passed = 0;
   let failed = 0;
   for (const line of leftOut) print(line);
@@ -29,11 +30,12 @@ export function runStages(stages: readonly Stage[], { print, nowMs, leftOut }: T
     const seconds = ((nowMs() - startedMs) / 1000).toFixed(1);
     print(`== ${name}: ${countText(count)} in ${seconds} s`);
     results.push(`${name.padEnd(12)} ${seconds.padStart(6)} s  ${countText(count)}`);
+    failures.push(...(count.failures ?? []).map((failure) => `FAILED ${failure}`));
     passed += count.passed;
     failed += count.failed;
   }
   print("");
-  for (const line of [...results, ...leftOut]) print(line);
+  for (const line of [...failures, ...results, ...leftOut]) print(line);
   print(countText({ passed, failed }));
   return failed === 0;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { countTests } from "../test-report.ts";
+import { countTests, failuresIn } from "../test-report.ts";
 
 const report = `<?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="bun test" tests="7" failures="2" skipped="2">
@@ -27,4 +27,13 @@ test("countTests() counts what really ran, once", () => {
 
 test("countTests() finds nothing in a report that is not there", () => {
   expect(countTests("")).toEqual({ passed: 0, failed: 0 });
+});
+
+test("failuresIn() gives the file, title and error of each failed case", () => {
+  const report = `
+    <testcase name="well" file="a.test.ts" line="1" />
+    <testcase name="a &lt;b&gt;" file="b.test.ts" line="2">
+      <failure type="Error" message="boom">Error: boom&#10;  at b.test.ts:2:1&#10;</failure>
+    </testcase>`;
+  expect(failuresIn(report)).toEqual(["b.test.ts: a <b>: Error: boom at b.test.ts:2:1"]);
 });

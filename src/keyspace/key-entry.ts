@@ -148,7 +148,7 @@ export class KeyEntry implements WrittenKey {
 }
 
 export interface ScanStep {
-  /** Where the next step goes on; 0 = the scan is complete. */
+  /** Where the next step continues; 0 = the scan is complete. */
   readonly cursor: number;
   readonly entries: readonly KeyEntry[];
 }

@@ -45,6 +45,7 @@ export const crossShardErrors = {
     `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is on another shard. Declare it as a key of the script, ${waysOut}`,
   keyNotDeclared: (key: string): string =>
     `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared in this database, and the declared keys are on several shards. Declare it as a key of the script, ${waysOut}`,
-  scriptUsesAllKeys: (name: string): string =>
-    `ERR Script attempted to use all keys with '${name}', but they are on several shards. Send that command outside the script, or use a pinned database`,
+  scriptUsesAllKeys: (name: string, canBePinned: boolean): string =>
+    `ERR Script attempted to use all keys with '${name}', but they are on several shards. Send that command outside the script${canBePinned ? ", or use a pinned database" : ""}`,
+  reservedScriptError: (error: string): string => `ERR Script was executed and returned: ${error}`,
 } as const;

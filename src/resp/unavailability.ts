@@ -18,6 +18,11 @@ const texts: ReadonlySet<unknown> = new Set(
 const withVariableText =
   /^(CLUSTERDOWN (No raft leader|The node has halted)|MISCONF Errors writing |TRYAGAIN slot \d+ is on its way )/;
 
+/** Whether a node sends a command again that another shard has answered with this error. */
+export function asksForResend(error: string): boolean {
+  return error === errors.noScript || /^(MOVED \d|TRYAGAIN slot )/.test(error);
+}
+
 /** `error` is the text of an error reply, without its mark and line end. */
 export function isUnavailable(error: string): boolean {
   return texts.has(error) || withVariableText.test(error);

@@ -15,7 +15,7 @@ import { type Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, tightLimits } from "./limits.ts";
 import loading from "./loading.lua" with { type: "text" };
 import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
-import { type ReplySink, readValue } from "./value-reader.ts";
+import { errorAt, type ReplySink, readValue } from "./value-reader.ts";
 import { ValueWriter, writeLatin1 } from "./value-writer.ts";
 import { bootstrapOf, redisVersionIn, type Variant } from "./variants.ts";
 import { exchange } from "./write-marks.ts";
@@ -35,6 +35,8 @@ export interface ScriptHost {
   readonly garbageBytes: number;
   /** Whether redis.call would be allowed to; null when there is no such command. */
   mayCall(args: readonly string[], budget: Budget): boolean | null;
+  /** The reply for a script that ends with this error. */
+  errorReply(error: string): string;
   /** `level` is 0 for debugging to 3 for warnings. */
   log(level: number, text: string): void;
   /** For math.random; the same on every replica. */
@@ -209,7 +211,10 @@ export class ScriptEngine {
       return outcome;
     }
     if (replyAt === 0) return "overflowed";
-    if (sink !== null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
+    if (sink === null) return "replied";
+    const error = errorAt(machine.bytes, replyAt);
+    if (error === null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
+    else sink.error(this.#host!.errorReply(error));
     return "replied";
   }
 

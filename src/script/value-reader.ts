@@ -73,6 +73,11 @@ export function readValue(bytes: Buffer, at: number, protocol: 2 | 3, sink: Repl
   }
 }
 
+/** The text of the value at `at` if that is an error that the script has returned or raised; else null. */
+export function errorAt(bytes: Buffer, at: number): string | null {
+  return bytes[at] === valueKinds.error ? cString(bytes, at + 5, at + 5 + bytes.readUInt32LE(at + 1)) : null;
+}
+
 function readValues(bytes: Buffer, at: number, protocol: 2 | 3, sink: ReplySink): number {
   const kind = bytes[at];
   const count = bytes.readUInt32LE(at + 1);

@@ -121,7 +121,8 @@ export class Acceptor {
       this.#server.logger.verbose(
         `Connection to ${socket.data?.address ?? "a client"} failed: ${error.message}`,
       );
-      socket.data?.connection.close();
+      socket.data?.connection.socketClosed();
+      socket.end();
       return;
     }
     // Out of the socket's callback, so that it ends the process like any other uncaught error.

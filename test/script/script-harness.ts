@@ -40,6 +40,7 @@ export class ScriptHarness {
         for (let left = Number(key); left > 0; left--) reply.bulk(each);
       } else reply.error("ERR Unknown Redis command called from script");
     },
+    errorReply: (error) => error,
     mayCall: ([name]) => (name === "GET" ? true : name === "SET" ? false : null),
     log: (level, text) => this.logged.push(`${level} ${text}`),
     seed: () => this.seed,

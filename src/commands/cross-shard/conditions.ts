@@ -53,23 +53,37 @@ function running(...late: readonly Step[]): Verdict {
   return { runsSteps: false, late, merge: firstErrorOrFirst };
 }
 
-/** Runs `split` if all keys exist, or none; the reply is 1 then, and else 0. */
-function ifExisting(call: FoundCall, layout: Layout, split: Split, mustExist: boolean): Conditional {
-  const { command, args } = call;
-  const wanted = mustExist ? keysOf(command, args).length : 0;
+interface ExistenceTest {
+  /** One for each shard. */
+  readonly steps: readonly Step[];
+  readonly mustExist: boolean;
+  /** The verdict if the shard of that step fails the test. */
+  readonly otherwise: (step: Step) => Verdict;
+}
+
+/** Runs the steps if all keys exist, or none; the reply is 1 then. */
+function ifExisting(call: FoundCall, layout: Layout, test: ExistenceTest): Conditional {
+  const { steps, mustExist, otherwise } = test;
+  const probes = stepsByShard(call, layout, (keys) => ["exists", ...keys.map((at) => call.args[at]!)]);
   return {
-    probes: stepsByShard(call, layout, (positions) => ["exists", ...positions.map((at) => args[at]!)]),
-    steps: split.steps,
-    decide: (probes) =>
-      probes.reduce((count, probe) => count + integerIn(probe), 0) === wanted
+    probes,
+    steps,
+    decide(counts) {
+      const failed = probes.findIndex(
+        ({ args }, at) => integerIn(counts[at]!) !== (mustExist ? args.length - 1 : 0),
+      );
+      return failed < 0
         ? { runsSteps: true, late: [], merge: (replies) => replies.find(isErrorReply) ?? integerReply(1) }
-        : answering(integerReply(0)),
+        : otherwise(steps[failed]!);
+    },
   };
 }
 
 function settingIfNew(call: FoundCall, layout: Layout): Conditional {
   const split = settingPairs(call, layout);
-  return split.steps.length === 0 ? unconditional(split) : ifExisting(call, layout, split, false);
+  if (split.steps.length === 0) return unconditional(split);
+  const { steps } = split;
+  return ifExisting(call, layout, { steps, mustExist: false, otherwise: () => answering(integerReply(0)) });
 }
 
 function settingWithOptions(call: FoundCall, layout: Layout): Conditional {
@@ -89,9 +103,9 @@ function settingWithOptions(call: FoundCall, layout: Layout): Conditional {
   const split = { steps, merge: firstErrorOrFirst };
   const options = parseSetOptions(args, end, { get: false, comparison: false });
   const isValid = options !== null && typeof deadlineIn(options, 0, command.name) !== "string";
-  return !isValid || options.condition === "none"
-    ? unconditional(split)
-    : ifExisting(call, layout, split, options.condition === "xx");
+  if (!isValid || options.condition === "none") return unconditional(split);
+  // A shard that fails the test changes nothing. It answers 0, or that the expiry time overflows at its present time.
+  return ifExisting(call, layout, { steps, mustExist: options.condition === "xx", otherwise: running });
 }
 
 function popping(call: FoundCall, layout: Layout): Conditional {

@@ -12,5 +12,7 @@ export function refusalOfAllKeys({ pins, shard }: Keyspace, { command, dbIndex }
     command.usesOneDatabase === true && isPinned(pins, dbIndex)
       ? shard.standingOf(pinnedSlot(dbIndex)) === "served"
       : shard.servesAllSlots;
-  return hasAllKeys ? null : crossShardErrors.scriptUsesAllKeys(command.name);
+  return hasAllKeys
+    ? null
+    : crossShardErrors.scriptUsesAllKeys(command.name, command.usesOneDatabase === true);
 }

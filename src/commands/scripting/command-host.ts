@@ -2,13 +2,15 @@
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
 import { logLevels } from "../../base/logger.ts";
-import { featureLevel, redis8Level, replicatedLimitsLevel } from "../../base/version.ts";
+import { featureLevel, guaranteesLevel, redis8Level, replicatedLimitsLevel } from "../../base/version.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { asksForResend } from "../../resp/unavailability.ts";
 import { denialFor } from "../acl/permission.ts";
 import type { User } from "../acl/user.ts";
 import { restrictedCaller } from "../acl/users.ts";
@@ -148,6 +150,13 @@ export class CommandHost implements ScriptHost {
     if (this.#restricted === null) return true;
     this.steps += this.#permissionSteps(this.#restricted, found, args);
     return !this.#exceeds(budget) && denialFor(this.#restricted, found, args) === null;
+  }
+
+  /** A node that has forwarded the script to this shard must not take its error for a request to send it again. */
+  errorReply(error: string): string {
+    const { keyspace } = this.#context!;
+    const isForwardable = keyspace.level >= guaranteesLevel && (keyspace.shard?.remoteShards.size ?? 0) > 0;
+    return isForwardable && asksForResend(error) ? crossShardErrors.reservedScriptError(error) : error;
   }
 
   log(level: number, text: string): void {

@@ -35,9 +35,10 @@ export function checkChange(
 ): void {
   // A committed part of a change on all shards was checked when it was prepared, and must not fail on some of them.
   if (context.part !== null) return;
-  checkQuery(context, call, schema);
-  const writes = deletesKeys || context.keyspace.level >= guaranteesLevel;
-  if (writes && !isPermitted(context, call, schema, true)) deny(context, call, errors.noPermissionForKey);
+  const needsWrite = context.keyspace.level >= guaranteesLevel;
+  if (!needsWrite) checkQuery(context, call, schema);
+  if ((needsWrite || deletesKeys) && !isPermitted(context, call, schema, true))
+    deny(context, call, errors.noPermissionForKey);
 }
 
 /** Throws SearchError unless the client could still run the aggregation that its cursor is from. */

@@ -26,8 +26,6 @@ import type { Client } from "./client.ts";
 
 /** Commands of one client in one turn; then the others have theirs. */
 const commandsPerTurnMax = 1000;
-/** Replies beyond this size are sent although the client may have closed its socket. */
-const withheldBytesMax = 64 * 1024;
 
 export interface ClientConnectionOptions {
   readonly socket: ClientSocket;
@@ -63,6 +61,8 @@ export class ClientConnection {
   /** Takes no more commands; ends when all replies have left. */
   #closing = false;
   #inputEnded = false;
+  /** The commands that had arrived before are still dispatched. */
+  #isSocketGone = false;
   #closed = false;
   /** Another part of the node gets the connection, or has it. */
   #takeover: Takeover | null = null;
@@ -214,7 +214,7 @@ export class ClientConnection {
       if (this.#hasPending()) this.#inputWaits = true;
       else this.#closing = true;
     }
-    if (this.#out.sizeBytes > 0 || this.#closing) this.#host.flushLater(this);
+    if (this.#out.sizeBytes > 0 || this.#closing || this.#isSocketGone) this.#host.flushLater(this);
   }
 
   /** Dispatches what there is; true when all input has been used, false when some has to wait. */
@@ -259,6 +259,7 @@ export class ClientConnection {
   }
 
   #updateHold(): void {
+    if (this.#isSocketGone) return;
     this.#hold.update(this.#inputWaits && !this.client.wait.isForOthers, this.#parser.bufferedBytes);
   }
 
@@ -289,7 +290,7 @@ export class ClientConnection {
   /** Sends what the socket takes of the replies. */
   flush(): void {
     if (this.#closed || this.#takeover?.isDone === true || this.client.inbox.awaitsReport) return;
-    if (this.#withholdsReplies) return;
+    if (this.#isSocketGone) return this.#runsWithoutSocket ? undefined : this.close();
     const wasFull = this.#out.isFull;
     const unsentBytes = this.#out.sizeBytes;
     const sent = this.#out.flush();
@@ -299,12 +300,6 @@ export class ClientConnection {
     else if (this.#takeover !== null) this.#completeTakeover(this.#takeover);
     else if (this.#closing && !this.#hasPending()) this.close();
     else if (this.#inputEnded && this.client.wait.isForKeys) this.close();
-  }
-
-  /** A socket that its client has closed is reset by the first reply, so the commands that it has sent are dispatched first. */
-  get #withholdsReplies(): boolean {
-    if (!this.#inputEnded || !this.#inputWaits || this.#closing || this.#takeover !== null) return false;
-    return !this.hasSentAll && !this.client.wait.isForOthers && this.#out.sizeBytes < withheldBytesMax;
   }
 
   /** The socket takes bytes again. */
@@ -356,12 +351,24 @@ export class ClientConnection {
   /** Ends the connection now; what was not sent is lost. */
   close(): void {
     if (this.#closed) return;
-    this.#socket.end();
-    this.socketClosed();
+    if (!this.#isSocketGone) this.#socket.end();
+    this.#release();
   }
 
-  /** The connection is gone. Answers still to come go nowhere. */
+  /** The socket is gone, so replies go nowhere. As in Redis, the commands that have arrived are still executed, up to one that blocks. */
   socketClosed(): void {
+    if (this.#closed || this.#isSocketGone) return;
+    if (this.hasSentAll || this.client.wait.isForRequest || !this.#runsWithoutSocket) return this.#release();
+    this.#isSocketGone = this.#inputEnded = true;
+    this.#out.drop();
+    this.#host.processLater(this);
+  }
+
+  get #runsWithoutSocket(): boolean {
+    return !this.#closing && this.#takeover === null && !this.#out.isFull && !this.client.wait.isForOthers;
+  }
+
+  #release(): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#out.drop();
@@ -394,7 +401,7 @@ export class ClientConnection {
 
   /** -1 when the connection has none. */
   get fileDescriptor(): number {
-    return this.#socket.fd ?? -1;
+    return this.#isSocketGone ? -1 : (this.#socket.fd ?? -1);
   }
 
   get isClosing(): boolean {

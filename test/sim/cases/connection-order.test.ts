@@ -131,6 +131,43 @@ test("a script's own error does not stop the writes behind it", () => {
       ).toEqual([`-${error}`, "OK", "OK"]);
 });
 
+test("a script whose own error looks like a redirection runs once", () => {
+  const talk = new StandaloneWorld([1, 1]).connect("an1");
+  const errors = [
+    "MOVED 1 an1:6379",
+    "TRYAGAIN slot 1 is busy",
+    "NOSCRIPT No matching script. Please use EVAL.",
+  ];
+  for (const error of errors)
+    for (const keys of ["1 {a}n", "1 {b}n", "2 {a}n {b}n"]) {
+      const text = `for _, key in ipairs(KEYS) do redis.call('INCR', key) end return redis.error_reply('${error}')`;
+      expect(talk.ask(`EVAL "${text}" ${keys}`)).toEqual([`-ERR Script was executed and returned: ${error}`]);
+    }
+  expect(talk.ask("GET {a}n", "GET {b}n")).toEqual(["6", "6"]);
+});
+
+test("a pipeline whose connection is reset after the first reply is executed to its end", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const client = world.whole.connect("an1");
+  for (const tag of "ababababab")
+    for (const args of [["INCR", `{${tag}}n`], ["PING"]]) client.send(args, () => client.close());
+  world.whole.run(2000);
+  expect(world.connect("an1").ask("GET {a}n", "GET {b}n")).toEqual(["5", "5"]);
+  expect(world.connect("an1").ask("CLIENT LIST")[0]).not.toContain("cmd=ping");
+});
+
+test("MSETEX whose condition fails still refuses an expiry time that overflows", () => {
+  const talk = new StandaloneWorld([1, 1]).connect("an1", "SET {a}k old");
+  for (const condition of ["XX", "NX"]) {
+    const line = `MSETEX 2 {a}k new {b}k new ${condition} PX`;
+    expect(talk.ask(`${line} 9223372036854775807`, `${line} 1000`)).toEqual([
+      "-ERR invalid expire time in 'msetex' command",
+      "0",
+    ]);
+  }
+  expect(talk.ask("GET {a}k", "EXISTS {b}k")).toEqual(["old", "0"]);
+});
+
 test("a shard that hangs holds up the pipelines that do not use it only briefly", () => {
   const world = new StandaloneWorld([1, 1, 1]);
   const [affected, other] = [0, 1].map(() => world.connect("an1", "SET {b}k 0", "SET {c}k 0"));

@@ -4,6 +4,7 @@ import { skipArgs } from "../commands/raft/halt.ts";
 import type { Credentials } from "../peer/hello.ts";
 import type { ClusterView } from "../health/cluster-poller.ts";
 import { commandToSkip, type HaltView } from "../health/halted-nodes.ts";
+import { droppedValuesName } from "../storage/notes/dropped-values.ts";
 import { callNode } from "./ask-node.ts";
 import { isConfirmed } from "./confirmation.ts";
 import { commandNetwork } from "./encryption.ts";
@@ -13,6 +14,9 @@ import { polledCluster } from "./polled-cluster.ts";
 
 const about = `Skips the command at which the nodes have halted because it crashed them twice. Everything after it in the log is
 applied as usual. All members must be running. The skip is refused if the command may have been acknowledged.
+
+If the nodes have halted because their snapshots have values that cannot be decoded, it drops those keys on all nodes instead.
+Their bytes are kept in a file in the data directory.
 
   --yes    do not ask for confirmation
   --force  skip even if a member does not answer, or may have applied the command before a restart: an acknowledged write may be lost`;
@@ -55,12 +59,15 @@ async function skipIn(
   { index, position, text }: HaltView,
   { flags, login }: { readonly flags: ReadonlyMap<string, string>; readonly login: Credentials | null },
 ): Promise<string | null> {
-  const halted = nodes.filter(({ halt }) => halt !== null).map(({ address }) => address);
-  console.log(printable(`${halted.join(", ")}: halted at ${text}.`));
+  const halted = nodes.filter(({ halt }) => halt?.index === index).map(({ address }) => address);
+  const isValue = position === 0;
+  console.log(printable(`${halted.join(", ")}: ${isValue ? "cannot decode" : "halted at"} ${text}.`));
+  const question = isValue
+    ? "Drop this key, and any other that the node's log names, on all nodes?"
+    : "Skip this command on all nodes?";
   const leader = nodes.find(({ role }) => role === "leader");
   if (leader === undefined) return "there is no leader. Start a majority of the nodes, then try again.";
-  if (!flags.has("yes") && !isConfirmed("skip", "Skip this command on all nodes?"))
-    return "nothing has been changed.";
+  if (!flags.has("yes") && !isConfirmed("skip", question)) return "nothing has been changed.";
   const args = ["RAFT.SKIP", ...skipArgs({ index, position, isForced: flags.has("force") })];
   const answer = await callNode({
     ...addressArgument(leader.address),
@@ -72,6 +79,9 @@ async function skipIn(
   if (answer.kind === "unreachable")
     return `the leader does not answer (${answer.reason}). vlot doctor shows whether the command was skipped.`;
   if (answer.kind === "error") return answer.text.replace(/^(ERR|TRYAGAIN) /, "").replace("FORCE", "--force");
-  console.log("Skipped. The nodes apply the rest of their logs and serve again.");
+  const outcome = isValue
+    ? `Dropped. The bytes are in ${droppedValuesName(index - 1)} in the data directory of ${halted[0]}`
+    : "Skipped";
+  console.log(printable(`${outcome}. The nodes apply the rest of their logs and serve again.`));
   return null;
 }

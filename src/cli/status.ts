@@ -139,7 +139,10 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     clusterLevel: levelIn("raft_cluster_feature_level"),
     holdsLevel: fields.get("raft_feature_level_held") === "yes",
     archive: archiveIn((field) => fields.get(field) ?? ""),
-    problem: fields.get("raft_halted") === "yes" ? "halted at a command: see vlot doctor" : problem,
+    problem:
+      fields.get("raft_halted") === "yes"
+        ? `halted at a ${fields.get("raft_halted_position") === "0" ? "value" : "command"}: see vlot doctor`
+        : problem,
   };
 }
 

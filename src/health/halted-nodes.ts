@@ -8,7 +8,7 @@ import type { NodeView } from "./node-view.ts";
 export interface HaltView {
   readonly index: number;
   readonly position: number;
-  /** Names the command, its first key and its user, for people. */
+  /** Names the command, its first key and its user, for people. At position 0 it names a value that cannot be decoded. */
   readonly text: string;
 }
 
@@ -17,6 +17,10 @@ export function haltIn(info: InfoSections): HaltView | null {
   if (info.get("raft_halted") !== "yes") return null;
   const index = Number(info.get("raft_halted_index"));
   const position = Number(info.get("raft_halted_position"));
+  if (position === 0) {
+    const key = `key "${info.get("raft_halted_key")}" of database ${info.get("raft_halted_db")}`;
+    return { index, position, text: `${key} in the snapshot at index ${index - 1}` };
+  }
   const part = (words: string, field: string): string =>
     info.get(field) === "" ? "" : ` ${words} "${info.get(field)}"`;
   const what = `${info.get("raft_halted_command")}${part("of key", "raft_halted_key")}${part("by user", "raft_halted_user")}`;
@@ -42,19 +46,27 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
   if (toSkip === null)
     return halted.map(({ address, halt }) => ({
       severity: "risk",
-      text: `${address} has halted: it crashed twice while applying ${halt?.text}.`,
+      text: `${address} has halted: it ${causeOf(halt!)}.`,
       advice:
-        "Another node has applied that command, and the halted node will copy its state automatically. See the halted node's log for the cause of the crash: it may have too little memory.",
+        halt!.position === 0
+          ? "Another node has the data, and the halted node will copy its state automatically. If that fails on the same key, save the key with DUMP, delete it, and run BGSAVE on the leader."
+          : "Another node has applied that command, and the halted node will copy its state automatically. See the halted node's log for the cause of the crash: it may have too little memory.",
       command: "",
     }));
   const there = halted.filter(({ halt }) => halt?.index === toSkip.index).map(({ address }) => address);
+  const isValue = toSkip.position === 0;
   return [
     {
       severity: "down",
-      text: `Reads and writes fail: ${there.join(", ")} crashed twice while applying ${toSkip.text}, and no node that answers has applied it.`,
-      advice:
-        "Stop the client that sends this command, then skip the command, with the password and TLS flags that vlot doctor needs. The skip is refused if the command may have been acknowledged.",
+      text: `Reads and writes fail: ${there.join(", ")} ${causeOf(toSkip)}, and no node that answers has ${isValue ? "the data" : "applied it"}.`,
+      advice: isValue
+        ? "Drop the key, with the password and TLS flags that vlot doctor needs. Its bytes are kept in a file. The node's log names any further such keys, which are dropped with it."
+        : "Stop the client that sends this command, then skip the command, with the password and TLS flags that vlot doctor needs. The skip is refused if the command may have been acknowledged.",
       command: `vlot skip ${there[0]}`,
     },
   ];
+}
+
+function causeOf({ position, text }: HaltView): string {
+  return position === 0 ? `cannot decode ${text}` : `crashed twice while applying ${text}`;
 }

@@ -41,6 +41,8 @@ export type SnapshotFormatErrorCode = "newer" | "damaged";
 export class SnapshotFormatError extends Error {
   override readonly name = "SnapshotFormatError";
   readonly code: SnapshotFormatErrorCode;
+  /** It concerns the value of one key, which the message names. */
+  isOfValue = false;
 
   constructor(code: SnapshotFormatErrorCode, finding: string, cause?: unknown) {
     super(code === "newer" ? `snapshot of a newer version: ${finding}` : `corrupt snapshot: ${finding}`, {

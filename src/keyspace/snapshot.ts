@@ -25,6 +25,7 @@ import { stringForms } from "../values/string/record.ts";
 import { recordOf, typeRecords } from "../values/table.ts";
 import type { SnapshotCodec } from "../values/value-type.ts";
 import type { Collection, PartSteps } from "./collections/collection.ts";
+import { RawValue } from "./collections/raw-value.ts";
 import type { StoredKey, WrittenKey } from "./key-entry.ts";
 import { databaseCount, Keyspace } from "./keyspace.ts";
 import { ChunkReader, ChunkWriter, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
@@ -43,6 +44,11 @@ const isRawEncoded = 2;
 const collectionReaders: SnapshotCodec<Value>["readers"] = Object.assign(
   {},
   ...typeRecords.map(({ snapshot }) => snapshot.readers),
+);
+
+const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
+  {},
+  ...typeRecords.map(({ snapshot }) => snapshot.layouts),
 );
 
 const { MAX_SAFE_INTEGER } = Number;
@@ -201,6 +207,16 @@ function writeHead(writer: ChunkWriter, entry: WrittenKey, value: Value, before:
   entry.writeName(writer);
 }
 
+/** A key that was left out because its value cannot be decoded. */
+export interface DroppedValue {
+  readonly dbIndex: number;
+  readonly key: string;
+  readonly form: number;
+  readonly items: RawValue["items"];
+  /** For people; names the key. */
+  readonly problem: string;
+}
+
 /** What the first chunk says of the keyspace. */
 interface Head {
   readonly clockMs: number;
@@ -213,6 +229,8 @@ interface Head {
  * use after `finish` and not before; after a {@link SnapshotFormatError}, never.
  */
 export class KeyspaceLoader {
+  /** Set it before the first chunk, and values that cannot be decoded go there instead of ending the load. That is slower. */
+  dropped: DroppedValue[] | null = null;
   readonly #keyspace: Keyspace;
   readonly #databases: readonly KeyReceiver[];
   readonly #longTexts = new LongTexts();
@@ -306,21 +324,20 @@ export class KeyspaceLoader {
       const key = { key: reader.text(), value: 0, expireAtMs, version, sequence, rawEncoded };
       const loading: LoadingKey = { database, key, accessedMs: head.clockMs };
       const type = form & ~(hasDeadline | isRawEncoded);
-      if (type === stringForms.text) loading.key.value = reader.text();
+      if (type === stringForms.text) restore(loading, reader.text());
       else if (type === stringForms.integer)
-        loading.key.value = reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER);
+        restore(loading, reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER));
       else if (!this.#readCollection(type, loading, reader)) return;
-      restore(loading);
     }
   }
 
-  /** Gives the key its value; false when the chunk ends in its midst. */
+  /** Restores the key with its value; false when the chunk ends in its midst. */
   #readCollection(form: number, loading: LoadingKey, reader: ChunkReader): boolean {
     const read = collectionReaders[form];
     if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
-    const steps = read(reader);
+    const steps = this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped);
     const step = namingKey(loading, () => steps.next());
-    if (step.done === true) loading.key.value = step.value;
+    if (step.done === true) restore(loading, step.value);
     else this.#partial = { ...loading, steps };
     return step.done === true;
   }
@@ -329,10 +346,30 @@ export class KeyspaceLoader {
   #completePartial(partial: PartialKey, reader: ChunkReader): boolean {
     const step = namingKey(partial, () => partial.steps.next(reader));
     if (step.done !== true) return false;
-    partial.key.value = step.value;
-    restore(partial);
+    restore(partial, step.value);
     this.#partial = null;
     return true;
+  }
+}
+
+/** Null for a value that cannot be decoded, which is added to `dropped`. */
+function* readOrDrop(
+  form: number,
+  loading: LoadingKey,
+  reader: ChunkReader,
+  dropped: DroppedValue[],
+): PartSteps<Collection | null> {
+  const raw = new RawValue(reader);
+  yield* collectionLayouts[form]!(raw);
+  try {
+    const step = namingKey(loading, () => collectionReaders[form]!(raw).next());
+    assert(step.done === true && raw.isAtEnd, "a layout that agrees with the reader of its form");
+    return step.value;
+  } catch (error) {
+    if (!(error instanceof SnapshotFormatError)) throw error;
+    const { database, key } = loading;
+    dropped.push({ dbIndex: database.index, key: key.key, form, items: raw.items, problem: error.message });
+    return null;
   }
 }
 
@@ -341,8 +378,9 @@ function namingKey<T>({ database, key }: LoadingKey, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    if (error instanceof SnapshotFormatError)
-      error.message += ` (key "${escapedBytes(key.key, 128)}" of database ${database.index})`;
+    if (!(error instanceof SnapshotFormatError)) throw error;
+    error.message += ` (key "${escapedBytes(key.key, 128)}" of database ${database.index})`;
+    error.isOfValue = true;
     throw error;
   }
 }
@@ -369,9 +407,11 @@ interface LoadingKey {
 
 /** A key whose value is still being read. */
 interface PartialKey extends LoadingKey {
-  readonly steps: PartSteps<Collection>;
+  readonly steps: PartSteps<Collection | null>;
 }
 
-function restore({ database, key, accessedMs }: LoadingKey): void {
+function restore({ database, key, accessedMs }: LoadingKey, value: Value | null): void {
+  if (value === null) return;
+  key.value = value;
   if (!database.restore(key, accessedMs)) throw damaged("duplicate key");
 }

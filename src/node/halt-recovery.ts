@@ -3,7 +3,9 @@
 //   a member has applied the command   a halted leader hands over to it; halted followers ask the leader for a snapshot that covers it
 //   no member has                      an operator skips it: the leader asks all members how far they are, then appends the skip
 //
-// No acknowledged write is lost by a skip. A write is acknowledged only by a node that has applied it, and the skip is refused if any
+// A node whose snapshot has values that cannot be decoded recovers in the same ways: see replica/undecodable-values.ts.
+//
+// No acknowledged write is lost by the skip of a command. A write is acknowledged only by a node that has applied it, and the skip is refused if any
 // member has applied the command or may have. The commands behind it were committed and never answered: they are applied now.
 
 import type { Clock } from "../base/clock.ts";
@@ -149,7 +151,7 @@ export class HaltRecovery implements HaltPort {
     if (halt === null) return done(haltErrors.notHalted);
     if (member.level < skippedCommandsLevel) return done(haltErrors.levelTooLow);
     member.administration.skipCommand({ index, position }, (error) => {
-      if (error === null)
+      if (error === null && position > 0)
         logger.warning(`An operator has skipped the command at log index ${index}, position ${position}`);
       done(error);
     });
@@ -189,6 +191,8 @@ export function skipRefusal(
   const earlier = nameWhere(
     (state) =>
       state !== null &&
+      // Values are dropped although their writes were acknowledged.
+      position > 0 &&
       !isAfter({ index, position }, { index: state.answeredIndex, position: state.answeredPosition }),
   );
   if (earlier !== null) return haltErrors.appliedEarlierBy(earlier);

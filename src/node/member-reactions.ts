@@ -6,10 +6,13 @@ import { LostSubscribers } from "./lost-subscribers.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
 import { LeaderPriority } from "./membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import { type Loading, loadState } from "./replica/state-loader.ts";
+import { isUndecodableValue, type LoadedState, type Loading, loadState } from "./replica/state-loader.ts";
 import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
+import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
 import type { LogIndex } from "../raft/types.ts";
+import { type DiskError, failureOf } from "../storage/disk/disk.ts";
+import type { StorageError } from "../storage/errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
 export interface MemberReactionsOptions extends ClusterMemberOptions {
@@ -29,6 +32,8 @@ export class MemberReactions {
   readonly #users: UsersInForce;
   readonly #slowDiskHandover: SlowDiskHandover;
   readonly #lostSubscribers: LostSubscribers;
+  /** Null unless the node has halted at its own snapshot. */
+  #undecodable: UndecodableValues | null = null;
 
   constructor(member: ClusterMember, options: MemberReactionsOptions) {
     this.#member = member;
@@ -40,20 +45,39 @@ export class MemberReactions {
   }
 
   /** Starts to load the snapshot that the log continues from. Later entries are applied after that. */
-  loadOwnSnapshot(): void {
-    const { events, files, logger } = this.#options;
-    const { stateMachine } = this.#member.replica;
+  loadOwnSnapshot(mayDrop = false): void {
+    const { events, files } = this.#options;
+    const { replica } = this.#member;
     const snapshot = files.snapshots.newest;
     if (snapshot === null) return;
-    stateMachine.awaitState(snapshot.point.index);
-    this.loading = loadState(this.#options, snapshot.path, (outcome) => {
-      if (outcome instanceof Error) return events.failed(outcome);
-      files.snapshots.noteChecksum(outcome.size.checksum);
-      stateMachine.restore(outcome);
-      this.#followUsers();
-      logger.notice(`Loaded the snapshot at index ${snapshot.point.index}`);
-      this.#member.settle();
-    });
+    replica.stateMachine.awaitState(snapshot.point.index);
+    const loaded = (outcome: LoadedState | DiskError | StorageError): void => {
+      if (outcome instanceof Error)
+        return !mayDrop && isUndecodableValue(outcome) ? this.loadOwnSnapshot(true) : events.failed(outcome);
+      if (outcome.dropped.length > 0)
+        this.#undecodable = new UndecodableValues(replica, outcome, this.#options);
+      else {
+        files.snapshots.noteChecksum(outcome.size.checksum);
+        this.#continueFrom(outcome);
+      }
+    };
+    this.loading = loadState(this.#options, snapshot.path, loaded, mayDrop);
+  }
+
+  #continueFrom(state: LoadedState): void {
+    this.#member.replica.stateMachine.restore(state);
+    this.#followUsers();
+    this.#options.logger.notice(`Loaded the snapshot at index ${state.head.point.index}`);
+    this.#member.settle();
+  }
+
+  /** The snapshot gets no checksum, so it is sent to nobody before a new one has replaced it. */
+  #dropValues(values: UndecodableValues): void {
+    this.#undecodable = null;
+    const error = failureOf(() => values.save());
+    if (error !== null) return this.#options.events.failed(error);
+    this.#continueFrom(values.state);
+    this.#member.compactor.renew();
   }
 
   /** As `ReplicaEvents.applied`. */
@@ -82,6 +106,7 @@ export class MemberReactions {
     const member = this.#member;
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
+    this.#undecodable = null;
     member.compactor.abandon();
     member.administration.restored();
     this.#followUsers();
@@ -108,6 +133,7 @@ export class MemberReactions {
     member.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
     member.administration.tick();
     member.haltRecovery.look();
+    if (this.#undecodable?.isDropped === true) this.#dropValues(this.#undecodable);
     member.ownSettings.look();
     this.leaderPriority.tick();
     member.compactor.tick();

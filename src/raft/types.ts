@@ -59,7 +59,7 @@ export interface Membership {
 /** Where a command stands in the log. */
 export interface CommandPosition {
   readonly index: LogIndex;
-  /** Among the commands of that entry, from 1. */
+  /** Among the commands of that entry, from 1. 0 is the place before the first. */
   readonly position: number;
 }
 

@@ -2,7 +2,7 @@
 
 export const haltErrors = {
   halted: (index: number, position: number): string =>
-    `CLUSTERDOWN The node has halted at log index ${index}, position ${position}, a command that crashed it twice: see vlot doctor`,
+    `CLUSTERDOWN The node has halted at log index ${index}, position ${position}, ${position === 0 ? "because its snapshot has a value that cannot be decoded" : "a command that crashed it twice"}: see vlot doctor`,
   skipped: "ERR the command was skipped by an operator",
   notHalted:
     "ERR the leader has not halted, so there is nothing to skip: halted followers take its state by themselves",

@@ -171,10 +171,13 @@ export function logDiverged(directory: string, index: LogIndex): StorageError {
 
 /** The error for a node that has applied the command at `index` and `position`, and now finds that it was skipped. */
 export function stateDiverged({ index, position }: CommandPosition): StorageError {
+  const cause =
+    position === 0
+      ? `this node still has the keys that an operator has dropped at log index ${index - 1}`
+      : `this node has applied the command at log index ${index}, position ${position}, which an operator has skipped`;
   return new StorageError(
     "STATE_DIVERGED",
     "",
-    `this node has applied the command at log index ${index}, position ${position}, which an operator has skipped: its data ` +
-      `differs from the cluster's. ${rejoinAdvice}`,
+    `${cause}: its data differs from the cluster's. ${rejoinAdvice}`,
   );
 }

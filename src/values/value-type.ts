@@ -1,6 +1,7 @@
 // The record that describes a value type to the code that handles all types alike. `table.ts` has one for each type.
 
 import type { Collection, PartReader, PartSteps } from "../keyspace/collections/collection.ts";
+import type { RawValue } from "../keyspace/collections/raw-value.ts";
 import type { Value } from "../keyspace/value.ts";
 import type { Writer } from "../rdb/opcodes.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
@@ -29,6 +30,8 @@ export interface SnapshotCodec<Typed> {
   formOf(value: Typed): number;
   /** By form. */
   readonly readers: Readonly<Record<number, (reader: PartReader) => PartSteps<Collection>>>;
+  /** By form: collects the numbers and texts that the reader would read, without checking them. */
+  readonly layouts: Readonly<Record<number, (value: RawValue) => PartSteps<unknown>>>;
 }
 
 /** A format is the number that precedes a value in an RDB file or a DUMP payload. */

@@ -133,9 +133,9 @@ function skipRequestOf([
   ...rest
 ]: readonly string[]): SkipRequest | null {
   const index = parseSafeInteger(indexText) ?? 0;
-  const position = parseSafeInteger(positionText) ?? 0;
+  const position = parseSafeInteger(positionText) ?? -1;
   const isForced = force?.toUpperCase() === "FORCE";
-  if (index < 1 || position < 1 || (force !== undefined && !isForced) || rest.length > 0) return null;
+  if (index < 1 || position < 0 || (force !== undefined && !isForced) || rest.length > 0) return null;
   return { index, position, isForced };
 }
 

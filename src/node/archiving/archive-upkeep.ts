@@ -126,6 +126,9 @@ export class ArchiveUpkeep {
     const after = catalog.logs.slice(catalog.positionAfter(newest.last));
     if (!hasKey || this.#isSnapshotDue) return this.#context.member.replica.stateMachine.appliedIndex;
     if (newest.last < this.#unreadableIndex) return this.#unreadableIndex;
+    // A replay cannot pass an entry that drops values: an older snapshot still has them.
+    const skipping = after.findLast(({ hasSkip }) => hasSkip);
+    if (skipping !== undefined) return skipping.last;
     if (loggedIndex <= newest.last) return null;
     const periodMs = Math.min(
       hoursPerSnapshot * this.#hourMs,

@@ -10,6 +10,7 @@ import type { Config } from "../../config/config.ts";
 import { StoreError } from "../../object-store/object-store.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
+import type { Disk } from "../../storage/disk/disk.ts";
 import type { StoredSnapshot } from "../../storage/snapshots/snapshot-store.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Compactor } from "../snapshots/compactor.ts";
@@ -21,6 +22,7 @@ export interface ArchiverOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly random: Random;
+  readonly disk: Disk;
   readonly files: NodeFiles;
   readonly member: { readonly replica: Replica; readonly compactor: Compactor };
   /** This node's log is corrupt. */

@@ -13,6 +13,7 @@ import {
   snapshotCovering,
   SnapshotUnavailable,
 } from "./archiving-context.ts";
+import { decodingProblemOf } from "./snapshot-decoding.ts";
 
 const uploadIdDigits = 12;
 
@@ -53,6 +54,11 @@ function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<Snap
   const file = files.snapshots.openNewest();
   let checksum = 0;
   try {
+    const problem = yield* decodingProblemOf(context, newest.path);
+    if (problem !== null) {
+      member.compactor.renew();
+      throw new SnapshotUnavailable(`the snapshot at index ${point.index} cannot be loaded: ${problem}`);
+    }
     for (let offset = 0, number = 1; offset < sizeBytes; offset += buffer.length, number++) {
       const part = buffer.subarray(0, sizeBytes - offset);
       const count = yield* callback<number>((done) => file.readInBackground(part, offset, done));

@@ -38,6 +38,7 @@ export class ApplyGuard {
   /** The first entry that the marker covers now; 0 for none. */
   #markedIndex: LogIndex = 0;
   #halt: NamedCommand | null = null;
+  #loadingHalt: NamedCommand | null = null;
   /** Those of the log when this was its newest membership entry. */
   #skips: readonly Skip[] = [];
   #skipsAsOf: MembershipRecord | undefined;
@@ -52,7 +53,12 @@ export class ApplyGuard {
   /** The command before whose entry this node has halted; null while it applies the log. */
   get halt(): NamedCommand | null {
     if (this.#halt !== null && this.#options.stateMachine.appliedIndex >= this.#halt.index) this.#halt = null;
-    return this.#halt;
+    return this.#options.stateMachine.isLoaded ? this.#halt : this.#loadingHalt;
+  }
+
+  /** The node is halted until it has a state: see undecodable-values.ts. */
+  haltWhileLoading(halt: NamedCommand): void {
+    this.#loadingHalt = halt;
   }
 
   /** This node has answered no command after this one, in this run of the process or in an earlier one. */

@@ -31,5 +31,10 @@ export function planForSkips(skips: readonly Skip[], index: LogIndex): EntryPlan
  * that the command was left out.
  */
 export function isBeforeSkip(skips: readonly Skip[], index: LogIndex): boolean {
-  return skips.some((skip) => skip.index <= index && index < skip.skipIndex);
+  return skips.some((skip) => skip.index - (skip.position === 0 ? 1 : 0) <= index && index < skip.skipIndex);
+}
+
+/** Whether an operator has dropped the values that cannot be decoded from the snapshot at `index`. */
+export function dropsValuesOf(skips: readonly Skip[], index: LogIndex): boolean {
+  return skips.some((skip) => skip.index === index + 1 && skip.position === 0);
 }

@@ -3,7 +3,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
-import { KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import { type DroppedValue, KeyspaceLoader } from "../../keyspace/snapshot.ts";
 import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
@@ -20,6 +20,8 @@ export interface LoadedState {
   readonly head: SnapshotHead;
   /** Of the file. */
   readonly size: SnapshotSize;
+  /** The keys that were left out; see undecodable-values.ts. */
+  readonly dropped: readonly DroppedValue[];
 }
 
 /** One loading, of one file. */
@@ -29,9 +31,10 @@ export class StateLoader {
   readonly #loader = new KeyspaceLoader(this.#keyspace);
   #result: LoadedState | null = null;
 
-  /** Takes over the reader, and closes it at the end. */
-  constructor(reader: SnapshotReader) {
+  /** Takes over the reader, and closes it at the end. With `mayDrop`, a value that cannot be decoded is no error. */
+  constructor(reader: SnapshotReader, mayDrop = false) {
     this.#reader = reader;
+    if (mayDrop) this.#loader.dropped = [];
   }
 
   /** Loads the next chunk; false when that was all. Throws StorageError or DiskError, and is of no more use then. */
@@ -44,7 +47,8 @@ export class StateLoader {
         return true;
       }
       this.#loader.finish();
-      this.#result = { keyspace: this.#keyspace, head: reader.head, size: reader.size };
+      const dropped = this.#loader.dropped ?? [];
+      this.#result = { keyspace: this.#keyspace, head: reader.head, size: reader.size, dropped };
       reader.close();
       return false;
     } catch (error) {
@@ -71,13 +75,19 @@ export class StateLoader {
 }
 
 /** What is wrong with the file at `path` whose chunks are as the error says. */
-export function storageErrorOf({ code, message }: SnapshotFormatError, path: string): StorageError {
-  if (code === "damaged") return snapshotDamaged(path, 0, message);
+export function storageErrorOf(cause: SnapshotFormatError, path: string): StorageError {
+  const { code, message } = cause;
+  if (code === "damaged") return Object.assign(snapshotDamaged(path, 0, message), { cause });
   return new StorageError(
     "NEWER_FORMAT",
     path,
     `${path} is a ${message}. Start the newer version; nothing has been changed.`,
   );
+}
+
+/** Whether a load has failed on the value of one key. */
+export function isUndecodableValue({ cause }: Error): boolean {
+  return cause instanceof SnapshotFormatError && cause.code === "damaged" && cause.isOfValue;
 }
 
 /** Longest stretch of loading before other work gets its turn. */
@@ -95,6 +105,7 @@ export function loadState(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
   path: string,
   done: (outcome: LoadedState | DiskError | StorageError) => void,
+  mayDrop = false,
 ): Loading {
   let loader: StateLoader | null = null;
   let isCancelled = false;
@@ -102,7 +113,7 @@ export function loadState(
     if (isCancelled) return;
     const untilMs = clock.monotonicMs() + sliceMs;
     try {
-      loader ??= new StateLoader(new SnapshotReader(disk, path));
+      loader ??= new StateLoader(new SnapshotReader(disk, path), mayDrop);
       while (loader.step()) if (clock.monotonicMs() >= untilMs) return clock.endOfTurn(slice);
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof StorageError)) throw error;

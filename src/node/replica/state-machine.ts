@@ -135,7 +135,7 @@ export class StateMachine {
   }
 
   /** Goes on from the state after another entry. */
-  restore({ keyspace, head }: LoadedState): void {
+  restore({ keyspace, head, dropped }: LoadedState): void {
     // They are no part of what takes its place.
     this.dropReads();
     // What this node has counted for INFO goes on, so do those who listen here, and the judge of how often keys are used.
@@ -150,7 +150,7 @@ export class StateMachine {
     this.stampMs = head.point.stampMs;
     this.isWithinEntry = false;
     this.isLoaded = true;
-    this.#leftOut = [];
+    this.#leftOut = dropped.length === 0 ? [] : [{ index: head.point.index + 1, position: 0 }];
     this.kept?.restored(head.point.index);
     for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
     this.#events.settingsChanged(keyspace.settings);

@@ -15,7 +15,7 @@ import { SnapshotReader, type SnapshotSize, SnapshotWriter } from "../../storage
 import { storedEntries } from "../../storage/log/stored-entries.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 import { writeRdbFile } from "./rdb-file.ts";
-import { planForSkips, type Skip, skipsIn } from "../replica/skipped-commands.ts";
+import { dropsValuesOf, planForSkips, type Skip, skipsIn } from "../replica/skipped-commands.ts";
 import { StateLoader } from "../replica/state-loader.ts";
 import { StateMachine } from "../replica/state-machine.ts";
 
@@ -110,7 +110,8 @@ export function* replayedState(
   let point: ChainPoint = chainStart;
   let membership: MembershipRecord = { index: 0, membership: founding ?? emptyMembership };
   if (previous !== null) {
-    const loader = new StateLoader(new SnapshotReader(disk, previous));
+    const reader = new SnapshotReader(disk, previous);
+    const loader = new StateLoader(reader, dropsValuesOf(skips, reader.head.point.index));
     while (loader.step()) yield;
     machine.restore(loader.result);
     ({ point, membership } = loader.result.head);

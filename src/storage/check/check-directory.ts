@@ -32,6 +32,7 @@ import { foundingMembership, type Identity, identityPath, readIdentity } from ".
 import { junctionProblem } from "../snapshots/snapshot-store.ts";
 import { readReplacementNote, replacementNotePath, replacementPending } from "../notes/replacement-note.ts";
 import { readUsersNote, usersNotePath } from "../notes/users-note.ts";
+import { isDroppedValuesName } from "../notes/dropped-values.ts";
 import { indexMarkerName } from "../notes/index-marker.ts";
 
 export interface CheckedNode {
@@ -189,6 +190,7 @@ class DirectoryCheck {
     for (const name of names) {
       const path = `${this.#path}/${name}`;
       if ([lockName, nodeName, applyMarkerName, indexMarkerName].includes(name)) continue;
+      if (isDroppedValuesName(name)) continue;
       if (name === unfinishedName) {
         findings.add("repair", { path }, "incomplete node files that were never used: will be removed");
       } else if (name === promiseName) {

@@ -15,7 +15,16 @@ export const hashType: TypeRecord<HashValue> = {
   commandGroup: "hash",
   aclCategory: "hash",
   eventClass: "h",
-  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => HashValue.read(reader) } },
+  snapshot: {
+    formOf: () => snapshotForm,
+    readers: { [snapshotForm]: (reader) => HashValue.read(reader) },
+    layouts: {
+      *[snapshotForm](value) {
+        yield* value.packOr("tt");
+        yield* value.repeated("tn");
+      },
+    },
+  },
   rdb: {
     // TTLs of fields need Redis 7.4.
     formatOf: (hash) => (hasFieldTtls(hash) ? 24 : 4),

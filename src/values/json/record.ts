@@ -13,7 +13,7 @@ import { LeftOut } from "../../rdb/values/value-format.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 import { decodeCbor } from "./cbor.ts";
 import { jsonPieces } from "./format.ts";
-import { JsonValue } from "./json-value.ts";
+import { JsonValue, packedBytesMax } from "./json-value.ts";
 import { documentBytesMax, JsonError } from "./json.ts";
 import { parseWithin } from "./parse.ts";
 import { Size } from "./sizes.ts";
@@ -32,7 +32,17 @@ export const jsonType: TypeRecord<JsonValue> = {
   commandGroup: "json",
   aclCategory: "json",
   eventClass: "d",
-  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => JsonValue.read(reader) } },
+  snapshot: {
+    formOf: () => snapshotForm,
+    readers: { [snapshotForm]: (reader) => JsonValue.read(reader) },
+    layouts: {
+      *[snapshotForm](value) {
+        const isSmall = (yield* value.count()) <= packedBytesMax;
+        yield* value.take("t");
+        if (!isSmall) while (value.items.at(-1) !== "") yield* value.take("t");
+      },
+    },
+  },
   rdb: {
     formatOf: () => moduleFormat,
     versionOf: () => oldestRdbVersion,

@@ -14,7 +14,17 @@ export const listType: TypeRecord<ListValue> = {
   commandGroup: "list",
   aclCategory: "list",
   eventClass: "l",
-  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => ListValue.read(reader) } },
+  snapshot: {
+    formOf: () => snapshotForm,
+    readers: { [snapshotForm]: (reader) => ListValue.read(reader) },
+    layouts: {
+      *[snapshotForm](value) {
+        const count = yield* value.count();
+        yield* value.take("n");
+        for (let left = count; left > 0; left--) yield* value.take("nt");
+      },
+    },
+  },
   rdb: { formatOf: () => 1, versionOf: () => oldestRdbVersion, write: writeList, readers: () => listFormats },
   digest: { typeNumber: 1, add: addList },
 };

@@ -14,7 +14,16 @@ export const setType: TypeRecord<SetValue> = {
   commandGroup: "set",
   aclCategory: "set",
   eventClass: "s",
-  snapshot: { formOf: () => snapshotForm, readers: { [snapshotForm]: (reader) => SetValue.read(reader) } },
+  snapshot: {
+    formOf: () => snapshotForm,
+    readers: { [snapshotForm]: (reader) => SetValue.read(reader) },
+    layouts: {
+      *[snapshotForm](value) {
+        yield* value.take("n");
+        yield* value.packOr("t");
+      },
+    },
+  },
   rdb: { formatOf: () => 2, versionOf: () => oldestRdbVersion, write: writeSet, readers: () => setFormats },
   digest: { typeNumber: 2, add: addSet },
 };

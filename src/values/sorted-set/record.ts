@@ -18,6 +18,7 @@ export const sortedSetType: TypeRecord<SortedSetValue> = {
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => SortedSetValue.read(reader) },
+    layouts: { [snapshotForm]: (value) => value.packOr("tn") },
   },
   rdb: {
     formatOf: () => 5,

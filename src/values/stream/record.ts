@@ -6,7 +6,7 @@ import type { RedisDigest } from "../redis-digest.ts";
 import type { RdbSource, TypeRecord } from "../value-type.ts";
 import { redisStreamFormats, streamFileFormats, streamFormats } from "./rdb-reader.ts";
 import { streamFormOf, versionOfStreamForm, writeStream } from "./rdb-writer.ts";
-import { readStream } from "./stream-builder.ts";
+import { collectStream, readStream } from "./stream-builder.ts";
 import type { StreamValue } from "./stream-value.ts";
 
 const snapshotForm = 24;
@@ -20,6 +20,10 @@ export const streamType: TypeRecord<StreamValue> = {
   snapshot: {
     formOf: (stream) => (stream.isExtended ? extendedSnapshotForm : snapshotForm),
     readers: { [snapshotForm]: readStream, [extendedSnapshotForm]: (reader) => readStream(reader, true) },
+    layouts: {
+      [snapshotForm]: (value) => collectStream(value, false),
+      [extendedSnapshotForm]: (value) => collectStream(value, true),
+    },
   },
   rdb: {
     // A stream needs Redis 7.0; with idempotency records 8.6, and with released entries 8.8.

@@ -23,6 +23,7 @@ import { StreamIdempotency } from "./stream-idempotency.ts";
 import { StreamNode } from "./stream-node.ts";
 import { isIdempotencyWindow } from "./stream-settings.ts";
 import { StreamValue } from "./stream-value.ts";
+import type { RawValue } from "../../keyspace/collections/raw-value.ts";
 
 /** What stands behind the nodes. Files of Redis before 7.0 do not have the last two. */
 export interface StreamCounters {
@@ -231,6 +232,27 @@ function* readIdempotency(from: PartReader, builder: StreamBuilder): PartSteps<v
     }
   }
   state.addedCount = addedCount;
+}
+
+/** The layout of what `readStream` reads. An ID is four numbers, and a 64-bit integer two. */
+export function* collectStream(value: RawValue, isExtended: boolean): PartSteps<void> {
+  const id = "nnnn";
+  yield* value.repeated(`${id}t`);
+  yield* value.take(`n${id}${id}nn`);
+  for (let groups = yield* value.count(); groups > 0; groups--) {
+    yield* value.take(`t${id}nnn`);
+    yield* value.repeated(`${id}nnn${isExtended ? "nn" : ""}`);
+    for (let consumers = yield* value.count(); consumers > 0; consumers--) {
+      yield* value.take("tnn");
+      yield* value.repeated(id);
+    }
+  }
+  if (!isExtended || (yield* value.count()) === 0) return;
+  yield* value.take("nnnnn");
+  for (let producers = yield* value.count(); producers > 0; producers--) {
+    yield* value.take("t");
+    yield* value.repeated(`t${id}`);
+  }
 }
 
 function countFrom(reader: PartReader): number {

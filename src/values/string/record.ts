@@ -15,6 +15,7 @@ export const stringType: TypeRecord<StringValue> = {
   snapshot: {
     formOf: (value) => (typeof value === "number" ? stringForms.integer : stringForms.text),
     readers: {},
+    layouts: {},
   },
   rdb: {
     formatOf: () => 0,

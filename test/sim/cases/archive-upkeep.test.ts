@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { noKey, parseKeyRing } from "../../../src/archive/key-ring.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
+import { changeSnapshot } from "../../support/changed-snapshot.ts";
 import { long } from "../../support/long-tests.ts";
 import { archivingWorld, emptyArchivingWorld, intervalMs } from "../archive/archiving-world.ts";
 import { restoredState, verifyAll } from "../archive/restores.ts";
@@ -211,4 +212,18 @@ long(test)("no log object and no part has more than 4 MB", () => {
   catchUp();
   const sizes = [...store.objects.values()].map((object) => Buffer.from(object).readUInt32LE(12));
   expect([Math.max(...sizes), restoredCount()]).toEqual([4 * 1024 * 1024, 7]);
+});
+
+test("a snapshot with a value that cannot be decoded is not archived, and the status names the key", () => {
+  const { world, store, status, catchUp } = emptyArchivingWorld({ "log-max-file-size": "0" });
+  const { disk, name, process } = world.leader;
+  const { snapshots } = process.node.member;
+  store.isDown = true;
+  world.expectCall(name, ["HSET", "bad", "field-1", "v".repeat(100), "field-2", "v"], /^2$/);
+  world.expectCall(name, ["RAFT.DEBUG", "COMPACT"], /^OK$/);
+  snapshots.noteChecksum(changeSnapshot(disk, snapshots.newest.path, "field-2", "field-1").checksum);
+  store.isDown = false;
+  world.runUntil("the error", () => status().lastError.includes('(key "bad" of database 0)'));
+  expect([...store.objects.keys()].filter((object) => object.includes("/parts/"))).toEqual([]);
+  catchUp();
 });

@@ -5,6 +5,7 @@
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { messageOf } from "../../../src/base/message-of.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
+import { slotOfKey } from "../../../src/shard-state/pins.ts";
 import type { LoadFamily } from "../../workload/family.ts";
 import { counters } from "../../workload/families/counters.ts";
 import { crossShardFamilies } from "../../workload/families/cross-shard-families.ts";
@@ -34,6 +35,8 @@ import { DefinitionMaker } from "./definition-maker.ts";
 import { DefinitionWatch } from "./definition-watch.ts";
 import { MoveMaker } from "./move-maker.ts";
 import { OwnershipWatch } from "./ownership-watch.ts";
+import { PinTrial } from "./pin-trial.ts";
+import { SearchTrial } from "./search-trial.ts";
 import { TransactionWatch } from "./transaction-watch.ts";
 
 /** Keys with one of these are in its slot. */
@@ -89,7 +92,8 @@ class ShardedHistory {
   readonly #transactions: TransactionWatch;
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
-  readonly #feed: FeedTrial | null;
+  /** The features that this seed uses beside the load. */
+  readonly #trials: readonly (FeedTrial | PinTrial | SearchTrial)[];
   #load: CheckedLoad | null = null;
 
   constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
@@ -99,8 +103,11 @@ class ShardedHistory {
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.#archive = isOneServer ? null : ArchiveTrial.of(seed, this.#whole);
     this.#streamReaders = StreamReaders.of(seed, this.#whole);
-    this.#feed = FeedTrial.of(seed, this.#whole, isOneServer);
-    this.#watch = new OwnershipWatch(this.#whole.invariants, slots);
+    const pins = PinTrial.of(seed, this.#whole, tags);
+    const others = [FeedTrial.of(seed, this.#whole, isOneServer), SearchTrial.of(seed, this.#whole, tags)];
+    this.#trials = [pins, ...others].filter((trial) => trial !== null);
+    const moving = [...slots, ...(pins?.slots ?? [])].sort((one, other) => one - other);
+    this.#watch = new OwnershipWatch(this.#whole.invariants, moving);
     this.#transactions = new TransactionWatch(this.#whole.invariants);
     this.#whole.observers.push(this.#watch, this.#transactions, new DefinitionWatch(this.#whole.invariants));
     this.#swarm = drawSwarm(seed);
@@ -108,7 +115,7 @@ class ShardedHistory {
     const count = this.#random.below(isOneServer ? 2 : 4) === 0 ? 3 : 2;
     this.#parts = Array.from({ length: count }, (_, at) => this.#newPart(at));
     const worlds = this.#parts.map(({ world }) => world);
-    this.#mover = new MoveMaker(worlds, new SeededRandom(this.#random.uint32()), slots);
+    this.#mover = new MoveMaker(worlds, new SeededRandom(this.#random.uint32()), moving);
     this.#definer = new DefinitionMaker(worlds, new SeededRandom(this.#random.uint32()));
   }
 
@@ -126,7 +133,7 @@ class ShardedHistory {
       handover: this.#watch.handovers,
       ...this.#transactions.counts,
       ...this.#archive?.counts,
-      ...this.#feed?.counts,
+      ...Object.assign({}, ...this.#trials.map(({ counts }) => counts)),
       ...this.#streamReaders?.counts,
       ...crossings(invariants.committedStates.values(), boundaryOf(this.#seed)),
     };
@@ -192,7 +199,7 @@ class ShardedHistory {
       : usualChapter;
     const load = new CheckedLoad(whole, 1 + this.#random.below(clientsMax), makeChapter);
     this.#load = load;
-    this.#feed?.start();
+    for (const trial of this.#trials) trial.start();
     load.start();
     whole.run(calmMs);
     this.#streamReaders?.start();
@@ -203,7 +210,7 @@ class ShardedHistory {
       supervisor.hurry();
     }
     load.stop();
-    this.#feed?.stop();
+    for (const trial of this.#trials) trial.stop();
     this.#until(() => load.openCount === 0 && this.#isAtRest);
     whole.invariants.checkAtRest();
     this.#watch.checkAtRest();
@@ -220,8 +227,8 @@ class ShardedHistory {
     for (const { name } of whole.running)
       whole.tryCall(name, ["CONFIG", "SET", "proxy-response-timeout", "4000"]);
     load.check();
-    if (this.#feed !== null) this.#until(() => this.#isAtRest);
-    this.#feed?.check();
+    if (this.#trials.length > 0) this.#until(() => this.#isAtRest);
+    for (const trial of this.#trials) trial.check();
     const fullDisks = this.#parts.reduce(
       (sum, { injector }) => sum + (injector.counts.get("disk-full") ?? 0),
       0,
@@ -320,7 +327,7 @@ class ShardedHistory {
     for (const [id, { keyspace }] of this.#whole.invariants.committedStates)
       for (const database of keyspace.databases)
         for (const { key } of database.storedEntries())
-          if (keyspace.shard?.standingOf(keySlot(key)) !== "served")
+          if (keyspace.shard?.standingOf(slotOfKey(keyspace.pins, database.index, key)) !== "served")
             throw new Error(`key ${key} is left in ${id}, which does not own its slot`);
   }
 }

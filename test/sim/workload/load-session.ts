@@ -14,6 +14,8 @@ export interface SessionOptions {
   readonly random: SeededRandom;
   /** How long it waits for answers; Infinity for ever, as long as the server lives. */
   readonly patienceMs: number;
+  /** 0 without it. */
+  readonly dbIndex?: number;
   readonly nextStep: () => Step;
   /** A time that is later than all it gave before. */
   readonly now: () => number;
@@ -82,9 +84,10 @@ export class LoadSession {
 
   /** Sends some steps, together or with pauses as short as the network's, whatever the answers to those before. */
   #sendPipeline(): void {
-    const { world, random } = this.#options;
+    const { world, random, dbIndex = 0 } = this.#options;
     if (this.#client === null || this.#client.isOver) {
       this.#client = world.connect(this.#target);
+      if (dbIndex > 0) this.#client.send(["SELECT", String(dbIndex)], expectOk);
       this.#server = world.machine(this.#target).process;
     }
     const client = this.#client;
@@ -140,6 +143,10 @@ export class LoadSession {
     // What else is under way on this connection is still answered there.
     if (client.openCount === 0) client.close();
   }
+}
+
+function expectOk(reply: ReplyValue | null): void {
+  if (reply?.kind === "error") throw new Error(`SELECT has failed: ${reply.text}`);
 }
 
 /** What became of a command that got no answer. */

@@ -1,0 +1,113 @@
+// A search index in a part of the sharded histories. Clients add and delete documents in slots that migrate, and query all of them. A query
+// must return each document once that existed throughout it, and none that did not exist at any time during it. A second index is
+// created and dropped all the time, so that the shards have to agree on definitions.
+
+import { assert } from "../../../src/base/assert.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { textOf } from "../world/virtual-client.ts";
+import { TrialClients } from "./trial-clients.ts";
+
+const searchEvery = 5;
+const documentsMax = 60;
+const schema = ["ON", "HASH", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
+const query = ["FT.SEARCH", "documents", "@n:[0 +inf]", "NOCONTENT", "LIMIT", "0", "1000"];
+
+export class SearchTrial {
+  #world;
+  #random;
+  #tags;
+  #clients;
+  /** By key: how its HSET and its DEL have ended. Each is "unsent", "unknown", "refused" or "answered". */
+  #documents = new Map();
+  #queryCount = 0;
+
+  /** Null for the seeds without an index. */
+  static of(seed, world, tags) {
+    return seed % searchEvery === 2
+      ? new SearchTrial(new SeededRandom(seed, searchEvery), world, tags)
+      : null;
+  }
+
+  constructor(random, world, tags) {
+    this.#world = world;
+    this.#random = random;
+    this.#tags = tags;
+    this.#clients = new TrialClients(world, random);
+  }
+
+  get counts() {
+    return { "search-query": this.#queryCount };
+  }
+
+  start() {
+    this.#clients.callUntil(["FT.CREATE", "documents", ...schema], /^OK$|already exists/);
+    for (let left = 2; left > 0; left--) this.#clients.add(() => this.#write());
+    this.#clients.add(() => (this.#random.below(8) === 0 ? this.#define() : this.#query()));
+  }
+
+  stop() {
+    this.#clients.stop();
+  }
+
+  /** To be called at rest. */
+  check() {
+    const stored = Array.from(this.#world.invariants.committedStates.values(), ({ keyspace }) =>
+      [...this.#documents.keys()].filter((key) => keyspace.db(0).peekStored(key) !== undefined),
+    ).flat();
+    const { args, ended } = this.#query();
+    const reply = this.#clients.callUntil(args, /^\[/);
+    ended({ kind: "answered", reply });
+    const found = reply.items.slice(1).map(textOf);
+    assert(found.sort().join() === stored.sort().join(), `the documents ${stored} at rest, not ${found}`);
+  }
+
+  #write() {
+    const random = this.#random;
+    const deletable = [...this.#documents].filter(
+      ([, { set, del }]) => set === "answered" && del === "unsent",
+    );
+    if (deletable.length > 0 && random.below(4) === 0) {
+      const [key, document] = deletable[random.below(deletable.length)];
+      document.del = "unknown";
+      return { args: ["DEL", key], ended: ({ kind }) => (document.del = kind) };
+    }
+    const number = this.#documents.size;
+    if (number >= documentsMax || random.below(2) === 0) return { args: ["PING"] };
+    const key = `doc:{${this.#tags[random.below(this.#tags.length)]}}${number}`;
+    const document = { set: "unknown", del: "unsent" };
+    this.#documents.set(key, document);
+    return { args: ["HSET", key, "n", String(number)], ended: ({ kind }) => (document.set = kind) };
+  }
+
+  #define() {
+    return {
+      args: this.#random.below(2) === 0 ? ["FT.CREATE", "other", ...schema] : ["FT.DROPINDEX", "other"],
+    };
+  }
+
+  #query() {
+    const before = new Map(Array.from(this.#documents, ([key, document]) => [key, { ...document }]));
+    return {
+      args: query,
+      ended: ({ kind, reply }) => {
+        if (kind === "answered") this.#checkResult(reply, before);
+      },
+    };
+  }
+
+  #checkResult(reply, before) {
+    assert(reply.kind === "array", `a result of FT.SEARCH, not ${textOf(reply)}`);
+    this.#queryCount++;
+    const [total, ...keys] = reply.items.map(textOf);
+    const found = new Set(keys);
+    assert(
+      found.size === keys.length && Number(total) === keys.length,
+      `each document once: ${textOf(reply)}`,
+    );
+    for (const [key, { set, del }] of this.#documents) {
+      const existed = before.get(key)?.set === "answered" && (del === "unsent" || del === "refused");
+      const wasAbsent = set === "refused" || before.get(key)?.del === "answered";
+      assert(found.has(key) ? !wasAbsent : !existed, `${key} ${existed ? "in" : "not in"} ${textOf(reply)}`);
+    }
+  }
+}

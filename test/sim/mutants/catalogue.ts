@@ -9,6 +9,7 @@ import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
 import { slowDisks } from "./slow-disks.ts";
+import { pinsAndSearch } from "./pins-and-search.ts";
 import { shardedClusters } from "./sharded-clusters.ts";
 import { takeovers } from "./takeovers.ts";
 
@@ -581,4 +582,5 @@ export const mutants: readonly Mutant[] = [
   ...archive,
   ...crossShard,
   ...feeds,
+  ...pinsAndSearch,
 ];

@@ -1,0 +1,24 @@
+// Planted bugs of pinned databases and of search on several shards.
+
+import type { Mutant } from "./mutant.ts";
+
+export const pinsAndSearch: readonly Mutant[] = [
+  {
+    name: "pin-used-database",
+    summary: "a database that has keys is pinned or unpinned, and its keys stay on their shards",
+    histories: "crossShard",
+    edits: [{ file: "commands/cluster/pinning.ts", find: "keyspace.db(dbIndex).size > 0", replace: "false" }],
+  },
+  {
+    name: "search-asks-once",
+    summary: "a query leaves out the slots that no shard has answered for in the first round",
+    histories: "shards",
+    edits: [
+      {
+        file: "node/cross-shard/all-keys.ts",
+        find: "for (let round = 0; isOpen.includes(1); round++) {",
+        replace: "for (let round = 0; round === 0; round++) {",
+      },
+    ],
+  },
+];

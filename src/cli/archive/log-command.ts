@@ -168,12 +168,7 @@ class EntryReader {
   #add(entry: ArchivedEntry): boolean {
     const { sinceMs, untilMs } = this.#period;
     const isOldest = entry.index > 1 && entry.index === this.history.catalog.logs[0]?.first;
-    if (isOldest && sinceMs > 0 && entry.stampMs > sinceMs)
-      console.error(
-        printable(
-          `vlot log: the log of shard ${this.history.shardId} begins only at ${timeText(entry.stampMs)}`,
-        ),
-      );
+    if (isOldest && entry.stampMs > (sinceMs || untilMs)) this.#warnOfStart(`at ${timeText(entry.stampMs)}`);
     this.#index = entry.stampMs > untilMs ? null : entry.index;
     if (this.#index !== null && entry.kind === "command" && entry.stampMs >= sinceMs)
       this.#entries.push(entry);
@@ -181,8 +176,17 @@ class EntryReader {
   }
 
   #end(lastIndex: number): void {
+    const { gaps, logs, snapshots } = this.history.catalog;
     this.#index = null;
-    for (const { first, last } of this.history.catalog.gaps) if (last > lastIndex) this.#skip(first, last);
+    // Retention deletes all log objects of a shard that has been idle since its newest snapshot.
+    const snapshotMs = snapshots.at(-1)?.stampMs ?? -Infinity;
+    if (logs.length === 0 && snapshotMs >= this.#period.sinceMs)
+      this.#warnOfStart(`after ${timeText(snapshotMs)}`);
+    for (const { first, last } of gaps) if (last > lastIndex) this.#skip(first, last);
+  }
+
+  #warnOfStart(when: string): void {
+    console.error(printable(`vlot log: the log of shard ${this.history.shardId} begins only ${when}`));
   }
 
   #skip(first: number, last: number): void {

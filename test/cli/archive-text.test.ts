@@ -79,6 +79,7 @@ test("commandsIn() shows no password, wherever the log has one", () => {
     ["RAFT.DEFINE", "user", "ann", "#secret"],
   );
   expect(JSON.stringify(commands)).not.toContain("secret");
+  expect(commands.map(({ user }) => user)).toEqual(["default", "default", "default", null, null]);
   expect(commands.map(({ position, dbIndex }) => [position, dbIndex])).toEqual([
     [1, 0],
     [2, 3],

@@ -1,7 +1,7 @@
 // An operator finds an accident in the archive and undoes it; and what the subcommands say of an archive that is not sound.
 
 import { expect } from "bun:test";
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gapName } from "../../../src/archive/object-names.ts";
 import { Cluster } from "../../support/cluster.ts";
@@ -17,6 +17,13 @@ function flip(path) {
     path,
     readFileSync(path).map((byte, at) => (at === 45 ? byte ^ 1 : byte)),
   );
+}
+
+/** With the times of their last changes. */
+function filesIn(folder) {
+  return readdirSync(folder, { recursive: true })
+    .toSorted()
+    .map((name) => [name, statSync(join(folder, name)).mtimeMs]);
 }
 
 async function archivingNode(place, ...flags) {
@@ -83,6 +90,7 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
 
   expect((await vlot("log", node.directory)).status).toBe(3);
   await node.stop();
+  const untouched = filesIn(node.directory);
   expect((await vlot("log", node.directory, "--command", "acl,flushall")).output).toBe(text);
   const since = (await vlot("log", node.directory, "--since", flush.time)).output;
   expect(since).toStartWith(`${flush.index} `);
@@ -93,6 +101,7 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
     "from-node --port 7005 --addr 127.0.0.1:7005\n",
   );
   expect(keysIn(join(place.folder, "from-node")).filter((key) => key !== "later")).toEqual([]);
+  expect(filesIn(node.directory)).toEqual(untouched);
 });
 
 scenario(
@@ -184,7 +193,8 @@ scenario(
     expect((await prune("--archive-retention", "1")).errors).toContain("use --yes");
     expect((await prune("--archive-retention", "1", "--yes")).output).toEndWith("Deleted.\n");
     expect(await snapshots()).toEqual([newest]);
-    expect((await runVlot(place, ["restore", url, "--dir", "r"])).status).toBe(0);
+    const withoutTemporary = { TMPDIR: join(place.folder, "missing") };
+    expect((await runVlot(place, ["restore", url, "--dir", "r"], withoutTemporary)).status).toBe(0);
     expect(keysIn(join(place.folder, "r"))).toEqual(["first", "large", "last"]);
   },
 );

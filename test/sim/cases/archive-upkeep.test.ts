@@ -144,6 +144,34 @@ test("a snapshot follows a period with writes, and all that precedes it expires"
   expect([snapshots.length, logs.length, restoredCount()]).toEqual([1, 0, 3]);
 });
 
+test("a snapshot is due when the log is as large as the last one and four times log-max-file-size", () => {
+  const { world, store, catchUp, history } = archivingWorld(fast);
+  const countAfter = (...args: string[]): number => {
+    world.expectCall("n1", args, /^(OK|\d+)$/);
+    catchUp();
+    world.run(minuteMs + 100);
+    return history().catalog.snapshots.length;
+  };
+  world.expectCall("n1", ["SETRANGE", "large", "25000", "x"], /^\d+$/);
+  const counts = [10_000, 10_000, 20_000, 20_000].map((size) => countAfter("SET", "k0", "x".repeat(size)));
+  expect(counts).toEqual([1, 2, 2, 3]);
+  // In the order of their upload.
+  const folders = [...store.objects.keys()].flatMap((key) => /\/(parts|snapshots)\//.exec(key)?.[1] ?? []);
+  expect(folders.join()).toBe("parts,snapshots,parts,snapshots,parts,snapshots");
+});
+
+test("a snapshot is due after a day with writes, and not after a day without", () => {
+  const { world, write, catchUp, history } = archivingWorld(fast);
+  const countAfter = (hours: number): number => {
+    for (const machine of world.machines) machine.wallOffsetMs += hours * 60 * minuteMs;
+    world.run(minuteMs + 100);
+    return history().catalog.snapshots.length;
+  };
+  write(1);
+  catchUp();
+  expect([23, 2, 25].map(countAfter)).toEqual([1, 2, 2]);
+});
+
 test("after a change of key, the new key alone restores the newest state, and both restore all", () => {
   const { world, store, write, status, catchUp, history, restoredCount } = archivingWorld(fast);
   const rings = [

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { streamAt } from "../../src/commands/feeds/streams.ts";
+import { evictDownTo } from "../../src/keyspace/immediate-eviction.ts";
 import { usedMemory } from "../../src/keyspace/memory-limit.ts";
 import { feedErrors } from "../../src/resp/feed-errors.ts";
 import { entriesOf, harnessAfter, harnessAt, runAll } from "./feed-streams.ts";
@@ -52,6 +53,18 @@ test("a group that never acknowledges costs the others no entry, and gets an err
   runAll(h, "XGROUP DELCONSUMER f stuck c", readStuck);
 });
 
+test("when memory is short, the groups together get the feed's share, and each at least its equal part", () => {
+  const h = harnessAfter("CHANGEFEED CREATE f", "SETRANGE filler 70000 v", ...groups);
+  change(h, 300);
+  runAll(h, limit);
+  const pendingBytes = ["stuck", "good"].map(
+    (group) => 120 * h.run(`XREADGROUP GROUP ${group} c STREAMS f >`).match(/\d{13}-\d+/g)!.length,
+  );
+  // The groups themselves take a little of the share.
+  expect(pendingBytes[0]).toBeWithin(23_000, 25_001);
+  expect(pendingBytes[1]).toBeWithin(11_000, 12_501);
+});
+
 test("below feature level 15, pending entries count towards the feed's share", () => {
   const h = harnessAt(guaranteesLevel - 1, "CHANGEFEED CREATE f", limit, ...groups);
   expect(countAfterStuckReads(h, 8)).toBeLessThan(1000);
@@ -78,6 +91,13 @@ test("streams are trimmed at once when maxmemory is lowered or a feed is added",
 test("a change is appended although memory is full", () => {
   const h = harnessAfter("SET a v", "CHANGEFEED CREATE f", "RAFT.LIMITS 1 none 0", "DEL a");
   expect([h.run("SET b v").slice(0, 11), entriesOf(h)]).toEqual(["(error) OOM", ["1 del 0 a"]]);
+});
+
+test("eviction within a log entry leaves the stream too", () => {
+  const h = harnessAfter("CHANGEFEED CREATE f", "SET a v");
+  h.keyspace.limits = { ...h.keyspace.limits, evicts: "all" };
+  evictDownTo(h.keyspace, 0, new Set());
+  expect([h.run("EXISTS a"), entriesOf(h)]).toEqual(["(integer) 0", ["1 set 0 a", "2 evicted 0 a"]]);
 });
 
 test("a stream with a TTL can be evicted, and the numbering shows it", () => {

@@ -21,6 +21,17 @@ function shardAt(level: number, ...lines: readonly string[]): CommandHarness {
   return runAll(h, "RAFT.DEFINE begin");
 }
 
+/** The field `complete` of CHANGEFEED LIST. */
+function completeOf(...shards: readonly CommandHarness[]): string | undefined {
+  const reports = shards.map((h) => {
+    const texts = h.run("RAFT.FEEDS").match(/(?<=").*(?=")/g)!;
+    return reportIn(encodeRequest(texts).toString("latin1"));
+  });
+  const reply = new ReplyRecorder(2);
+  answerList(reply, reports, () => true);
+  return /"complete"\n.*(\d)\n/.exec(replyText(reply.only, 2))?.[1];
+}
+
 test("a shard with slots that learns of a feed, or of another pattern, by gossip says that changes are missing", () => {
   const h = runAll(shardAt(guaranteesLevel), gossip(startMs, "9 0 *"), "SET {f}a v");
   runAll(h, gossip(startMs + 1, "8 0 *"), gossip(startMs + 2, "8 0 a*"));
@@ -28,20 +39,24 @@ test("a shard with slots that learns of a feed, or of another pattern, by gossip
   expect(entriesOf(runAll(shardAt(guaranteesLevel - 1), gossip(startMs, "9 0 *")))).toEqual([]);
 });
 
+test("a shard that learns of a DROP by gossip marks the end of its stream", () => {
+  const h = runAll(shardAt(guaranteesLevel), gossip(startMs, "9 0 *"));
+  runAll(h, `RAFT.DEFINE hear feed f ${startMs + 1} other 0 ""`, "SET {f}a v");
+  expect(entriesOf(h)).toEqual(["1 feed-joined", "2 feed-dropped"]);
+});
+
+test("the list is incomplete while a slot is changing owners", () => {
+  const h = shardAt(guaranteesLevel, "CHANGEFEED CREATE f");
+  h.keyspace.shard!.hear({ id: "two", asOf: 1, nodes: [], slots: [] });
+  expect(completeOf(runAll(h, `RAFT.MOVE begin id two ${slot}`))).toBe("1");
+  expect(completeOf(runAll(h, "RAFT.MOVE fence id"))).toBe("0");
+});
+
 test("the list is incomplete while a shard with slots lacks the feed", () => {
   const [informed, late] = [shardAt(guaranteesLevel, "CHANGEFEED CREATE f"), shardAt(guaranteesLevel)];
-  const completeOf = (): string | undefined => {
-    const reports = [informed, late].map((h) => {
-      const texts = h.run("RAFT.FEEDS").match(/(?<=").*(?=")/g)!;
-      return reportIn(encodeRequest(texts).toString("latin1"));
-    });
-    const reply = new ReplyRecorder(2);
-    answerList(reply, reports, () => true);
-    return /"complete"\n.*(\d)\n/.exec(replyText(reply.only, 2))?.[1];
-  };
-  expect(completeOf()).toBe("0");
+  expect(completeOf(informed, late)).toBe("0");
   runAll(late, gossip(startMs, "100000 0 *"));
-  expect(completeOf()).toBe("1");
+  expect(completeOf(informed, late)).toBe("1");
 });
 
 test("gossip that overtakes the shard's own part of CREATE is no sign of missing changes", () => {

@@ -52,7 +52,7 @@ export async function feed(
   const reading = { name, path: flags.get("position"), isFromNow: from === "now", isOnce: flags.has("once") };
   try {
     const client = await RoutedClient.connect(nodeTarget(node, flags, env));
-    return await print(
+    return await printFeed(
       clusterSource(client, name, () => systemClock.monotonicMs()),
       reading,
     );
@@ -63,7 +63,11 @@ export async function feed(
   }
 }
 
-async function print(source: FeedSource, { name, path, isFromNow, isOnce }: Reading): Promise<number> {
+/** Returns the exit status. Throws ClusterError and ConfigError. */
+export async function printFeed(
+  source: FeedSource,
+  { name, path, isFromNow, isOnce }: Reading,
+): Promise<number> {
   const saved = path === undefined ? null : readPosition(path, name);
   const merge = new FeedMerge(source, saved ?? (isFromNow ? await endOf(source) : new Map()));
   if (path !== undefined) savePosition(path, name, merge.positions);

@@ -72,6 +72,21 @@ test("a flush gives each shard an entry with its slots", () => {
   expect(entriesOf(listed("flushes").streams)).toEqual(slots.map((each) => `1 flushall ${each}`).sort());
 });
 
+test("a key that has replaced a stream is deleted with a notification", () => {
+  const subscriber = cluster().talk(0, "HELLO 3", "CONFIG SET notify-keyspace-events Kg");
+  subscriber.subscribe("__keyspace@0__:{b}taken");
+  ask("CHANGEFEED CREATE {b}taken MATCH {b}t", "SET {b}taken text", "SET {b}t 1", "CHANGEFEED DROP {b}taken");
+  expect(subscriber.takePushes()).toEqual(["[message, __keyspace@0__:{b}taken, del]"]);
+});
+
+test("a follower lists the streams of all shards in every follower-mode", () => {
+  ask("CHANGEFEED CREATE modes MATCH none");
+  for (const mode of ["redirect", "proxy", "auto", "standalone"]) {
+    expect(ask(`CONFIG SET follower-mode ${mode}`)).toEqual(["OK"]);
+    expect([mode, listed("modes")]).toMatchObject([mode, { complete: 1, streams: { length: 3 } }]);
+  }
+});
+
 test("a stream migrates with its groups and ends, and is continued when its shard needs one", () => {
   const [one, other] = [keySlot("{b}f"), keySlot("c")];
   ask("CHANGEFEED CREATE {b}f MATCH {*}k", "XGROUP CREATE {b}f g 0", "SET {b}k 1", "SET {c}k 1");

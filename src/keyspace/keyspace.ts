@@ -151,6 +151,11 @@ export class Keyspace {
     return this.#timeline.revision;
   }
 
+  /** The revision of the snapshot that this node has loaded, or 0. No observer has heard of the changes up to it. */
+  get loadedRevision(): number {
+    return this.#timeline.loadedRevision;
+  }
+
   /**
    * The size of the data: `sizeOfKey` of every stored key, plus the definitions. It follows from replicated state alone
    * (collections/data-size.ts), so commands may be refused by it. O(1). To be read between commands, which may be those of a script.
@@ -365,7 +370,7 @@ export class Keyspace {
     const timeline = this.#timeline;
     timeline.moveClock(clockMs);
     timeline.accessMs = clockMs;
-    timeline.revision = revision;
+    timeline.revision = timeline.loadedRevision = revision;
     for (const database of this.databases) database.resume(lastSequences[database.index] ?? 0);
     this.#isBehind = this.nextDeadlineMs <= clockMs;
   }

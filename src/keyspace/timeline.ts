@@ -42,6 +42,8 @@ export class Timeline {
   usedDatabases = 0;
   /** Counts changes; each key remembers the revision of its last one. */
   revision = 0;
+  /** See `Keyspace.loadedRevision`. */
+  loadedRevision = 0;
   /**
    * The time at which accesses are noted (OBJECT IDLETIME): the clock for a write, the node's own time for a read, 0 for a
    * read that shall leave no trace.

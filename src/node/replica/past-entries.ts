@@ -12,7 +12,8 @@ export class PastEntries {
 
   constructor(raft: Raft) {
     this.#raft = raft;
-    this.#lastIndex = raft.lastIndex;
+    // The only voter leads at once, and the empty entry of its term is new.
+    this.#lastIndex = raft.role === "leader" ? raft.lastIndex - 1 : raft.lastIndex;
     this.#lastTerm = raft.termAt(raft.lastIndex);
   }
 

@@ -11,8 +11,11 @@ export interface ChangeBufferOptions {
   /** Differs from that of any other process. */
   readonly runId: string;
   readonly revision: () => number;
-  /** Changes are added also while nobody reads, so a reader that comes from another replica misses only what was dropped. */
-  readonly isAlwaysFilled?: boolean;
+  /**
+   * Given if changes are added also while nobody reads: the revision after which that began. A reader that comes from another process
+   * then misses only the changes up to that revision, and those that were dropped.
+   */
+  readonly filledAfter?: () => number;
   /** `isRead` has changed. */
   readonly readersChanged: () => void;
 }
@@ -92,12 +95,13 @@ export class ChangeBuffer {
   }
 
   #batchAfter({ bufferId, count, revision }: ChangeCursor): ChangeBatch {
-    const { runId } = this.#options;
+    const { filledAfter, runId } = this.#options;
+    const keptAfter = Math.max(this.#droppedRevision, filledAfter?.() ?? Infinity);
     const isComplete = bufferId === runId && count >= this.#droppedCount;
     const unread = bufferId === "" ? [] : this.#changes.slice(isComplete ? count - this.#droppedCount : 0);
     return {
       cursor: { bufferId: runId, count: this.#count, revision: Math.max(revision, this.#options.revision()) },
-      isComplete: isComplete || (this.#options.isAlwaysFilled === true && revision >= this.#droppedRevision),
+      isComplete: isComplete || revision >= keptAfter,
       texts: unread.flatMap((change) => (change.revision > revision ? change.texts : [])),
     };
   }
@@ -108,7 +112,7 @@ export class ChangeBuffer {
     this.#lease?.cancel();
     this.#lease = clock.after(leaseMs, () => {
       this.#lease = null;
-      if (this.#options.isAlwaysFilled !== true) this.interrupt();
+      if (this.#options.filledAfter === undefined) this.interrupt();
       readersChanged();
     });
     if (!wasRead) readersChanged();

@@ -51,7 +51,8 @@ export class ShardChanges implements ChangesPort {
     const revision = (): number => cluster.keyspace?.revision ?? 0;
     this.#options = options;
     this.keys = new ChangeBuffer({ ...options, revision });
-    this.#events = new ChangeBuffer({ ...options, revision, isAlwaysFilled: true });
+    const filledAfter = (): number => cluster.keyspace?.loadedRevision ?? 0;
+    this.#events = new ChangeBuffer({ ...options, revision, filledAfter });
     this.keyReaders = new ChangePollers({
       ...options,
       kind: "keys",

@@ -3,7 +3,7 @@
 // therefore never concerns anybody.
 //
 // It is a set-associative table of name hashes, 1.5 MB at most. A full bucket drops its lowest version, and then answers "may have existed"
-// for every revision below all its versions. That happens to fewer than 1 % of the names until 50,000 other keys were both created and removed.
+// for every revision below all its versions. That happens to fewer than 1.5 % of the names until 50,000 other keys were both created and removed.
 //
 // The hash function and the constants decide the results of log entries: changing one needs a feature level.
 

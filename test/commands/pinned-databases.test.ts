@@ -55,3 +55,35 @@ test("the pins are in snapshots and digests", () => {
   copy.pins = { epoch: 1, mask: 2 };
   expect(copy.digest()).not.toBe(keyspace.digest());
 });
+
+test("SWAPDB leaves the pins with the numbers", () => {
+  const harness = new CommandHarness();
+  for (const line of ["SET a 1", "CLUSTER PINDB 3", "SWAPDB 0 3"]) expect(harness.run(line)).toBe("OK");
+  const { keyspace } = harness;
+  expect([keyspace.db(0).pinnedSlot, keyspace.db(3).countInSlot(keySlot("3"))]).toEqual([null, 1]);
+});
+
+test("with several shards, the pins do not change while a slot migrates or has no owner", () => {
+  const harness = pinnedWithout("a");
+  const { shard } = harness.keyspace;
+  expect(harness.run("RAFT.PINCHECK pindb 4")).toBe("OK");
+  shard!.departures.set("migration", { stage: "copying", slots: [{ first: 0, last: 0 }] });
+  expect(harness.run("RAFT.PINCHECK pindb 4")).toBe(`(error) ${crossShardErrors.pinsWhileShardsChange}`);
+  shard!.departures.clear();
+  shard!.table.set(0, "", 2);
+  expect(harness.run("RAFT.PINCHECK pindb 4")).toBe(`(error) ${crossShardErrors.pinsWithUnownedSlots}`);
+});
+
+test("a live import into several shards is refused while a database is pinned", () => {
+  const harness = pinnedWithout("a");
+  harness.run("FLUSHALL");
+  expect(harness.run("RAFT.FOLLOW BEGIN importer")).toBe(`(error) ${crossShardErrors.importIntoPins}`);
+});
+
+test("MOVE and COPY into a pinned database need its slot", () => {
+  const harness = pinnedWithout("3");
+  harness.dbIndex = 0;
+  expect(harness.run("SET c 1")).toBe("OK");
+  for (const line of ["MOVE c 3", "COPY c c DB 3"])
+    expect(harness.run(line)).toBe(`(error) MOVED ${keySlot("3")} 127.0.0.1:7000`);
+});

@@ -120,6 +120,25 @@ function waiting(wait: string): MadeUpNode {
   return { info: { raft_last_long_wait: wait } };
 }
 
+/** A node on which a cross-shard transaction has held its locks for so long. */
+function holding(micros) {
+  return {
+    info: {
+      cross_shard_prepared: 1,
+      cross_shard_oldest_id: "1-id",
+      cross_shard_oldest_home: "home",
+      cross_shard_oldest_usec: micros,
+    },
+  };
+}
+
+test("a cross-shard transaction is reported once it has been unresolved for 5 seconds", async () => {
+  expect(await findings(holding(4.9e6), well, well)).toEqual([]);
+  expect(await findings(holding(5e6), well, well)).toEqual([
+    expect.stringContaining("down: Cross-shard transaction 1-id has been unresolved on 10.0.0.1:1"),
+  ]);
+});
+
 test("who makes writes wait is named, with what for", async () => {
   const disk = await findings(
     waiting("node=2,total=512,disk=500,network=10,processor=2,ago=800"),

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { systemClock } from "../../src/node/system-clock.ts";
 
@@ -29,4 +30,9 @@ test("monotonicMs() counts the time in which the machine sleeps", () => {
   expect(read).toBeGreaterThanOrEqual(before);
   expect(read).toBeLessThan(after + 0.02);
   if (canSleep) expect(read).toBeGreaterThan(86_400);
+});
+
+test("mayStandStill is true where the clock source is kvm-clock", () => {
+  const path = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
+  expect(systemClock.mayStandStill).toBe(existsSync(path) && readFileSync(path, "latin1") === "kvm-clock\n");
 });

@@ -1,5 +1,10 @@
 import { expect, test } from "bun:test";
-import { fatesOf, openTransactionsIn, openTransactionWords } from "../../src/shard-state/in-doubt.ts";
+import {
+  fatesOf,
+  inheritTransactions,
+  openTransactionsIn,
+  openTransactionWords,
+} from "../../src/shard-state/in-doubt.ts";
 import { Transactions } from "../../src/shard-state/transactions.ts";
 
 const partOf = (home: string) => ({ home, keys: [], isWhole: false, texts: [] });
@@ -20,4 +25,14 @@ test("fatesOf() calls a transaction whole only if its commit and each of its par
     undecided: "aborted",
     unknown: "aborted",
   });
+});
+
+test("inheritTransactions() gives the successor the locks, decisions and outcomes of the lost shard", () => {
+  const [lost, successor] = [new Transactions(), new Transactions()];
+  lost.prepare("open", { ...partOf("survivor"), keys: ["k"] });
+  lost.end("finished", true, 0);
+  lost.decisions.set("own", new Map([["survivor", []]]));
+  inheritTransactions(successor, lost);
+  expect(successor.locks.has("k")).toBe(true);
+  expect([successor.decisions, successor.ended]).toEqual([lost.decisions, lost.ended]);
 });

@@ -121,6 +121,16 @@ test("unitedData() takes the newest version of each user, and no setting of a re
   ]);
 });
 
+test("unitedData() keeps the pinned databases, and no locks", () => {
+  const shards = [half("a", 0), half("b", 8192)];
+  for (const keyspace of shards) {
+    keyspace.pins = { epoch: 1, mask: 1 << 3 };
+    keyspace.shard!.transactions.prepare("1-id", { home: "a", keys: ["k"], isWhole: false, texts: [] });
+  }
+  const { pins, shard } = unitedData(shards.map(fileOf), progress).keyspace;
+  expect([pins.mask, shard]).toEqual([1 << 3, null]);
+});
+
 test("newestOwnSource() passes over a predecessor, and the lost shard's states before a release", () => {
   const lost = new Map([
     ["old", { successor: "lost", nodes: [unknownNode] }],

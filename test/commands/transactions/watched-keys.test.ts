@@ -86,3 +86,10 @@ test("under heavy churn, changes are never missed, others rarely count, and a sn
   expect(copy.digest()).toBe(keyspace.digest());
   expect(changedCount(copy, "never")).toBe(changedCount(keyspace, "never"));
 });
+
+test("a change of the pinned databases fails the transaction", () => {
+  const harness = new CommandHarness();
+  const runs = watch(harness, "k");
+  runAll(harness, ["CLUSTER PINDB 3", "CLUSTER UNPINDB 3"]);
+  expect(runs()).toBe(false);
+});

@@ -1,6 +1,8 @@
 // A disk that hangs without an error (a gray failure) is the worst a leader can have: its heartbeats go on.
 
 import { expect, test } from "bun:test";
+import { SlowDiskHandover } from "../../../src/node/replica/slow-disk-handover.ts";
+import { Talk } from "../../sim/cases/talk.ts";
 import { textOf } from "../../sim/world/virtual-client.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 
@@ -50,9 +52,9 @@ function slowCluster(names, syncMs, options = {}) {
 }
 
 /** Milliseconds that a write takes at the leader. */
-function writeMs(world) {
+function writeMs(world, value = "value") {
   const startMs = world.time.nowMs;
-  world.expectCall(world.leader.name, ["SET", "key", "value"], /^OK$/);
+  world.expectCall(world.leader.name, ["SET", "key", value], /^OK$/);
   return world.time.nowMs - startMs;
 }
 
@@ -84,6 +86,47 @@ test("a leader with 800 ms syncs commits on its two fast followers", () => {
     world.run(50);
   }
   expect([world.leader.name, world.leader.process.node.currentTerm]).toEqual(["n1", 1]);
+});
+
+test("a leader's slow disk falls behind by half a log segment at most", () => {
+  const settings = { "election-timeout": "5000", "response-timeout": "5000", "log-segment-size": "64kb" };
+  const world = slowCluster(["n1"], 800, { settings });
+  writeMs(world);
+  const waitsMs = Array.from({ length: 6 }, () => writeMs(world, "x".repeat(8000)));
+  expect(waitsMs.map((ms) => ms > 100)).toEqual([false, false, false, false, false, true]);
+});
+
+test("a node with a stalled disk tries to hand over once in 30 election timeouts", () => {
+  let nowMs = 0;
+  const attemptsMs = [];
+  const raft = { role: "leader", transferLeadership: () => (attemptsMs.push(nowMs), null) };
+  const handover = new SlowDiskHandover({
+    clock: { monotonicMs: () => nowMs },
+    config: { get: () => 1000 },
+    logger: { warning: () => undefined },
+    replica: {
+      raft,
+      groupCommit: { commitMsAfter: () => 1 },
+      sync: { overdueMs: 1000 },
+      settle: () => undefined,
+    },
+  });
+  for (; nowMs < 70_000; nowMs += 1000) handover.tick();
+  expect(attemptsMs).toEqual([0, 30_000, 60_000]);
+});
+
+test("a read waits for the earlier write of its connection, although its round is confirmed sooner", () => {
+  const world = slowCluster(["n1", "n2", "n3"], 50);
+  writeMs(world, "old");
+  const talk = new Talk(world, "n1", "PING");
+  talk.send("SET key new");
+  world.run(10);
+  expect(talk.ask("GET key")).toEqual(["OK", "new"]);
+});
+
+test("one slow follower of three nodes delays no write", () => {
+  const world = slowCluster(["n3"], 600);
+  for (let count = 0; count < 5; count++) expect(writeMs(world)).toBeLessThan(100);
 });
 
 test("leadership stays where it is when every disk takes longer than an election timeout", () => {

@@ -100,6 +100,27 @@ test("a command that is refused for memory, permissions or size fails alone", ()
   ]);
 });
 
+test("a shard checks each pipelined command with the rules of its own user, which the client's node may lack", () => {
+  const world = new StandaloneWorld([3, 1, 1]);
+  const { leader, machines } = world.shards[0];
+  const follower = machines.find((machine) => machine !== leader).name;
+  const admin = world.connect("bn1", "ACL SETUSER app on nopass ~* +@all");
+  const talks = ["PING", "PING", "AUTH app any"].map((first) =>
+    world.connect(follower, first, "MGET {b}k {c}k"),
+  );
+  world.whole.network.cut(leader.name, follower);
+  admin.ask("ACL SETUSER app resetkeys ~{c}*");
+  // The second and third wait for the transaction of the first, which waits for a slow disk.
+  const slow = world.whole.machine("cn1");
+  slow.diskSpeed = { ...slow.diskSpeed, syncMsMin: 15, backgroundMsMax: 16, loopMsMax: 16 };
+  for (const talk of talks) {
+    talk.send(...["b", "c", "b", "c", "b"].map((tag) => `SET {${tag}}k v`));
+    world.whole.run(2);
+  }
+  const deniedCounts = talks.map((talk) => codes(talk.ask()).filter((code) => code === "-NOPERM").length);
+  expect(deniedCounts).toEqual([0, 0, 3]);
+});
+
 test("DEBUG does not take a key of another shard for a missing one", () => {
   const talk = new StandaloneWorld([1, 1]).connect("an1", "MSET {a}k v {b}k v");
   const replies = talk.ask("DEBUG OBJECT {b}k", "DEBUG DIGEST-VALUE {a}k {b}k", "DEBUG OBJECT {a}k");
@@ -198,7 +219,8 @@ test("a shard at the previous feature level keeps the order without transactions
   talk.send("SET {c}0 v", "SET {b}1 v", "SET {a}1 v", "SET {c}1 v");
   world.whole.time.after(200, () => world.whole.network.heal());
   expect(expectOrder(world, talk, ["bn1", "{b}1"], ["cn1", "{c}1"])).toEqual(["OK", "OK", "OK", "OK"]);
-  expect(world.commitsOf("an1")).toBe(0);
+  const counts = world.connect("an1").ask("INCR {c}n", "INCR {b}n", "INCR {a}n", "INCR {c}n");
+  expect([counts, world.commitsOf("an1")]).toEqual([["1", "1", "1", "2"], 0]);
 });
 
 const textsOf = (talk) => talk.takePushes().map((push) => /(\w+)\]$/.exec(push)[1]);
@@ -243,6 +265,17 @@ test("a subscriber that sees a write has the messages from before it", () => {
     expect(textsOf(subscriber)).toEqual([String(at + 1)]);
     publisher.ask();
   }
+});
+
+test("a write waits until the other shards have the message before it", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const publisher = world.connect("an1", "PUBLISH news 1");
+  world.whole.network.cut("an1", "bn1");
+  publisher.send("PUBLISH news 2", "SET {a}k v");
+  world.whole.run(100);
+  expect(world.connect("an1").ask("EXISTS {a}k")).toEqual(["0"]);
+  world.whole.network.heal();
+  expect(publisher.ask()).toEqual(["0", "OK"]);
 });
 
 test("the next leader relays what a dead one has not, and nothing twice", () => {

@@ -20,6 +20,7 @@ import type { DataCommand } from "../command.ts";
 import { jsonCommand, key, legacyRoot, optionalPath, path, value } from "./definition.ts";
 import { answerNumber } from "./getting.ts";
 import { answerEach, changeValues } from "./selected-values.ts";
+import { leaveBytes } from "../../keyspace/left-behind.ts";
 
 /** An operation on two integers, and on two floats. */
 interface Arithmetic {
@@ -128,7 +129,9 @@ function appended(text: string, suffix: string): string {
   if (suffix === "") return text;
   const whole = text + suffix;
   const shift = Math.max(0, 23 - Math.clz32(whole.length));
-  return whole.length >>> shift === text.length >>> shift ? whole : flatCopyOf(whole);
+  if (whole.length >>> shift === text.length >>> shift) return whole;
+  leaveBytes(text.length);
+  return flatCopyOf(whole);
 }
 
 export const jsonScalarCommands: readonly DataCommand[] = [

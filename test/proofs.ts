@@ -1,4 +1,4 @@
-// `npm run test:proofs`: fixed simulator seeds of every kind. CI runs it after `npm test`. Closes with one line: `N passed, N failed`.
+// `npm run test:proofs`: fixed simulator seeds of every kind, and planted bugs. CI runs it after `npm test`. Closes with one line: `N passed, N failed`.
 
 import { join } from "node:path";
 import { runStages } from "./stages.ts";
@@ -9,6 +9,47 @@ const runs = {
   "cross-shard": ["--cross-shard", "--seeds", "30"],
 };
 
+/** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
+const plantedBugs = [
+  "acknowledge-before-sync",
+  "count-own-unsynced",
+  "vote-before-sync",
+  "vote-in-one-copy",
+  "entries-before-term",
+  "forget-vote-on-restart",
+  "cut-log-in-the-middle",
+  "segment-without-directory-sync",
+  "vote-for-shorter-log",
+  "commit-earlier-term",
+  "no-pre-vote",
+  "promote-early",
+  "count-learners",
+  "read-without-empty-entry",
+  "unconfirmed-read",
+  "join-closed-round",
+  "read-index-unconfirmed",
+  "lease-from-answer",
+  "lease-beyond-promise",
+  "lease-after-transfer",
+  "promise-forgotten-on-restart",
+  "promise-ends-with-link",
+  "promise-does-not-bind-itself",
+  "piece-in-doubt",
+  "abandoned-keys-stay",
+  "slot-granted-twice",
+  "admitted-by-hearsay",
+  "admitted-by-departure",
+  "takeover-by-backup",
+  "takeover-keeps-fence",
+  "old-shard-serves-first",
+  "old-shard-not-told",
+  "snapshot-without-versions",
+  "read-ignores-lock",
+  "shards-in-parallel",
+  "search-asks-once",
+];
+const seedsPerBugMax = 200;
+
 function simulate(args) {
   const { success } = Bun.spawnSync([process.execPath, "test/sim/simulate.ts", ...args], {
     cwd: join(import.meta.dir, ".."),
@@ -18,6 +59,16 @@ function simulate(args) {
   return { passed: success ? 1 : 0, failed: success ? 0 : 1 };
 }
 
-const stages = Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) }));
+function hunt() {
+  const failures = plantedBugs
+    .filter((name) => simulate(["--mutants", "--seeds", String(seedsPerBugMax), "--only", name]).failed > 0)
+    .map((name) => `the planted bug ${name} was not found`);
+  return { passed: plantedBugs.length - failures.length, failed: failures.length, failures };
+}
+
+const stages = [
+  ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),
+  { name: "planted bugs", run: hunt },
+];
 const isWell = runStages(stages, { print: console.log, nowMs: () => Bun.nanoseconds() / 1e6, leftOut: [] });
 process.exit(isWell ? 0 : 1);

@@ -30,9 +30,11 @@ const noticeLengthMax = 110;
 /** Prints the table; resolves with the number of bugs that were not found. */
 export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): Promise<number> {
   const hunted = mutants.filter(({ name }) => names.length === 0 || names.includes(name));
+  const unknown = names.find((name) => !hunted.some((mutant) => mutant.name === name));
+  if (unknown !== undefined) throw new Error(`there is no planted bug named ${unknown}`);
   const width = Math.max(...hunted.map(({ name }) => name.length));
   let missed = 0;
-  print(`${"mutant".padEnd(width)}  seed  run  seconds  noticed`);
+  if (hunted.length > 1) print(`${"mutant".padEnd(width)}  seed  run  seconds  noticed`);
   for (const mutant of hunted) {
     const hasOwnHunt = mutant.isAboutLeases === true || mutant.isAboutTakeovers === true;
     const { found, seedsRun, seconds } = hasOwnHunt
@@ -45,7 +47,8 @@ export async function huntMutants({ seeds, jobs, names, print }: HuntOptions): P
       `${mutant.name.padEnd(width)}  ${seed}  ${String(seedsRun).padStart(3)}  ${seconds.toFixed(1).padStart(7)}  ${notice}`,
     );
   }
-  print(`${hunted.length - missed} of ${hunted.length} found within ${seeds} seeds each`);
+  if (hunted.length > 1)
+    print(`${hunted.length - missed} of ${hunted.length} found within ${seeds} seeds each`);
   return missed;
 }
 

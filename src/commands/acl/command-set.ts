@@ -9,8 +9,10 @@ import type { CommandTable } from "../table.ts";
 export class CommandSet {
   /** Begins with everything, also what later builds bring, and takes away; else it begins with nothing. */
   #beginsWithAll = false;
-  /** What is allowed and refused after that, in lower case: `+get`, `-@dangerous`. Each thing once, the newest last. */
-  #rules: string[] = [];
+  /** What is allowed and refused after that, in lower case: `+get`, `-@dangerous`. By the text behind the sign, the newest last. */
+  readonly #rules = new Map<string, string>();
+  /** By a command's name: the keys of `#rules` for its subcommands or first arguments. */
+  readonly #partRules = new Map<string, Set<string>>();
   /** Full names, `client|kill` for a subcommand. Gathered once something is taken away from everything: few users ever come to that. */
   readonly #allowed = new Set<string>();
   /** Commands that are refused but with one of these, in lower case, for their first argument. */
@@ -25,7 +27,7 @@ export class CommandSet {
 
   /** The rules that lead here from nothing, separated by spaces. */
   get text(): string {
-    return [this.#beginsWithAll ? "+@all" : "-@all", ...this.#rules].join(" ");
+    return [this.#beginsWithAll ? "+@all" : "-@all", ...this.#rules.values()].join(" ");
   }
 
   allows(
@@ -61,13 +63,14 @@ export class CommandSet {
 
   /** Takes a rule that was right once. About a command that this build does not have it says nothing, but it stays. */
   restore(rule: string, table: CommandTable): void {
-    if (this.apply(rule, table) === "unknownCommand") this.#rules.push(rule);
+    if (this.apply(rule, table) === "unknownCommand") this.#addRule(rule);
   }
 
   #begin(withAll: boolean): void {
     this.#beginsWithAll = withAll;
     this.#isAll = withAll;
-    this.#rules = [];
+    this.#rules.clear();
+    this.#partRules.clear();
     this.#firstArguments.clear();
     this.#allowed.clear();
   }
@@ -126,8 +129,19 @@ export class CommandSet {
 
   /** Puts the rule last, in the place of those that it makes pointless. */
   #note(what: string, isAllowed: boolean): void {
-    this.#rules = this.#rules.filter((rule) => rule.slice(1) !== what && !rule.startsWith(`${what}|`, 1));
-    this.#rules.push((isAllowed ? "+" : "-") + what);
+    for (const part of this.#partRules.get(what) ?? []) this.#rules.delete(part);
+    this.#partRules.delete(what);
+    this.#addRule((isAllowed ? "+" : "-") + what);
+  }
+
+  #addRule(rule: string): void {
+    const what = rule.slice(1);
+    this.#rules.delete(what);
+    this.#rules.set(what, rule);
+    const bar = what.indexOf("|");
+    if (bar < 0) return;
+    const name = what.slice(0, bar);
+    this.#partRules.set(name, (this.#partRules.get(name) ?? new Set<string>()).add(what));
   }
 }
 

@@ -26,6 +26,9 @@ export class Selector {
   #allChannels = false;
   readonly #keys: KeyPattern[] = [];
   readonly #channels: string[] = [];
+  /** The same by pattern, so that adding one does not pass all others. */
+  readonly #knownKeys = new Map<string, KeyPattern>();
+  readonly #knownChannels = new Set<string>();
 
   get allKeys(): boolean {
     return this.#allKeys;
@@ -126,20 +129,21 @@ export class Selector {
   /** A pattern to subscribe to must be one that the rules name; a plain channel matches them. */
   allowsChannel(channel: string, isPattern: boolean): boolean {
     if (this.#allChannels) return true;
-    return this.#channels.some((pattern) =>
-      isPattern ? pattern === channel : matchesGlob(pattern, channel),
-    );
+    if (isPattern) return this.#knownChannels.has(channel);
+    return this.#channels.some((pattern) => matchesGlob(pattern, channel));
   }
 
   #resetKeys(toAll: boolean): null {
     this.#allKeys = toAll;
     this.#keys.length = 0;
+    this.#knownKeys.clear();
     return null;
   }
 
   #resetChannels(toAll: boolean): null {
     this.#allChannels = toAll;
     this.#channels.length = 0;
+    this.#knownChannels.clear();
     return null;
   }
 
@@ -151,10 +155,11 @@ export class Selector {
     const pattern = rule.slice(access[0].length);
     if (hasBlank(pattern)) return "syntax";
     const letters = (access[1] ?? "rw").toLowerCase();
-    const known = this.#keys.find((other) => other.pattern === pattern);
+    const known = this.#knownKeys.get(pattern);
     const added = { pattern, mayRead: letters.includes("r"), mayWrite: letters.includes("w") };
     if (known === undefined) {
       this.#keys.push(added);
+      this.#knownKeys.set(pattern, added);
     } else {
       known.mayRead ||= added.mayRead;
       known.mayWrite ||= added.mayWrite;
@@ -165,7 +170,8 @@ export class Selector {
   #addChannels(pattern: string): RuleProblem | null {
     if (this.#allChannels) return "channelsAfterAll";
     if (hasBlank(pattern)) return "syntax";
-    if (!this.#channels.includes(pattern)) this.#channels.push(pattern);
+    if (!this.#knownChannels.has(pattern)) this.#channels.push(pattern);
+    this.#knownChannels.add(pattern);
     return null;
   }
 }

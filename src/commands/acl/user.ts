@@ -44,7 +44,7 @@ export class User {
   /** `skip-sanitize-payload`: kept and shown, but what RESTORE is given is always checked. */
   skipsSanitizing = false;
   /** SHA-256 hashes, in the order in which they were added. */
-  readonly passwords: string[] = [];
+  readonly #passwords = new Set<string>();
   /** The user's own permissions, then those in parentheses. */
   readonly selectors: Selector[] = [new Selector()];
 
@@ -77,6 +77,10 @@ export class User {
       user.selectors.push(selector);
     }
     return user;
+  }
+
+  get passwords(): readonly string[] {
+    return [...this.#passwords];
   }
 
   /** The same for the same user on every node, and all that there is to know of it. */
@@ -116,7 +120,7 @@ export class User {
     if (!this.hasNodePassword) return;
     this.hasNodePassword = false;
     if (hash !== null) this.#addPassword(hash);
-    else if (this.passwords.length === 0) this.needsNoPassword = true;
+    else if (this.#passwords.size === 0) this.needsNoPassword = true;
   }
 
   /** Takes the rules in turn; an error reply, or null when all were right. After an error the user is good for nothing. */
@@ -185,22 +189,19 @@ export class User {
   #resetPasswords(needsNone: boolean): void {
     this.needsNoPassword = needsNone;
     this.hasNodePassword = false;
-    this.passwords.length = 0;
+    this.#passwords.clear();
   }
 
   #addPassword(hash: string): RuleProblem | null {
     if (!isPasswordHash(hash)) return "badHash";
-    if (!this.passwords.includes(hash)) this.passwords.push(hash);
+    this.#passwords.add(hash);
     this.needsNoPassword = false;
     return null;
   }
 
   #removePassword(hash: string): RuleProblem | null {
     if (!isPasswordHash(hash)) return "badHash";
-    const at = this.passwords.indexOf(hash);
-    if (at < 0) return "unknownPassword";
-    this.passwords.splice(at, 1);
-    return null;
+    return this.#passwords.delete(hash) ? null : "unknownPassword";
   }
 
   #addSelector(rules: string, table: CommandTable): RuleProblem | null {

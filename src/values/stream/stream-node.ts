@@ -44,6 +44,8 @@ const expectedBytesMax = 4608;
 /** What it takes to begin a walk over a node, and to read the flags and the ID of an entry; see visits.ts. */
 const visitsPerWalk = 30;
 const visitsPerEntry = 8;
+/** Usual nodes have fewer elements. A search in a larger one uses an index. */
+const walkedElementsMax = 1500;
 
 /** An entry where it stands. Good until its node changes. */
 export interface EntryPlace extends StreamId {
@@ -59,6 +61,11 @@ export class StreamNode implements StreamId {
   #pack: Listpack;
   /** Caches `highestId`. */
   #highestId: StreamId | null = null;
+  /**
+   * Made by the first search in a large node. For each entry whose ID is higher than all before it: its offset behind the two counts, and the
+   * visits of a walk up to it. Then the visits of a whole walk.
+   */
+  #index: Uint32Array | null = null;
 
   private constructor({ ms, seq }: StreamId, pack: Listpack) {
     this.ms = ms;
@@ -143,11 +150,31 @@ export class StreamNode implements StreamId {
       for (const text of fields) entry.push(text);
     }
     entry.push(entry.length);
+    this.#index = null;
     if (this.#highestId !== null && compareIds(id, this.#highestId) > 0) this.#highestId = id;
     // An integer below 128 is its own byte.
     if (this.#pack[firstEntry]! < 127) this.#pack[firstEntry]!++;
     else this.#pack = replaceEntry(this.#pack, firstEntry, String(this.size + 1));
     this.#pack = appendEntries(this.#pack, entry);
+  }
+
+  /** The first entry, deleted or not, whose ID is at least `id`. Counts the visits of a walk, also where it needs none. */
+  firstFrom(id: StreamId, visits: Visits): EntryPlace | undefined {
+    if (this.elementCount <= walkedElementsMax) {
+      for (const entry of this.entries(visits)) if (compareIds(entry, id) >= 0) return entry;
+      return undefined;
+    }
+    const index = (this.#index ??= this.#newIndex());
+    const base = fieldCountAt(this.#pack);
+    const count = index.length >>> 1;
+    let from = 0;
+    for (let to = count; from < to;) {
+      const middle = (from + to) >>> 1;
+      if (compareIds(this.#entryAt(base + index[2 * middle]!), id) < 0) from = middle + 1;
+      else to = middle;
+    }
+    visits.count += from === count ? index[2 * count]! : index[2 * from + 1]!;
+    return from === count ? undefined : this.#entryAt(base + index[2 * from]!);
   }
 
   /** The entries, deleted ones as well, from the first on. */
@@ -230,6 +257,20 @@ export class StreamNode implements StreamId {
 
   copy(): StreamNode {
     return new StreamNode(this, copyOfPack(this.#pack));
+  }
+
+  #newIndex(): Uint32Array {
+    const base = fieldCountAt(this.#pack);
+    const visits = { count: 0 };
+    const index: number[] = [];
+    let highest: StreamId | null = null;
+    for (const entry of this.entries(visits)) {
+      if (highest !== null && compareIds(entry, highest) <= 0) continue;
+      highest = entry;
+      index.push(entry.offset - base, visits.count);
+    }
+    index.push(visits.count);
+    return Uint32Array.from(index);
   }
 
   #entryAt(offset: number): EntryPlace {

@@ -374,12 +374,8 @@ export function textBytesOf(texts: readonly string[]): number {
 }
 
 function placeOf(node: StreamNode, id: StreamId, visits: Visits): EntryPlace | undefined {
-  for (const entry of node.entries(visits)) {
-    const order = compareIds(entry, id);
-    if (order > 0) return undefined;
-    if (order === 0) return entry.isDeleted ? undefined : entry;
-  }
-  return undefined;
+  const entry = node.firstFrom(id, visits);
+  return entry === undefined || entry.isDeleted || compareIds(entry, id) > 0 ? undefined : entry;
 }
 
 /** The last entry of a node, be it deleted or not. */

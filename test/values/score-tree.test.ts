@@ -65,6 +65,27 @@ test("a tree keeps members in order and knows every rank", () => {
   expectOrder(tree, [[1, "again"]]);
 });
 
+test("a tree of long members keeps its order while its bounds are renewed", () => {
+  const random = new SeededRandom(Number(process.env["SEED"] ?? 8));
+  const texts = new TextBlocks(false);
+  const tree = new ScoreTree(texts);
+  // Enough for two levels of branches.
+  const all = Array.from({ length: 8000 }, (_, at): Scored => [at >> 6, `${at}`.padStart(130, "0")]);
+  for (const [score, member] of all) tree.add(score, member, texts.add(member, ""));
+  const inside = [...all];
+  const removed: Scored[] = [];
+  for (let round = 0; round < 60; round++) {
+    const from = random.below(inside.length - 110);
+    const range = inside.splice(from, 110);
+    if (round % 2 === 0) tree.deleteRange(from, from + range.length);
+    else for (const scored of range) tree.delete(...scored);
+    removed.push(...range);
+  }
+  expect(inside.map((scored) => tree.countBefore(...scored))).toEqual(inside.map((_, rank) => rank));
+  for (const [score, member] of removed) tree.add(score, member, texts.add(member, ""));
+  expect(all.map((scored) => tree.countBefore(...scored))).toEqual(all.map((_, rank) => rank));
+});
+
 test("a tree lets go of any range of ranks", () => {
   const random = new SeededRandom(Number(process.env["SEED"] ?? 8));
   for (let round = 0; round < 20; round++) {

@@ -20,6 +20,8 @@ import type { TextBlocks } from "../../keyspace/collections/text-blocks.ts";
 const branchLengthMax = 64;
 /** The arrays of a leaf just fill the cells that the runtime has for them: 92 bytes a member, with leaves of 100 or 124 95. */
 const leafLengthMax = 104;
+/** A longer bound is always a member that is inside: the text of a deleted one would take memory that nothing counts. */
+const staleBoundBytesMax = 128;
 
 class Leaf {
   length = 0;
@@ -63,7 +65,7 @@ class Leaf {
 class Branch {
   children: (Branch | Leaf)[] = [];
   counts: number[] = [];
-  /** The bounds; those of the first child stand for nothing. */
+  /** The bounds; those of the first child stand for nothing, and its member is empty. */
   scores: number[] = [];
   members: string[] = [];
 
@@ -173,6 +175,15 @@ export class ScoreTree {
     this.#size -= to - from;
     deleteRanks(this.#root, from, to);
     this.#lowerRoot();
+    if (from === this.#size) return;
+    // A child that has lost its first member now begins with the one behind the range.
+    let left = from;
+    for (let node = this.#root; node instanceof Branch;) {
+      let index = 0;
+      while (left >= node.counts[index]!) left -= node.counts[index++]!;
+      this.#renewLongBound(node, index);
+      node = node.children[index]!;
+    }
   }
 
   /** The text of a member that is inside with this score has moved to `address`; the old bytes are still there. */
@@ -267,9 +278,17 @@ export class ScoreTree {
     this.#deleteFrom(child, score, member);
     node.counts[index]! -= 1;
     if (child.length === 0) return dropChild(node, index);
+    this.#renewLongBound(node, index);
     if (child.length > lengthMaxOf(child) / 4) return;
     joinWithNext(node, index);
     joinWithNext(node, index - 1);
+  }
+
+  #renewLongBound(branch: Branch, index: number): void {
+    if (branch.members[index]!.length <= staleBoundBytesMax) return;
+    const leaf = leafAt(branch.children[index]!, "first");
+    branch.scores[index] = leaf.scores[0]!;
+    branch.members[index] = this.#texts.textAt(leaf.addresses[0]!);
   }
 
   /** What a node just cut off begins with is its bound. */
@@ -278,7 +297,8 @@ export class ScoreTree {
     branch.children.splice(index, 0, child);
     branch.counts.splice(index, 0, membersBelow(child));
     branch.scores.splice(index, 0, child.scores[0]!);
-    branch.members.splice(index, 0, member);
+    branch.members.splice(index, 0, index === 0 ? "" : member);
+    if (child instanceof Branch) child.members[0] = "";
   }
 }
 
@@ -378,6 +398,7 @@ function removeChild(branch: Branch, index: number): void {
   branch.counts.splice(index, 1);
   branch.scores.splice(index, 1);
   branch.members.splice(index, 1);
+  if (index === 0 && branch.length > 0) branch.members[0] = "";
 }
 
 function dropChild(branch: Branch, index: number): void {

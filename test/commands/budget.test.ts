@@ -41,6 +41,14 @@ test("the matches of all paths of a command count as its temporary memory", () =
   expect(target.run(["JSON.GET", "d", ...many(1000, (at) => `$[:${300 + at}]`)])).toMatch(tooMuchMemory);
 });
 
+test("the copies of a key that MIGRATE names many times count as its temporary memory", () => {
+  const target = holding(many(300, (at) => `${at}`.repeat(400)));
+  const { keyspace } = target;
+  keyspace.limits = { ...keyspace.limits, memoryBytes: 50 * 2 ** 20 };
+  expect(target.run(["RAFT.COPIES", "d", "d"])).toStartWith("*2\r\n*3\r\n");
+  expect(target.run(["RAFT.COPIES", ...many(100_000, () => "d")])).toMatch(tooMuchMemory);
+});
+
 test("a regular expression is refused before it is compiled", () => {
   const target = holding(["a"]);
   const large = `$[?(@ =~ "(${".?".repeat(490)}){999}")]`;

@@ -40,10 +40,15 @@ const copies: DataCommand = {
   flags: ["noscript", "no_multi"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
-  run({ db, reply, nowMs }, args) {
+  run({ budget, db, reply, nowMs }, args) {
+    const payloads = new Map<string, string | null>();
     const found = args.slice(1).map((key) => {
       const entry = db.read(key);
-      return entry === undefined ? null : { entry, payload: dumpOf(entry.value) };
+      if (entry === undefined) return null;
+      // MIGRATE may name one large key thousands of times, and the node holds all copies at once.
+      if (payloads.has(key)) budget.reserve(payloads.get(key)?.length ?? 0);
+      else payloads.set(key, dumpOf(entry.value));
+      return { entry, payload: payloads.get(key) ?? null };
     });
     if (found.some((copy) => copy?.payload === null)) return reply.error(errors.stringTooLong);
     reply.array(found.length);

@@ -62,9 +62,11 @@ async function skipIn(
   const halted = nodes.filter(({ halt }) => halt?.index === index).map(({ address }) => address);
   const isValue = position === 0;
   console.log(printable(`${halted.join(", ")}: ${isValue ? "cannot decode" : "halted at"} ${text}.`));
-  const question = isValue
-    ? "Drop this key, and any other that the node's log names, on all nodes?"
-    : "Skip this command on all nodes?";
+  if (isValue)
+    console.log(
+      "All keys of that snapshot that cannot be decoded will be dropped; the node's log lists them.",
+    );
+  const question = isValue ? "Drop these keys on all nodes?" : "Skip this command on all nodes?";
   const leader = nodes.find(({ role }) => role === "leader");
   if (leader === undefined) return "there is no leader. Start a majority of the nodes, then try again.";
   if (!flags.has("yes") && !isConfirmed("skip", question)) return "nothing has been changed.";

@@ -104,7 +104,7 @@ export class HaltRecovery implements HaltPort {
       if (halt === null || state === null || state.appliedIndex < halt.index) return;
       if (member.raft.role !== "leader" || member.raft.isTransferring) return;
       logger.notice(
-        `Node ${other.id} has applied the command at which this node has halted: handing leadership to it`,
+        `Node ${other.id} is beyond log index ${halt.index}, at which this node has halted: handing leadership to it`,
       );
       member.administration.transferLeadership(other.id, () => undefined);
     });

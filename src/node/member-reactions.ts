@@ -53,7 +53,9 @@ export class MemberReactions {
     replica.stateMachine.awaitState(snapshot.point.index);
     const loaded = (outcome: LoadedState | DiskError | StorageError): void => {
       if (outcome instanceof Error)
-        return !mayDrop && isUndecodableValue(outcome) ? this.loadOwnSnapshot(true) : events.failed(outcome);
+        return !mayDrop && isUndecodableValue(outcome.message)
+          ? this.loadOwnSnapshot(true)
+          : events.failed(outcome);
       if (outcome.dropped.length > 0)
         this.#undecodable = new UndecodableValues(replica, outcome, this.#options);
       else {

@@ -103,3 +103,14 @@ test("strings that grow by single bytes take about what they count", () => {
   expect(liveBytes() - before).toBeLessThan(8 * 2 ** 20);
   expect(target.keyspace.dataBytes).toBeGreaterThan(600_000);
 });
+
+test("a regular expression that only Redis may accept gets an error, and one that it refuses too matches nothing", () => {
+  const target = new InProcessTarget();
+  target.run(["JSON.SET", "d", "$", '["aaa"]']);
+  const delUnless = (pattern) => target.run(["JSON.DEL", "d", `$[?(!(@ =~ ${JSON.stringify(pattern)}))]`]);
+  for (const pattern of ["a{1,1001}", "(a{1,100}){1,11}", "(?x)a a", "a**"])
+    expect(delUnless(pattern)).toStartWith("-ERR regular expression is not supported: invalid ");
+  for (const pattern of ["(", "a)", "[a", "*a", "(?=a)a", "(?<!b)a", "(a)\\1"])
+    expect(target.run(["JSON.GET", "d", `$[?(@ =~ ${JSON.stringify(pattern)})]`])).toBe("$2\r\n[]\r\n");
+  expect(target.run(["JSON.ARRLEN", "d"])).toBe(":1\r\n");
+});

@@ -24,6 +24,8 @@ export interface LoadedState {
   readonly dropped: readonly DroppedValue[];
 }
 
+const undecodableValueText = "has a value that cannot be decoded";
+
 /** One loading, of one file. */
 export class StateLoader {
   readonly #reader: SnapshotReader;
@@ -76,8 +78,10 @@ export class StateLoader {
 
 /** What is wrong with the file at `path` whose chunks are as the error says. */
 export function storageErrorOf(cause: SnapshotFormatError, path: string): StorageError {
-  const { code, message } = cause;
-  if (code === "damaged") return Object.assign(snapshotDamaged(path, 0, message), { cause });
+  const { code, isOfValue, message } = cause;
+  if (code === "damaged" && isOfValue)
+    return new StorageError("SNAPSHOT_DAMAGED", path, `${path} ${undecodableValueText}: ${message}.`);
+  if (code === "damaged") return snapshotDamaged(path, 0, message);
   return new StorageError(
     "NEWER_FORMAT",
     path,
@@ -85,9 +89,9 @@ export function storageErrorOf(cause: SnapshotFormatError, path: string): Storag
   );
 }
 
-/** Whether a load has failed on the value of one key. */
-export function isUndecodableValue({ cause }: Error): boolean {
-  return cause instanceof SnapshotFormatError && cause.code === "damaged" && cause.isOfValue;
+/** Whether the message of an error says that a load has failed on the value of one key. */
+export function isUndecodableValue(message: string): boolean {
+  return message.includes(undecodableValueText);
 }
 
 /** Longest stretch of loading before other work gets its turn. */

@@ -16,8 +16,8 @@ export interface Pattern {
 
 interface Compiled {
   readonly cost: PatternCost;
-  /** Null for an expression that is not valid. */
-  readonly pattern: Pattern | null;
+  /** Null for an expression that is not valid in Redis either; the reason for one that may be. */
+  readonly pattern: Pattern | string | null;
 }
 
 const patternBytesMax = 1024;
@@ -30,11 +30,15 @@ const stepsPerInstruction = 500;
 const stepsPerRange = 40;
 const stepsPerFoldedCharacter = 300;
 
+/** The errors of RE2 for what Redis' engine refuses too: unbalanced brackets, lookaround, backreferences and the like. */
+const invalidInRedis =
+  /missing closing|unexpected \)|missing argument|trailing backslash|duplicate capture|: `(\(\?<?[=!]|\\\d)/;
+
 const cached = new Map<string, Compiled>();
 
 /**
  * Null for one that is not valid, which matches nothing as in Redis. It is charged as if it had to be compiled. Throws JsonError beyond the
- * limits, or BudgetError.
+ * limits and for syntax that only Redis may have, or BudgetError.
  */
 export function patternOf(source: string, budget: Budget): Pattern | null {
   if (source.length > patternBytesMax) throw tooLarge();
@@ -45,12 +49,19 @@ export function patternOf(source: string, budget: Budget): Pattern | null {
     budget.spend(stepsOf(cost));
     budget.borrow(bytesOf(cost));
   }
-  if (known !== undefined) return known.pattern;
+  const { pattern } = known ?? compileAndCache(source, cost);
+  if (typeof pattern !== "string") return pattern;
+  // Below feature level 15, a logged command takes it for invalid.
+  if (budget.isLimited) throw new JsonError(`ERR regular expression is not supported: ${pattern}`);
+  return null;
+}
+
+function compileAndCache(source: string, cost: PatternCost): Compiled {
   const pattern = compile(source);
-  if (pattern !== null && pattern.size > instructionsMax) throw tooLarge();
+  if (typeof pattern === "object" && pattern !== null && pattern.size > instructionsMax) throw tooLarge();
   if (cached.size >= cachedPatternsMax) cached.clear();
   if (bytesOf(cost) <= cachedBytesMax) cached.set(flatCopyOf(source), { cost, pattern });
-  return pattern;
+  return { cost, pattern };
 }
 
 function stepsOf({ foldedCharacters, instructions, ranges }: PatternCost): number {
@@ -69,15 +80,15 @@ function tooLarge(): JsonError {
   );
 }
 
-function compile(source: string): Pattern | null {
+function compile(source: string): Compiled["pattern"] {
   // Loaded on first use, so that a node starts no slower for it.
   const library: typeof import("re2js") = require("re2js");
   let compiled: RE2JS;
   try {
     compiled = library.RE2JS.compile(textOf(source));
   } catch (error) {
-    if (error instanceof library.RE2JSException) return null;
-    throw error;
+    if (!(error instanceof library.RE2JSException)) throw error;
+    return invalidInRedis.test(error.message) ? null : (error.message.split(": ")[1] ?? "invalid syntax");
   }
   // `test` would build the states of an automaton: up to 8 MB for each expression, and at worst 30 times as slow.
   return { size: compiled.programSize(), test: (text) => compiled.matcher(textOf(text)).find() };

@@ -83,6 +83,9 @@ scenario("a node that cannot decode a value takes the state of one that has it",
   await second.ask("RAFT.DEBUG", "COMPACT");
   await second.kill();
   breakValue(second);
+  const check = await runVlot(place, ["check", second.directory]);
+  expect([check.status, check.output]).toEqual([4, expect.stringContaining("keep these files")]);
+  expect(check.output).not.toContain("RAFT.NODE REMOVE");
   await second.start();
   await (await cluster.leader()).ask("SET", "after", "1");
   expect(new Set(await cluster.digests()).size).toBe(1);

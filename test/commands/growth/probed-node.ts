@@ -1,0 +1,172 @@
+// A whole node under virtual time, on which one probe runs after the other. A call takes the path of a client's: the request parser, the
+// router, the log, the handler and the reply encoder.
+
+import { copyOf } from "../../../src/keyspace/value.ts";
+import { ReplyParser } from "../../../src/resp/reply-parser.ts";
+import { encodeRequest } from "../../../src/resp/request-encoder.ts";
+import { plain } from "../../server/test-client.ts";
+import { VirtualWorld } from "../../sim/world/virtual-world.ts";
+import { states, values } from "./stored.ts";
+
+/** Little background work falls into a probe. */
+const settings = { "log-max-file-size": "4gb", "periodic-interval": "1000" };
+/** A call that has not been answered by then waits for something. */
+const patienceMs = 2000;
+const marker = "end of the setup";
+const keptReplyBytes = 100;
+const nothing = () => undefined;
+
+/** By kind, dimension and size: a value to copy. */
+const templates = new Map();
+
+export class ProbedNode {
+  #world = new VirtualWorld({ seed: 3, machines: 1, isWatched: false, settings });
+  #process;
+  #client;
+  #onReply = (_chunk) => undefined;
+  /** The data that were stored last, and the log index at that time. */
+  #prepared = { data: "", index: 0 };
+
+  constructor() {
+    this.#world.formCluster();
+    this.#process = this.#world.machines[0].process;
+  }
+
+  get storedBytes() {
+    return this.#process.node.keyspace?.dataBytes ?? 0;
+  }
+
+  /**
+   * Opens a new connection, and replaces all data. The first key gets the grown value, and further keys a small one. False if an earlier
+   * probe has left the node unable to serve.
+   */
+  prepare({ kind, dimension }, size, keys) {
+    if (this.#world.leader === undefined) return false;
+    this.#connect();
+    const data = [kind, dimension, size, ...keys].join(" ");
+    // Subscriptions end with their connection.
+    if (data === this.#prepared.data && !this.hasChanged && kind !== "pubsub")
+      return this.#runAll([["HELLO", "3"]]);
+    const { keyspace } = this.#process.node;
+    const namesOf = (what) => [...keyspace.definitions.entries(what)].map(([name]) => name);
+    const users = namesOf("user").filter((name) => name !== "default");
+    const isServing = this.#runAll([
+      ["HELLO", "3"],
+      ...(users.length > 0 ? [["ACL", "DELUSER", ...users]] : []),
+      ...(namesOf("script").length > 0 ? [["SCRIPT", "FLUSH"]] : []),
+      ...(namesOf("library").length > 0 ? [["FUNCTION", "FLUSH"]] : []),
+      ["FLUSHDB"],
+      ...(states[kind]?.[dimension](size) ?? []),
+    ]);
+    if (!isServing) return false;
+    if (values[kind] !== undefined) {
+      const [large, small] = [size, 1].map((each) => this.#template(kind, dimension, each));
+      for (const [at, key] of keys.entries()) keyspace.db(0).set(key, copyOf(at === 0 ? large : small));
+    }
+    this.#prepared = { data, index: this.#lastIndex };
+    return true;
+  }
+
+  /** Whether a call since the last `prepare` has gone through the log, or has started a snapshot. */
+  get hasChanged() {
+    return this.#lastIndex !== this.#prepared.index || this.#process.node.isSaving;
+  }
+
+  get #lastIndex() {
+    return this.#process.node.raftStatus().log.currentIndex;
+  }
+
+  /** The replies to `calls`, as plain values. */
+  ask(calls) {
+    const parser = new ReplyParser();
+    const replies = [];
+    this.#onReply = (chunk) => {
+      parser.push(new Uint8Array(chunk));
+      for (let reply = parser.next(); reply !== null; reply = parser.next()) replies.push(plain(reply));
+    };
+    this.#exchange(requestOf(calls), () => replies.length === calls.length);
+    return replies;
+  }
+
+  /** Sends an encoded request. Returns the length and the beginning of the reply, which is empty if none comes. */
+  send(request) {
+    const reply = { bytes: 0, head: "" };
+    this.#onReply = (chunk) => {
+      if (reply.bytes === 0) reply.head = chunk.latin1Slice(0, Math.min(chunk.length, keptReplyBytes));
+      reply.bytes += chunk.length;
+    };
+    this.#exchange(request, () => reply.bytes > 0);
+    return reply;
+  }
+
+  /** The same for a data command that only nodes may send. */
+  sendAsNode(args) {
+    const reply = { bytes: 0, head: "" };
+    this.#process.run(() =>
+      this.#process.node.ask({ args, dbIndex: 0 }, (answer) => {
+        reply.bytes = bytesOf(answer);
+        reply.head = answer.kind === "error" ? `-${answer.text}` : answer.kind;
+      }),
+    );
+    this.#waitUntil(() => reply.bytes > 0);
+    return reply;
+  }
+
+  #exchange(request, isComplete) {
+    this.#process.run(() => this.#client.connection.received(request));
+    this.#waitUntil(isComplete);
+  }
+
+  #waitUntil(isComplete) {
+    for (let stepMs = 1 / 4; stepMs < patienceMs && !isComplete(); stepMs *= 2) this.#world.run(stepMs);
+  }
+
+  #connect() {
+    const last = this.#client;
+    const socket = {
+      remoteAddress: "127.0.0.1",
+      remotePort: 1,
+      localAddress: "n1",
+      localPort: 6379,
+      end: nothing,
+      pause: nothing,
+      resume: nothing,
+      write: (bytes) => {
+        this.#onReply(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+        return bytes.length;
+      },
+    };
+    this.#process.run(() => {
+      last?.connection.socketClosed();
+      this.#client = this.#process.server.adopt(socket);
+    });
+  }
+
+  /** Whether all succeed. */
+  #runAll(calls) {
+    let replies = "";
+    this.#onReply = (chunk) => void (replies += chunk.latin1Slice());
+    const isComplete = () => replies.endsWith(`${marker}\r\n`);
+    this.#exchange(requestOf([...calls, ["ECHO", marker]]), isComplete);
+    return isComplete() && !/^-/m.test(replies);
+  }
+
+  #template(kind, dimension, size) {
+    const name = `${kind} ${dimension} ${size}`;
+    if (!templates.has(name)) {
+      if (!this.#runAll(values[kind][dimension](name, size))) throw new Error(`${name} was not stored`);
+      templates.set(name, copyOf(this.#process.node.keyspace.db(0).peek(name).value));
+      this.#runAll([["DEL", name]]);
+    }
+    return templates.get(name);
+  }
+}
+
+/** About the length of the encoded reply. */
+function bytesOf({ text = "", items = [] }) {
+  return items.reduce((bytes, item) => bytes + bytesOf(item), 4 + text.length);
+}
+
+export function requestOf(calls) {
+  return Buffer.concat(calls.map((args) => encodeRequest(args)));
+}

@@ -108,8 +108,8 @@ export class MemberReactions {
     const member = this.#member;
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
-    this.#undecodable = null;
     member.compactor.abandon();
+    this.#undecodable = null;
     member.administration.restored();
     this.#followUsers();
     member.proxyOrigin.restored();

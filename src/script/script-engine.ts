@@ -214,7 +214,7 @@ export class ScriptEngine {
     if (sink === null) return "replied";
     const error = errorAt(machine.bytes, replyAt);
     if (error === null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
-    else sink.error(this.#host!.errorReply(error));
+    else sink.error(this.#host?.errorReply(error) ?? error);
     return "replied";
   }
 

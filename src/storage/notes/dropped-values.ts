@@ -19,6 +19,7 @@ export function droppedValuesName(index: number): string {
   return `dropped-values-${index}.jsonl`;
 }
 
+/** Whether `droppedValuesName` gives such a name. */
 export function isDroppedValuesName(name: string): boolean {
   return /^dropped-values-\d+\.jsonl$/.test(name);
 }

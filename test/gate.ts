@@ -23,9 +23,9 @@ const timedInMemory = [...new Glob(timed).scanSync(root)].filter((file) => file 
 /** Tests that run whole nodes in this process, under virtual time. */
 const simulated = ["sim", "jepsen", "hostile", "raft"];
 
-/** The simulator's runs. The simulated tests include histories of one cluster, and CI runs more of each kind: proofs.ts. */
+/** The simulator's runs. The simulated tests include a few histories, and CI runs more of each kind: proofs.ts. */
 const simulations = sized<Readonly<Record<string, readonly string[]>>>({
-  quick: { "cross-shard": ["--cross-shard", "--seeds", "2"] },
+  quick: {},
   long: {
     simulator: ["--seeds", "24"],
     shards: ["--shards", "--seeds", "10"],

@@ -15,6 +15,14 @@ export function waitLonger(times: number): void {
   patience = times;
 }
 
+let waitCount = 0;
+const endings: (() => void)[] = [];
+
+/** Has `ending` called when the next wait ends, so that a probe can keep its connection. False if nobody waits. */
+export function atEndOfWait(ending: () => void): boolean {
+  return waitCount > 0 && endings.push(ending) > 0;
+}
+
 /**
  * The first result of `probe` that is neither null nor false. Throws, naming `what` and the last thing that `probe`
  * threw, when there was none in time.
@@ -23,6 +31,20 @@ export async function until<T>(
   what: string,
   probe: () => T | null | false | Promise<T | null | false>,
   timeoutMs = 15_000,
+): Promise<T> {
+  waitCount++;
+  try {
+    return await poll(what, probe, timeoutMs);
+  } finally {
+    waitCount--;
+    for (const ending of endings.splice(0)) ending();
+  }
+}
+
+async function poll<T>(
+  what: string,
+  probe: () => T | null | false | Promise<T | null | false>,
+  timeoutMs: number,
 ): Promise<T> {
   const startedMs = performance.now();
   let problem: unknown = null;

@@ -3,11 +3,12 @@
 
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { plain } from "../server/test-client.ts";
 import { vlotExecutable } from "./executable.ts";
-import { isUnanswered, RespClient } from "./resp-client.ts";
+import { ConnectionLost, isUnanswered, RespClient } from "./resp-client.ts";
 import type { Place } from "./scenario.ts";
-import { until } from "./until.ts";
+import { atEndOfWait, until } from "./until.ts";
 
 export interface VlotProcessOptions {
   /** Of its directory and log in the place's folder. */
@@ -46,6 +47,7 @@ export class VlotProcess {
   readonly #configFile: string | undefined;
   readonly #password: string | undefined;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #idleClients: RespClient[] = [];
   #child: Bun.Subprocess | null = null;
 
   constructor(place: Place, options: VlotProcessOptions) {
@@ -162,16 +164,29 @@ export class VlotProcess {
   /** What the node says of itself; null when it gives no answer. */
   async info(): Promise<RaftInfo | null> {
     if (!this.isRunning) return null;
-    let client: RespClient | null = null;
     try {
-      client = await RespClient.connect(this.port, this.#clientOptions(askTimeoutMs));
-      const reply = await client.call("RAFT.INFO");
+      const reply = await this.#askForInfo();
       return reply.kind === "bulk" ? fieldsOf(reply.text) : null;
     } catch (error) {
       if (isUnanswered(error)) return null;
       throw error;
-    } finally {
-      client?.close();
+    }
+  }
+
+  /** A new connection takes four times the CPU time of the command, so a wait keeps it. */
+  async #askForInfo(): Promise<ReplyValue> {
+    const kept = this.#idleClients.pop();
+    const client = kept ?? (await RespClient.connect(this.port, this.#clientOptions(askTimeoutMs)));
+    try {
+      const reply = await client.call("RAFT.INFO");
+      const isKept = reply.kind === "bulk" && atEndOfWait(() => this.#idleClients.pop()?.close());
+      if (isKept) this.#idleClients.push(client);
+      else client.close();
+      return reply;
+    } catch (error) {
+      client.close();
+      if (kept !== undefined && error instanceof ConnectionLost) return this.#askForInfo();
+      throw error;
     }
   }
 

@@ -22,7 +22,7 @@ const halts = (node) => until(`${node.name} to halt`, async () => (await node.fi
 
 scenario("a value that no node can decode is dropped on all of them by vlot skip", 40, async (place) => {
   const archive = `file://${place.folder}/archive`;
-  const flags = ["--follower-mode", "proxy", "--archive-url", archive, "--archive-interval", "20"];
+  const flags = ["--follower-mode", "proxy", "--archive-url", archive, "--archive-interval", "50"];
   const cluster = await Cluster.form(place, 3, { password: "secret", flags });
   const [first, second, third] = cluster.nodes;
   const login = ["--password", "secret"];

@@ -142,8 +142,12 @@ class History {
       new Liveness(parts).run();
     }
     world.invariants.checkAtRest();
-    // Who has just given up has yet to be missed.
+    // Who has just given up has yet to be missed. That takes a log entry, which an overdue snapshot holds back.
+    world.runUntil("no writes are held", () =>
+      world.running.every(({ process }) => process?.node.member?.compactor.holdsWrites !== true),
+    );
     world.run(200);
+    world.runUntil("all nodes have applied that", () => world.isAtRest);
     workload.check();
     this.#feed?.check();
     this.#archive?.check(null, Object.fromEntries(this.#injector.counts));

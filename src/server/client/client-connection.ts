@@ -361,6 +361,7 @@ export class ClientConnection {
     if (this.hasSentAll || this.client.wait.isForRequest || !this.#runsWithoutSocket) return this.#release();
     this.#isSocketGone = this.#inputEnded = true;
     this.#out.drop();
+    this.client.wait.inputEnded(Infinity);
     this.#host.processLater(this);
   }
 

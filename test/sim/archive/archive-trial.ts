@@ -121,6 +121,7 @@ export class ArchiveTrial {
               epoch: table?.epochOf(slot) ?? 1,
               keys: keysInSlot(keyspace, slot),
               isAlone: table === undefined,
+              hasPrepared: (keyspace.shard?.transactions.prepared.size ?? 0) > 0,
             }
           : null,
       );
@@ -168,7 +169,10 @@ export class ArchiveTrial {
           .map(({ owned }) => owned[at]),
       );
       const epoch = Math.max(...states.map((state) => state.epoch));
-      const expected = states.findLast((state) => state.epoch === epoch)?.keys ?? "";
+      const last = states.findLast((state) => state.epoch === epoch);
+      const expected = last?.keys ?? "";
+      // A restore finishes the transactions that have committed. The only ones here that write a key create a feed's stream.
+      if (last?.hasPrepared && expected === "" && /^0 \S*(feed|all) 0 \w+$/.test(contents[at])) continue;
       if (contents[at] === expected || (!isWhole && states.some(({ keys }) => keys === contents[at])))
         continue;
       throw new Error(

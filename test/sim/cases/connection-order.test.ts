@@ -167,15 +167,33 @@ test("a script whose own error looks like a redirection runs once", () => {
   expect(talk.ask("GET {a}n", "GET {b}n")).toEqual(["6", "6"]);
 });
 
+/** Sends ten writes and `last`, and resets the connection at the first reply. */
+function sendAndReset(world, last) {
+  const client = world.whole.connect("an1");
+  const calls = [..."ababababab"].flatMap((tag) => [["INCR", `{${tag}}n`], ["PING"]]);
+  const reset = () => world.whole.network.breakOne(new Set(["an1", client.host]));
+  for (const args of [...calls, last])
+    client.send(args, (reply) => reply !== null && world.whole.time.after(0, reset));
+  world.whole.run(1000);
+  expect(client.isOver).toBe(true);
+}
+
 test("a pipeline whose connection is reset after the first reply is executed to its end", () => {
   const world = new StandaloneWorld([1, 1]);
-  const client = world.whole.connect("an1");
-  for (const tag of "ababababab")
-    for (const args of [["INCR", `{${tag}}n`], ["PING"]]) client.send(args, () => client.close());
-  world.whole.run(2000);
+  sendAndReset(world, ["SUBSCRIBE", "news"]);
   expect(world.connect("an1").ask("GET {a}n", "GET {b}n")).toEqual(["5", "5"]);
-  expect(world.connect("an1").ask("CLIENT LIST")[0]).not.toContain("cmd=ping");
+  expect(world.connect("an1").ask("CLIENT LIST")[0]).not.toContain("cmd=subscribe");
 });
+
+test.each(["{a}queue", "{b}queue"])(
+  "a blocking pop of %s at the end of such a pipeline loses no element",
+  (key) => {
+    const world = new StandaloneWorld([1, 1]);
+    world.connect("an1", `RPUSH ${key} x`);
+    sendAndReset(world, ["BLPOP", key, "0"]);
+    expect(world.connect("an1").ask("GET {b}n", `LLEN ${key}`)).toEqual(["5", "1"]);
+  },
+);
 
 test("MSETEX whose condition fails still refuses an expiry time that overflows", () => {
   const talk = new StandaloneWorld([1, 1]).connect("an1", "SET {a}k old");

@@ -14,6 +14,7 @@ const connectTimeoutMs = 1000;
 
 export class VirtualClient {
   /** The machine it is connected to. */
+  readonly host: string;
   readonly target: string;
   /** What came unasked in RESP3. */
   readonly pushes: ReplyValue[] = [];
@@ -30,6 +31,7 @@ export class VirtualClient {
   hasLeft = false;
 
   constructor(network: VirtualNetwork, host: string, target: string) {
+    this.host = host;
     this.target = target;
     network.of(plainStation(host, true)).connect(target, virtualPort, connectTimeoutMs, {
       resolved: () => undefined,

@@ -204,7 +204,7 @@ export class Liveness {
     if (lastAppliedIndex !== currentIndex || commitIndex !== currentIndex) return false;
     const hosts = new Set(leader.slots().map(({ host }) => world.network.machineAt(host)));
     for (const machine of world.machines) {
-      if (supervisor.isHeld(machine)) return false;
+      if (supervisor.isHeld(machine) || machine.process?.isTerminating === true) return false;
       if (!hosts.has(machine.name)) {
         // Removed, and told so; or it was removed while it was away and will be told.
         if (machine.process !== null && machine.process.node.nodeId !== noNode) return false;

@@ -321,7 +321,11 @@ export class WorldInvariants implements StepObserver {
   #messageSent(from: string, message: Message): void {
     const known = this.#nodes.get(from);
     if (known?.id === message.from) this.#messages.announce(known, message);
-    const node = this.#look(from);
+    // The save of a new term releases held messages between two steps of one Ready: the core has handed out a snapshot,
+    // and the log is still the old one. The message is checked now, the core when the snapshot is installed.
+    const isInstalling =
+      known !== undefined && known.member.raft.appliedIndex > known.member.replica.stateMachine.appliedIndex;
+    const node = isInstalling ? known : this.#look(from);
     // A machine of another cluster may have taken the address.
     if (node?.id === message.from) this.#messages.left(node, message);
   }

@@ -101,6 +101,7 @@ export class VirtualProcess implements Station {
   #alive = true;
   #inStep = false;
   #isBeside = false;
+  #isTerminating = false;
   /** What happens while the process stands still. */
   #delayed: (() => void)[] | null = null;
   #wakesAtMs = 0;
@@ -234,8 +235,14 @@ export class VirtualProcess implements Station {
     }
   }
 
+  /** Whether it has got SIGTERM. A former leader goes on answering for a while before it ends. */
+  get isTerminating(): boolean {
+    return this.#isTerminating;
+  }
+
   /** SIGTERM. */
   terminate(): void {
+    this.#isTerminating = true;
     this.run(() => this.server.shutdown({ now: false, aborted: () => undefined }));
   }
 

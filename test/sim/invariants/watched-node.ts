@@ -136,6 +136,9 @@ export class WatchedNode {
     this.hardStateAtEnd = this.hardState.stored;
     this.durableLog.checkAgain();
     if (this.#provenIndex !== null) this.noteDamage();
+    // The interrupted step may have committed one configuration and written the next, which the restarted node has in its log.
+    const { raft } = this.member;
+    if (raft.role === "leader" && raft.membership !== this.#membership) this.cluster.invariants.check(raft);
   }
 
   /** Looks at the node at the end of a step. */

@@ -11,7 +11,7 @@ import {
   usageExitStatus,
 } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { isUndecodableValue, StateLoader } from "../node/replica/state-loader.ts";
+import { StateLoader } from "../node/replica/state-loader.ts";
 import { isStoreUrl } from "../object-store/open-store.ts";
 import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import type { Finding, Severity } from "../storage/check/check-finding.ts";
@@ -168,7 +168,7 @@ function verdictOf(report: CheckReport): string {
       if (
         report.node !== null &&
         count("damage") === 1 &&
-        report.findings.some(({ text }) => isUndecodableValue(text))
+        report.findings.some(({ code }) => code === "VALUE_UNDECODABLE")
       )
         return "DAMAGED (1 finding): keep these files, as the other nodes may have the same value. Start the node: it halts, and vlot doctor shows how to continue.";
       return `DAMAGED (${counted(count("damage"), "finding", "findings")}): do not start a node on these corrupt files.`;

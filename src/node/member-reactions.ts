@@ -6,7 +6,7 @@ import { LostSubscribers } from "./lost-subscribers.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
 import { LeaderPriority } from "./membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import { isUndecodableValue, type LoadedState, type Loading, loadState } from "./replica/state-loader.ts";
+import { type LoadedState, type Loading, loadState } from "./replica/state-loader.ts";
 import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
@@ -53,7 +53,7 @@ export class MemberReactions {
     replica.stateMachine.awaitState(snapshot.point.index);
     const loaded = (outcome: LoadedState | DiskError | StorageError): void => {
       if (outcome instanceof Error)
-        return !mayDrop && isUndecodableValue(outcome.message)
+        return !mayDrop && outcome.code === "VALUE_UNDECODABLE"
           ? this.loadOwnSnapshot(true)
           : events.failed(outcome);
       if (outcome.dropped.length > 0)

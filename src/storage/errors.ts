@@ -33,6 +33,8 @@ export type StorageErrorCode =
   | "SEGMENT_SIZE_WRONG"
   /** The state up to some entry cannot be read back, or the log does not go on from there. */
   | "SNAPSHOT_DAMAGED"
+  /** A snapshot has correct checksums, and the value of one of its keys cannot be decoded. */
+  | "VALUE_UNDECODABLE"
   /** The note of a truncation contradicts what is known to be committed. */
   | "TRUNCATION_OUTDATED"
   /** A file of another cluster or another node. */
@@ -80,6 +82,7 @@ const damageCodes: readonly StorageErrorCode[] = [
   "SEGMENT_HEADER_DAMAGED",
   "SEGMENT_SIZE_WRONG",
   "SNAPSHOT_DAMAGED",
+  "VALUE_UNDECODABLE",
   "TRUNCATION_OUTDATED",
   "STATE_DIVERGED",
 ];

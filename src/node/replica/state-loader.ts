@@ -24,8 +24,6 @@ export interface LoadedState {
   readonly dropped: readonly DroppedValue[];
 }
 
-const undecodableValueText = "has a value that cannot be decoded";
-
 /** One loading, of one file. */
 export class StateLoader {
   readonly #reader: SnapshotReader;
@@ -80,18 +78,17 @@ export class StateLoader {
 export function storageErrorOf(cause: SnapshotFormatError, path: string): StorageError {
   const { code, isOfValue, message } = cause;
   if (code === "damaged" && isOfValue)
-    return new StorageError("SNAPSHOT_DAMAGED", path, `${path} ${undecodableValueText}: ${message}.`);
+    return new StorageError(
+      "VALUE_UNDECODABLE",
+      path,
+      `${path} has a value that cannot be decoded: ${message}.`,
+    );
   if (code === "damaged") return snapshotDamaged(path, 0, message);
   return new StorageError(
     "NEWER_FORMAT",
     path,
     `${path} is a ${message}. Start the newer version; nothing has been changed.`,
   );
-}
-
-/** Whether the message of an error says that a load has failed on the value of one key. */
-export function isUndecodableValue(message: string): boolean {
-  return message.includes(undecodableValueText);
 }
 
 /** Longest stretch of loading before other work gets its turn. */

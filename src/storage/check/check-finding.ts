@@ -1,7 +1,7 @@
 // What a check of files on disk finds. A finding names its file and says what it means for the next start, in one sentence.
 
 import { DiskError } from "../disk/disk.ts";
-import { isForeign, LogDamagedError, StorageError } from "../errors.ts";
+import { isForeign, LogDamagedError, StorageError, type StorageErrorCode } from "../errors.ts";
 
 /**
  *   note        worth knowing, nothing is wrong
@@ -18,6 +18,8 @@ export interface Finding {
   /** Where in the file, in bytes; null when it concerns all of it. */
   readonly offset: number | null;
   readonly text: string;
+  /** Set when the finding is an error that would also stop a node. */
+  readonly code?: StorageErrorCode;
 }
 
 /** Collects findings. */
@@ -35,7 +37,7 @@ export class Findings {
   addError(error: StorageError): void {
     const offset = error instanceof LogDamagedError ? error.offset : null;
     const severity = isForeign(error) ? "foreign" : "damage";
-    this.#list.push({ severity, path: error.path, offset, text: error.message });
+    this.#list.push({ severity, path: error.path, offset, text: error.message, code: error.code });
   }
 
   /** Runs `look`; what it throws about files becomes a finding, and the result null. */

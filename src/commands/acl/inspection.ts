@@ -35,7 +35,7 @@ const getUser: LocalCommand = {
     reply.set(user.flags.length);
     for (const flag of user.flags) reply.bulk(flag);
     reply.bulk("passwords");
-    reply.array(user.passwords.length);
+    reply.array(user.passwords.size);
     for (const hash of user.passwords) reply.bulk(hash);
     const [own, ...others] = user.selectors;
     writeSelector(reply, own as Selector);

@@ -14,7 +14,7 @@ export function isPasswordHash(text: string): boolean {
 }
 
 /** Whether `hash` is among `hashes`; takes the same time wherever they differ. */
-export function includesHash(hashes: readonly string[], hash: string): boolean {
+export function includesHash(hashes: Iterable<string>, hash: string): boolean {
   const wanted = Buffer.from(hash, "latin1");
   let found = false;
   for (const known of hashes) if (crypto.timingSafeEqual(Buffer.from(known, "latin1"), wanted)) found = true;

@@ -79,8 +79,8 @@ export class User {
     return user;
   }
 
-  get passwords(): readonly string[] {
-    return [...this.#passwords];
+  get passwords(): ReadonlySet<string> {
+    return this.#passwords;
   }
 
   /** The same for the same user on every node, and all that there is to know of it. */
@@ -94,7 +94,7 @@ export class User {
   /** As rules in the order and form of ACL LIST. */
   get listedText(): string {
     const [own, ...others] = this.selectors.map(({ text }) => text);
-    const words = [...this.flags, ...this.passwords.map((hash) => `#${hash}`), own];
+    const words = [...this.flags, ...Array.from(this.passwords, (hash) => `#${hash}`), own];
     return [...words, ...others.map((text) => `(${text})`)].join(" ");
   }
 

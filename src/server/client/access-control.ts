@@ -120,7 +120,7 @@ export class AccessControl implements AccessPort {
   /** Whether `default` needs a password on every node, whatever its requirepass is. */
   get hasReplicatedPassword(): boolean {
     const user = usersOf(this.#definitions, this.#options.commands).get(defaultUserName)!;
-    return user.passwords.length > 0 || !(user.needsNoPassword || user.hasNodePassword);
+    return user.passwords.size > 0 || !(user.needsNoPassword || user.hasNodePassword);
   }
 
   get cluster(): UsersSource {

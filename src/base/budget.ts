@@ -2,6 +2,8 @@
 // budget before it does the work or allocates. Both are counts that follow from the arguments and the data, never from a cache or a clock,
 // so every replica stops a logged command at the same place. Only a read may have a time limit in place of the limit on steps.
 
+import { noteGarbage } from "./command-garbage.ts";
+
 /** The message is the error reply. It must be thrown before the command has changed anything or begun its reply. */
 export class BudgetError extends Error {}
 
@@ -22,6 +24,8 @@ export const noLimits: BudgetLimits = { stepsMax: Infinity, bytesMax: Infinity }
 
 /** Reading the clock takes 5 steps. */
 const stepsBetweenChecks = 10_000;
+/** Measured: up to 7, for JSONPaths that select many values. */
+const garbageBytesPerStep = 8;
 
 /** One object serves one command after the other. */
 export class Budget {
@@ -30,14 +34,17 @@ export class Budget {
   /** The most that was reserved at once. */
   peakBytes = 0;
   #limits: BudgetLimits;
-  /** `spend` does nothing but count up to here. */
-  #checkedSteps: number;
+  #stepsMax: number;
+  /** `spentSteps` at the last check, and up to where `spend` does nothing but count. */
+  #checkedSteps = 0;
+  #nextCheckSteps = 0;
   #time: TimeLimit | null = null;
   #untilMs = 0;
 
   constructor(limits: BudgetLimits = noLimits) {
     this.#limits = limits;
-    this.#checkedSteps = limits.stepsMax;
+    this.#stepsMax = limits.stepsMax;
+    this.#planCheck();
   }
 
   /** False for a logged command below feature level 15, whose results must stay as they were. */
@@ -53,26 +60,28 @@ export class Budget {
   begin(limits: BudgetLimits): void {
     this.spentSteps = this.reservedBytes = this.peakBytes = 0;
     this.#limits = limits;
-    this.#checkedSteps = limits.stepsMax;
+    this.#stepsMax = limits.stepsMax;
     this.#time = null;
+    this.#planCheck();
   }
 
   /** Raises the limit on steps to at least `steps`, for a job that is large because its data are. */
   allowSteps(steps: number): void {
-    if (this.#time === null) this.#checkedSteps = Math.max(this.#checkedSteps, steps);
+    this.#stepsMax = Math.max(this.#stepsMax, steps);
   }
 
   /** From now on the clock decides when the work ends. Not for a logged command. */
   limitTime(limit: TimeLimit): void {
     this.#time = limit;
     this.#untilMs = limit.monotonicMs() + limit.durationMs;
-    this.#checkedSteps = this.spentSteps + stepsBetweenChecks;
+    this.#stepsMax = Infinity;
+    this.#planCheck();
   }
 
   /** Throws BudgetError. */
   spend(steps: number): void {
     this.spentSteps += steps;
-    if (this.spentSteps > this.#checkedSteps) this.#checkSteps();
+    if (this.spentSteps > this.#nextCheckSteps) this.#checkSteps();
   }
 
   /** For memory that stays in use until `release` or the end of the command. Throws BudgetError. */
@@ -93,13 +102,19 @@ export class Budget {
   }
 
   #checkSteps(): void {
-    const time = this.#time;
-    if (time === null)
+    if (this.spentSteps > this.#stepsMax)
       throw new BudgetError(
         "ERR This command needs more work than one command may do, and has changed nothing. Split it, or raise the limit with CONFIG SET script-max-steps",
       );
-    this.#checkedSteps = this.spentSteps + stepsBetweenChecks;
-    if (time.monotonicMs() >= this.#untilMs) throw new BudgetError(time.error);
+    noteGarbage((this.spentSteps - this.#checkedSteps) * garbageBytesPerStep);
+    this.#planCheck();
+    const time = this.#time;
+    if (time !== null && time.monotonicMs() >= this.#untilMs) throw new BudgetError(time.error);
+  }
+
+  #planCheck(): void {
+    this.#checkedSteps = this.spentSteps;
+    this.#nextCheckSteps = Math.min(this.spentSteps + stepsBetweenChecks, this.#stepsMax);
   }
 }
 

@@ -3,7 +3,7 @@
 // copy: what it does depends on nothing that ran before, not even where its tables lie in memory, and it leaves nothing behind.
 
 import { assert } from "../base/assert.ts";
-import { noteGarbage } from "../base/script-garbage.ts";
+import { noteGarbage } from "../base/command-garbage.ts";
 import { platform } from "../platform/platform.ts";
 import type { Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, wideLimits } from "./limits.ts";

@@ -8,7 +8,7 @@
 
 import { assert } from "../base/assert.ts";
 import { lazily } from "../base/lazily.ts";
-import { noteGarbage, noteScriptStart } from "../base/script-garbage.ts";
+import { noteGarbage, noteScriptStart } from "../base/command-garbage.ts";
 import { CallArguments } from "./call-arguments.ts";
 import { engineModule } from "./engine-module.ts";
 import { type Image, ImageDelta } from "./image-delta.ts";

@@ -7,6 +7,9 @@ import { matchesGlob } from "../../src/base/glob.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { long, sized } from "../support/long-tests.ts";
+import { setCommandGarbageCollector } from "../../src/base/command-garbage.ts";
+import { formatJson } from "../../src/values/json/format.ts";
+import { parseJson } from "../../src/values/json/parse.ts";
 
 const tooMuchWork = /^-ERR This command needs more work than one command may do/;
 const tooMuchMemory = /^-ERR This command needs more than 64 MB of temporary memory/;
@@ -113,4 +116,28 @@ test("a regular expression that only Redis may accept gets an error, and one tha
   for (const pattern of ["(", "a)", "[a", "*a", "(?=a)a", "(?<!b)a", "(a)\\1"])
     expect(target.run(["JSON.GET", "d", `$[?(@ =~ ${JSON.stringify(pattern)})]`])).toBe("$2\r\n[]\r\n");
   expect(target.run(["JSON.ARRLEN", "d"])).toBe(":1\r\n");
+});
+
+test("garbage is collected while one long command selects or formats values", () => {
+  const target = holding(many(100_000, () => ({ a: 1 })));
+  let collections = 0;
+  const previous = setCommandGarbageCollector(() => collections++);
+  const collectionsIn = (args) => {
+    collections = 0;
+    target.run(args);
+    return collections;
+  };
+  const counts = [
+    ["JSON.GET", "d", "$..[?(@.a==2)]"],
+    ["JSON.GET", "d"],
+  ].map(collectionsIn);
+  setCommandGarbageCollector(previous);
+  expect(Math.min(...counts)).toBeGreaterThan(0);
+});
+
+test("formatted texts that a query keeps take no more memory than their length", () => {
+  const json = parseJson(JSON.stringify(many(1000, () => ({ a: 1 }))));
+  const before = liveBytes();
+  const texts = many(200, () => formatJson(json));
+  expect(liveBytes() - before).toBeLessThan(2 * texts.length * texts[0].length);
 });

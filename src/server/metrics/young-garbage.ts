@@ -6,7 +6,7 @@
 // use between two full collections.
 
 import { edenGC, fullGC } from "bun:jsc";
-import { noteCollection, setScriptGarbageCollector } from "../../base/script-garbage.ts";
+import { noteCollection, setCommandGarbageCollector } from "../../base/command-garbage.ts";
 
 /** Processor time between two collections, each of which takes a millisecond or two. */
 const workMsMin = 50;
@@ -16,13 +16,13 @@ const workShare = 50;
 /** Processor time of this process at which the next one is due. */
 let dueMs = workMsMin;
 
-/** During a script, a full collection is due when the heap has grown by this much, and by this share of the resident memory. */
-const scriptGrowth = { bytesMin: 32 * 1024 * 1024, share: 0.25 } as const;
-/** The heap's smallest size during the running script, since its last full collection. */
-let scriptHeapBytes = 0;
+/** During a command, a full collection is due when the heap has grown by this much, and by this share of the resident memory. */
+const commandGrowth = { bytesMin: 32 * 1024 * 1024, share: 0.25 } as const;
+/** The heap's smallest size during the running command, since its last full collection. */
+let commandHeapBytes = 0;
 
 // Both the engines and the garbage collector exist once in a process, however many nodes it runs.
-setScriptGarbageCollector(collectScriptGarbage);
+setCommandGarbageCollector(collectWithinCommand);
 
 /** To be called now and then; does nothing in a process that has hardly worked since. */
 export function collectYoungGarbage(): void {
@@ -35,15 +35,15 @@ export function collectYoungGarbage(): void {
 }
 
 /**
- * No timer fires while a script runs, so the engine asks for this itself. What is in use during a young collection, such as the value
+ * No timer fires while a command runs, so the script engine and the budget ask for this. What is in use during a young collection, such as the value
  * that a loop has written last, is freed only by a full one.
  */
-function collectScriptGarbage(isSameRun: boolean): void {
+function collectWithinCommand(isSameRun: boolean): void {
   const heapBytes = edenGC();
-  if (!isSameRun || heapBytes < scriptHeapBytes) scriptHeapBytes = heapBytes;
-  const grownBytes = heapBytes - scriptHeapBytes;
-  if (grownBytes >= scriptGrowth.bytesMin && grownBytes >= process.memoryUsage.rss() * scriptGrowth.share) {
-    scriptHeapBytes = fullGC();
+  if (!isSameRun || heapBytes < commandHeapBytes) commandHeapBytes = heapBytes;
+  const grownBytes = heapBytes - commandHeapBytes;
+  if (grownBytes >= commandGrowth.bytesMin && grownBytes >= process.memoryUsage.rss() * commandGrowth.share) {
+    commandHeapBytes = fullGC();
   }
 }
 

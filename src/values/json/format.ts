@@ -3,6 +3,7 @@
 import type { Budget } from "../../base/budget.ts";
 import { flatCopyOf } from "../../base/byte-strings.ts";
 import { isContainer, type Json, JsonError, type JsonNumber, WholeFloat } from "./json.ts";
+import { noteGarbage } from "../../base/command-garbage.ts";
 
 /** The options of JSON.GET. */
 export interface Layout {
@@ -22,6 +23,9 @@ const pieceBytesMin = 32 * 1024;
 /** The pieces, and the whole text. */
 const memoryPerByte = 2;
 const stepsPerValue = 20;
+/** A piece is built as a tree of short strings, which takes ten times the memory. From this length on it is copied, and the tree is garbage. */
+const flatBytesMin = 128;
+const garbagePerByte = 40;
 
 /**
  * Throws JsonError when the text is longer than `outputBytesMax`. `budget` is needed unless the text is proportional to stored data: for a
@@ -93,8 +97,9 @@ class Formatter {
     this.#budget?.reserve(memoryPerByte * text.length);
     this.#budget?.spend(text.length >>> 2);
     this.#text = "";
-    // As a tree of its parts it takes ten times the memory.
-    return this.#open.length === 0 ? text : flatCopyOf(text);
+    if (text.length < flatBytesMin) return text;
+    noteGarbage(garbagePerByte * text.length);
+    return flatCopyOf(text);
   }
 
   #step(open: Open): void {

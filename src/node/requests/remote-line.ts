@@ -39,13 +39,17 @@ export class RemoteLine {
   #unsent: Uint8Array = nothing;
   #done: Done | null = null;
   #timer: Timer | null = null;
+  #timeoutMs = 0;
 
   constructor(place: RemotePlace) {
     this.#place = place;
     this.#repliesToSkip = place.credentials === null ? 0 : 1;
   }
 
-  /** Sends the command, once the one before is answered; `done` is called exactly once. Whatever is no reply closes the line. */
+  /**
+   * Sends the command, once the one before is answered; `done` is called exactly once. Whatever is no reply closes the line. The timeout
+   * starts again whenever a part of a long command or reply gets through, so that a slow link only makes the call slow.
+   */
   call(args: readonly string[], timeoutMs: number, done: Done): void {
     this.#done = done;
     this.#unsent = encodeRequest(args);
@@ -56,8 +60,15 @@ export class RemoteLine {
     }
     if (this.#connection === null) this.#open(timeoutMs);
     else this.#send();
+    this.#timeoutMs = timeoutMs;
     // After that of the attempt to connect, which knows more of the reason.
-    this.#timer = this.#place.clock.after(timeoutMs, () => {
+    this.#startTimer();
+  }
+
+  #startTimer(): void {
+    if (this.#done === null) return;
+    this.#timer?.cancel();
+    this.#timer = this.#place.clock.after(this.#timeoutMs, () => {
       this.#dial?.cancel();
       this.#fail("timed out");
     });
@@ -83,15 +94,19 @@ export class RemoteLine {
         this.#send();
       },
       failed: (reason) => this.#fail(reason),
-      drain: () => this.#send(),
+      drain: () => {
+        if (this.#send()) this.#startTimer();
+      },
       closed: () => this.#fail("connection closed"),
       data: (chunk) => this.#take(chunk),
     });
   }
 
-  #send(): void {
+  /** Returns whether the socket has taken any bytes. */
+  #send(): boolean {
     const taken = this.#connection?.write(this.#unsent) ?? -1;
     if (taken > 0) this.#unsent = this.#unsent.subarray(taken);
+    return taken > 0;
   }
 
   #take(chunk: Uint8Array): void {
@@ -108,6 +123,7 @@ export class RemoteLine {
       return;
     }
     if (this.#parser.error !== null) this.#fail(this.#parser.error);
+    else this.#startTimer();
   }
 
   #fail(reason: string): void {

@@ -30,6 +30,17 @@ describe("callRemote()", () => {
     expect(answers).toEqual([{ kind: "reply", value: { kind: "bulk", text: big } }]);
   });
 
+  test("does not time out while a long command gets through a slow link", () => {
+    const world = new ScriptedNetwork();
+    world.network.character = { ...usualNetwork, pipeBytes: 100, delayMsMax: 50 };
+    world.listen("n1", () => bulk("v"));
+    const answers = call(world, ["SET", "k", "x".repeat(20_000)]);
+    world.run(2 * timeoutMs);
+    expect(answers).toEqual([]);
+    world.run(60 * timeoutMs);
+    expect(answers).toEqual([{ kind: "reply", value: { kind: "bulk", text: "v" } }]);
+  });
+
   test("logs in first, and gives the command's own reply", () => {
     const world = new ScriptedNetwork();
     world.listen("n1", (line) => (line.startsWith("AUTH") ? ok : bulk("v")));

@@ -49,6 +49,11 @@ export class ReferenceState {
     this.machine = new StateMachine(commands);
   }
 
+  /** The committed entries, by index. */
+  get entries(): ReadonlyMap<LogIndex, CommittedEntry> {
+    return this.#entries;
+  }
+
   /** The cluster was bootstrapped with the state that `load` gives. To be called first. */
   beginWith(load: () => LoadedState): void {
     this.#loadFirst = load;

@@ -70,13 +70,21 @@ interface Part {
   readonly context: FaultContext;
 }
 
-export function runShardedSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
-  return new ShardedHistory(seed, traceLinesMax, false).run();
+interface ShardedOptions extends HistoryOptions {
+  /** Gets the world when the history is over. */
+  readonly ended?: (world: VirtualWorld) => void;
+}
+
+export function runShardedSeed(seed: number, { traceLinesMax = 0, ended }: ShardedOptions = {}): SeedResult {
+  return new ShardedHistory(seed, traceLinesMax, false).run(ended);
 }
 
 /** The same in `follower-mode standalone`, with commands whose keys are on any shards. */
-export function runCrossShardSeed(seed: number, { traceLinesMax = 0 }: HistoryOptions = {}): SeedResult {
-  return new ShardedHistory(seed, traceLinesMax, true).run();
+export function runCrossShardSeed(
+  seed: number,
+  { traceLinesMax = 0, ended }: ShardedOptions = {},
+): SeedResult {
+  return new ShardedHistory(seed, traceLinesMax, true).run(ended);
 }
 
 class ShardedHistory {
@@ -119,7 +127,7 @@ class ShardedHistory {
     this.#definer = new DefinitionMaker(worlds, new SeededRandom(this.#random.uint32()));
   }
 
-  run(): SeedResult {
+  run(ended: ShardedOptions["ended"]): SeedResult {
     let failure: string | null = null;
     try {
       this.#live();
@@ -128,6 +136,7 @@ class ShardedHistory {
         error instanceof Error ? (error.stack ?? "").split("\n").filter((line) => /^\s+at /.test(line)) : [];
       failure = [messageOf(error), ...places.slice(0, 8)].join("\n");
     }
+    ended?.(this.#whole);
     const { time, trace, invariants, machines } = this.#whole;
     const faults: Record<string, number> = {
       handover: this.#watch.handovers,

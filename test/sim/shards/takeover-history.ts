@@ -34,9 +34,12 @@ interface Saved {
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** Throws when something is wrong; returns what has happened. */
-export async function runTakeoverSeed(seed: number): Promise<Record<string, number>> {
-  return new TakeoverHistory(seed).run();
+/** Throws when something is wrong; returns what has happened. `ended` gets the world at the end. */
+export async function runTakeoverSeed(
+  seed: number,
+  ended?: (world: VirtualWorld) => void,
+): Promise<Record<string, number>> {
+  return new TakeoverHistory(seed).run(ended);
 }
 
 class TakeoverHistory {
@@ -53,7 +56,7 @@ class TakeoverHistory {
     this.#whole = new VirtualWorld({ seed, machines: 0 });
   }
 
-  async run(): Promise<Record<string, number>> {
+  async run(ended?: (world: VirtualWorld) => void): Promise<Record<string, number>> {
     const random = this.#random;
     this.#live = [0, 1, 2].map(() => this.#newWorld(random.below(4) === 0 ? 3 : 1));
     for (const world of this.#live) world.formCluster();
@@ -96,6 +99,7 @@ class TakeoverHistory {
     this.#check(safe);
     this.#moveAll();
     this.#check(safe);
+    ended?.(this.#whole);
     return {
       ...this.#counts,
       [isKilled ? "killed" : "cut off"]: 1,

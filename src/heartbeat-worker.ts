@@ -1,7 +1,7 @@
 // The heartbeat thread itself; peer/heartbeats/heartbeat-thread.ts says what it is for, and peer/heartbeats/busy-watch.ts when it speaks.
 
 import { assert } from "./base/assert.ts";
-import { systemClock } from "./node/system-clock.ts";
+import { systemClock } from "./platform/system-clock.ts";
 import { HeartbeatLinks } from "./peer/heartbeat-links.ts";
 import { BusyWatch } from "./peer/heartbeats/busy-watch.ts";
 import { HeartbeatBoard } from "./peer/heartbeats/heartbeat-board.ts";

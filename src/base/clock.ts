@@ -1,4 +1,4 @@
-// Time as a dependency: the real clock lives in `node/system-clock.ts`, the simulator brings a virtual one.
+// Time as a dependency: the real clock lives in `platform/system-clock.ts`, the simulator brings a virtual one.
 
 /** A pending timer; `cancel` may be called at any time, also after it fired. */
 export interface Timer {

@@ -2,7 +2,7 @@
 
 import type { Address } from "../config/option.ts";
 import { callRemote, type RemoteCall } from "../node/requests/remote-call.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import type { Credentials } from "../peer/hello.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { commandNetwork, isEncrypting } from "./encryption.ts";

@@ -5,7 +5,7 @@ import { chmodSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../base/message-of.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../tls/authority.ts";
 import { chainFault } from "../tls/certificate-checks.ts";
 import { CertificateError } from "../tls/certificate-files.ts";

@@ -22,6 +22,7 @@ import type { SnapshotReader } from "../storage/snapshots/snapshot-file.ts";
 import { endpointUsage, storeOptionsOf } from "./backup/backup-url.ts";
 import { backupReportText, checkBackup } from "./backup/check-backup.ts";
 import { shardFiles } from "./backup/shard-backups.ts";
+import { counted } from "./counted.ts";
 import { subcommandFlags } from "./flags.ts";
 import { Progress } from "./progress.ts";
 
@@ -179,9 +180,4 @@ function verdictOf(report: CheckReport): string {
     default:
       return repairs === 0 ? "SOUND." : `SOUND: the next start fixes what is marked "repair" (${repairs}).`;
   }
-}
-
-/** `1 entry`, `2 entries`. */
-export function counted(count: number, one: string, many: string): string {
-  return `${count} ${count === 1 ? one : many}`;
 }

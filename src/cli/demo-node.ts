@@ -3,7 +3,7 @@
 import { messageOf } from "../base/message-of.ts";
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
 import { hostedWords, runningMessage, tellNode } from "../host/host-link.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { reportOf } from "./ask-node.ts";
 import { pause } from "./pause.ts";
 import { selfCommand } from "./self-command.ts";

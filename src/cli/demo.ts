@@ -3,7 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { departuresIn, isUnderWay } from "../health/shard-places.ts";
 import { askNode } from "./ask-node.ts";
 import { makeAll } from "./certs.ts";

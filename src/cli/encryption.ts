@@ -2,7 +2,7 @@
 // process runs one subcommand, so all its connections share what the flags say.
 
 import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import type { Network } from "../peer/connection.ts";
 import { BunNetwork } from "../peer/sockets/bun-network.ts";
 import { CertificateError, readAuthorities, readKeyPair } from "../tls/certificate-files.ts";

@@ -11,7 +11,7 @@ import {
 } from "../config/config-error.ts";
 import { CommandFailure } from "../node/replica/command-failure.ts";
 import { StoreError } from "../object-store/object-store.ts";
-import { RdbError } from "../rdb/rdb-error.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import { FollowError } from "./import/follow-error.ts";

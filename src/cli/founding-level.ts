@@ -6,11 +6,12 @@ import type { Config } from "../config/config.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { definitionKinds, definitionLevels } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { presentParts } from "../keyspace/part-table.ts";
+import { stateParts } from "../keyspace/snapshots/part-table.ts";
+import { presentParts } from "../keyspace/snapshots/state-part.ts";
 import { allowedLevel } from "../node/membership/feature-level.ts";
-import { shownKey } from "../rdb/rdb-error.ts";
+import { shownKey } from "../values/rdb/rdb-error.ts";
 import { valueTypeNames, valueTypes } from "../values/table.ts";
-import { counted } from "./check.ts";
+import { counted } from "./counted.ts";
 
 /** Something in the data, and the level that it needs. */
 type Finding = readonly [text: string, level: number];
@@ -42,7 +43,7 @@ function laterValues({ databases, level }: Keyspace): readonly Finding[] {
     let count = 0;
     let example = "";
     for (const database of needed > level ? databases : [])
-      for (const entry of database.storedEntries())
+      for (const entry of database.listing.storedEntries())
         if (entry.type === type && count++ === 0) example = entry.key;
     return count === 0
       ? []
@@ -63,7 +64,7 @@ function laterDefinitions({ definitions, editions, level }: Keyspace): readonly 
 }
 
 function laterParts(keyspace: Keyspace): readonly Finding[] {
-  return presentParts(keyspace)
+  return presentParts(keyspace, stateParts)
     .filter(({ level }) => level > keyspace.level)
     .map(({ kind, level }) => [`the snapshot part "${kind}"`, level]);
 }

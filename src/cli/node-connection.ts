@@ -2,7 +2,7 @@
 
 import type { Timer } from "../base/clock.ts";
 import type { Address } from "../config/option.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import type { Connection } from "../peer/connection.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { defaultReplyLimits, ReplyParser, type ReplyValue } from "../resp/reply-parser.ts";

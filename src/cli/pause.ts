@@ -1,6 +1,6 @@
 // Waiting, for subcommands that look at something more than once.
 
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 
 /** Resolves after so long. */
 export function pause(ms: number): Promise<void> {

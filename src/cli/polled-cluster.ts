@@ -1,6 +1,6 @@
 // How subcommands look at a running cluster: from which node on, as whom, and by TLS if their flags say so.
 
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { ShardsPoller } from "../health/shards-poller.ts";

@@ -1,6 +1,6 @@
 // How far a transfer is, on one line of the terminal that is written again and again. Nothing where there is no terminal.
 
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 
 const periodMs = 100;
 

@@ -16,7 +16,7 @@ import type {
   SnapshotResult,
   SnapshotWorker,
 } from "../node/snapshots/snapshot-worker.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";

@@ -1,6 +1,6 @@
 // `vlot top`: a cluster on one screen of a terminal, renewed every second: who leads, what each node does, and what is wrong.
 
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { type NodeView, roleWithPriority } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";

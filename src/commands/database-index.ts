@@ -1,7 +1,7 @@
 // The number of a database as SELECT, MOVE and COPY read it: a C int, then a database that there is.
 
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
-import { databaseCount } from "../keyspace/keyspace.ts";
+import { databaseCount } from "../keyspace/database-count.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 
 const int32Max = 0x7fff_ffff;

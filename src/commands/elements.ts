@@ -3,7 +3,7 @@
 
 import { matchesGlob } from "../base/glob.ts";
 import { int64Max, parseInteger } from "../base/numbers/parse-integer.ts";
-import type { Collection } from "../keyspace/collections/collection.ts";
+import type { Collection } from "../values/collections/collection.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { ArgumentSpec } from "./command.ts";

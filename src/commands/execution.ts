@@ -8,7 +8,7 @@ import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
 import { countedWaitersLevel, crossShardLevel, guaranteesLevel, redis8Level } from "../base/version.ts";
-import { someCollectionsAreLarge } from "../keyspace/collections/text-limits.ts";
+import { someCollectionsAreLarge } from "../values/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../keyspace/memory-limit.ts";

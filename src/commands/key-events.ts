@@ -2,7 +2,8 @@
 // published. A command's changes bear its own name, or the one that it declares as its `event`; where one command changes keys
 // in several ways, the change itself carries the name (keyspace/database.ts).
 
-import type { ChangingCommand, KeyChange } from "../keyspace/keyspace-observer.ts";
+import type { KeyChange } from "../keyspace/change-events.ts";
+import type { ChangingCommand } from "../keyspace/keyspace-observer.ts";
 import { typeRecords, valueTypes } from "../values/table.ts";
 
 /** Publishes an event of a class (a letter of notify-keyspace-events) about a key. */

@@ -7,7 +7,7 @@
 // every node, for ever.
 
 import type { Random } from "../base/random.ts";
-import type { CollectionEncoding } from "../keyspace/collections/collection.ts";
+import type { CollectionEncoding } from "../values/collections/collection.ts";
 
 export interface Positioned {
   readonly size: number;

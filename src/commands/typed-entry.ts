@@ -2,7 +2,7 @@
 // back what they have changed. Deadlines, versions and keys that vanish with their last element are the database's affair, so
 // no family has code for them.
 
-import type { Collection } from "../keyspace/collections/collection.ts";
+import type { Collection } from "../values/collections/collection.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
 import { errors } from "../resp/errors.ts";

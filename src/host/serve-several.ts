@@ -5,7 +5,7 @@ import { messageOf } from "../base/message-of.ts";
 import { vlotCommit, vlotVersion } from "../base/version.ts";
 import type { Config } from "../config/config.ts";
 import { demandExecutableMemory } from "../node/executable-memory.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { platform } from "../platform/platform.ts";
 import { LineOutput } from "../server/log/line-output.ts";
 import { openLog } from "../server/log/process-log.ts";

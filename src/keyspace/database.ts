@@ -1,47 +1,34 @@
 // One numbered database: keys by name, by order of creation and by deadline. Every change goes through here, so that the
 // three indexes agree and each change takes a revision of its own. Knows nothing of commands; its clock is the keyspace's.
 //
-// A key whose deadline has come is gone: `find`, `scan`, `randomEntry` and `entries` do not show it. The keyspace frees
+// A key whose deadline has come is gone: `find` and the `listing` do not show it. The keyspace frees
 // such keys a bounded number an entry (`Keyspace.beginEntry`), so for a while they may still be stored, and counted by
 // `size`, as in Redis.
 //
 // How the keys lie in memory is the affair of `key-store.ts`; test/bench/keyspace.ts measures it.
 
-import { Heap } from "../base/heap.ts";
-import type { Random } from "../base/random.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
-import { type FieldDeadlines, fieldsExpireBefore } from "../values/hash/field-deadlines.ts";
+import type { Pins } from "../shard-state/pins.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
-import { FrozenKeys, type Moment } from "./frozen-keys.ts";
-import { KeyEntry, type ScanStep, type StoredKey } from "./key-entry.ts";
-import { KeyStore } from "./key-store.ts";
-import type { KeyChange } from "./keyspace-observer.ts";
+import type { KeyChange } from "./change-events.ts";
+import { FrozenKeys, type Moment } from "./snapshots/frozen-keys.ts";
+import { KeyEntry, type StoredKey } from "./key-entry.ts";
+import { KeyListing } from "./table/key-listing.ts";
+import { KeyStore } from "./table/key-store.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
-import type { SlotRange } from "../shard-state/slots.ts";
-import { SlotIndex } from "./slot-index.ts";
-import type { Timeline } from "./timeline.ts";
-import type { StoredString } from "./string-value.ts";
-import { type NewValue, valueType } from "./value.ts";
-
-/** RANDOMKEY tries this often to hit a live key before it walks to the next one, as Redis does. */
-const randomTriesMax = 100;
+import { SlotIndex } from "./table/slot-index.ts";
+import type { ChangeDetails, Timeline } from "./timeline.ts";
+import type { StoredString } from "../values/string/string-value.ts";
+import { type NewValue, valueType } from "../values/value.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
-
-/** A key to come back to, also when it has another row by then. */
-export interface KeySight {
-  readonly sequence: number;
-  readonly row: number;
-}
 
 export class Database {
   readonly index: number;
   readonly #timeline: Timeline;
   readonly #counters: KeyspaceCounters;
   #keys = new KeyStore();
-  /** Of the hashes that have fields with deadlines. */
-  #fieldDeadlines = new Heap<FieldDeadlines>(fieldsExpireBefore);
   #lastSequence = 0;
   /** What was removed at once, until all its memory is given back. */
   readonly #discarded: KeyStore[] = [];
@@ -82,8 +69,7 @@ export class Database {
 
   /** The earliest deadline of a stored key or of a field of one, milliseconds since 1970; Infinity when there is none. */
   get nextDeadlineMs(): number {
-    const fieldMs = this.#fieldDeadlines.first?.rankMs ?? Infinity;
-    return Math.min(this.#keys.deadlines.firstMs, fieldMs);
+    return Math.min(this.#keys.deadlines.firstMs, this.#keys.hashExpiries.firstMs);
   }
 
   /** The highest sequence given to a key so far. */
@@ -129,7 +115,8 @@ export class Database {
     if (entry !== undefined) this.#counters.hits++;
     else {
       this.#counters.misses++;
-      if (tellsOfMiss) this.#timeline.observer?.keyMissed(this.index, key);
+      if (tellsOfMiss && this.#timeline.changes.origin === "command")
+        this.#timeline.observer?.keyMissed(this.index, key);
     }
     return entry;
   }
@@ -143,29 +130,43 @@ export class Database {
   /** As {@link peek}, also if its deadline has come. */
   peekStored(key: string): KeyEntry | undefined {
     const row = this.#keys.table.rowOf(key);
-    return row === 0 ? undefined : this.#entryOf(row);
+    return row === 0 ? undefined : this.#keys.entryOf(row);
   }
 
   /**
    * Creates `key`, or replaces its value and drops its deadline; its place in the order of creation stays. Here and below,
-   * `event` is for {@link KeyspaceObserver}.
+   * `event` is that of the `ChangeEvent`.
    */
   set(key: string, value: NewValue, event?: string): KeyEntry {
+    return this.#store(key, value, event, false);
+  }
+
+  /** As {@link set}; subscribers hear of a new key also when there was one, which Redis deletes before. */
+  setAnew(key: string, value: NewValue, event?: string): KeyEntry {
+    if (this.#timeline.observer !== null && this.peek(key) !== undefined) this.notice(key, "new");
+    return this.#store(key, value, event, true);
+  }
+
+  #store(key: string, value: NewValue, event: string | undefined, isAnew: boolean): KeyEntry {
     const keys = this.#keys;
     const stored = keys.table.rowOf(key);
     if (stored !== 0) {
       const entry = new KeyEntry(keys, stored, key);
       if (!this.#isExpired(stored)) {
-        this.#reset(entry, value, event);
+        this.#reset(entry, value, isAnew ? this.#creation(value, event) : event);
         return entry;
       }
       this.#drop(entry);
     }
     const entry = new KeyEntry(keys, this.#create(key, value), key);
-    if (typeof value === "object") this.#placeFields(entry);
-    this.#timeline.note("created", this.index, key, event);
-    this.#noteCreation(key, value);
+    if (typeof value === "object") keys.hashExpiries.update(entry);
+    this.#timeline.announce("created", this.index, key, this.#creation(value, event));
     return entry;
+  }
+
+  #creation(value: NewValue, event: string | undefined): ChangeDetails {
+    if (!this.#timeline.changes.hasSubscribers) return undefined;
+    return { event, createdAs: valueType(value), expiredField: null };
   }
 
   /** As {@link set} for a string that nobody changes further: most of the time that takes no entry. */
@@ -176,15 +177,15 @@ export class Database {
     const isPlain = this.#frozen === null && frequency === null;
     if (isPlain && row === 0) {
       records.packText(this.#create(key, value));
-      this.#timeline.note("created", this.index, key);
+      this.#timeline.announce("created", this.index, key);
       return;
     }
-    if (!isPlain || this.#isVolatile(row) || this.#fieldDeadlines.size > 0)
+    if (!isPlain || this.#keys.hasExpiry(row) || this.#keys.hashExpiries.size > 0)
       return this.set(key, value).packText();
     records.replacePacked(row, value);
     rows.setAccessedMs(row, accessMs);
     this.#renew(row);
-    this.#timeline.note("changed", this.index, key);
+    this.#timeline.announce("changed", this.index, key);
   }
 
   /** Gives a row to a key that is not there. */
@@ -200,30 +201,17 @@ export class Database {
   }
 
   /** Gives a key that is there another value, and takes its deadline. */
-  #reset(entry: KeyEntry, value: NewValue, event?: string): void {
+  #reset(entry: KeyEntry, value: NewValue, event: ChangeDetails): void {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     this.#dropDeadline(entry);
     if (this.#timeline.frequency !== null) this.#noteAccess(entry, this.#timeline.accessMs);
     this.replaceValue(entry, value, event);
   }
 
-  /** As {@link set}; whoever listens hears of a new key also when there was one, which Redis deletes before. */
-  setAnew(key: string, value: NewValue, event?: string): KeyEntry {
-    if (this.#timeline.observer !== null && this.peek(key) !== undefined) this.notice(key, "new");
-    const entry = this.set(key, value, event);
-    this.#noteCreation(key, value);
-    return entry;
-  }
-
-  #noteCreation(key: string, value: NewValue): void {
-    const { waiters } = this.#timeline;
-    if (waiters.count > 0) waiters.signal(this.index, key, valueType(value));
-  }
-
   /** Gives `entry` another value and keeps its deadline. The new value is not `rawEncoded`, unless the caller says so after. */
-  replaceValue(entry: KeyEntry, value: NewValue, event?: string): void {
+  replaceValue(entry: KeyEntry, value: NewValue, event?: ChangeDetails): void {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
-    if (this.#fieldDeadlines.size > 0) this.release(entry);
+    this.release(entry);
     const { accessMs, frequency } = this.#timeline;
     this.#keys.records.replace(entry.row, value);
     // A frequency was noted when the key was found.
@@ -232,20 +220,20 @@ export class Database {
   }
 
   /** To be called after a value was changed in place. A collection without elements takes its key along. */
-  changed(entry: KeyEntry, event?: string): void {
+  changed(entry: KeyEntry, event?: ChangeDetails): void {
     const object = this.#keys.records.heldObjectOf(entry.row);
     if (this.#frozen !== null) this.#frozen.noteChange(entry);
     if (object !== null) {
       if (object.isSpent) return this.#drop(entry, "emptied", event);
-      if (object instanceof HashValue) this.#placeFields(entry);
+      if (object instanceof HashValue) this.#keys.hashExpiries.update(entry);
     }
     this.#renew(entry.row);
-    this.#timeline.note("changed", this.index, entry.key, event);
+    this.#timeline.announce("changed", this.index, entry.key, event);
   }
 
-  /** Tells observers and feeds of an event that goes with a change and is none of its own. Changes nothing. */
+  /** Tells clients and feeds of an event that goes with a change and is none of its own. Changes nothing. */
   notice(key: string, event: string): void {
-    this.#timeline.notice(this.index, key, event);
+    this.#timeline.announceNotice(this.index, key, event);
   }
 
   /** Removes `key`; false when there was none, or only one whose deadline had come. */
@@ -273,70 +261,25 @@ export class Database {
     this.#dropDeadline(entry);
     this.#keys.deadlines.push(entry.row, deadlineMs);
     this.#renew(entry.row);
-    this.#timeline.note("deadlineSet", this.index, entry.key, event);
+    this.#timeline.announce("deadlineSet", this.index, entry.key, event);
   }
 
   clearExpiry(entry: KeyEntry): void {
-    if (!this.#isVolatile(entry.row)) return;
+    if (!this.#keys.hasExpiry(entry.row)) return;
     if (this.#frozen !== null) this.#frozen.keep(entry);
     this.#dropDeadline(entry);
     this.#renew(entry.row);
-    this.#timeline.note("deadlineCleared", this.index, entry.key);
+    this.#timeline.announce("deadlineCleared", this.index, entry.key);
   }
 
-  /** A stored key drawn evenly, or one with a deadline; undefined without any, or when its deadline has come. */
-  sample(random: Random, isVolatile: boolean): KeyEntry | undefined {
-    const { deadlines, order } = this.#keys;
-    if (isVolatile && deadlines.size === 0) return undefined;
-    const row = isVolatile ? deadlines.rowAt(random.below(deadlines.size)) : order.random(random);
-    return row === 0 || this.#isExpired(row) ? undefined : this.#entryOf(row);
+  /** For commands that walk over keys, or draw some. */
+  get listing(): KeyListing {
+    return new KeyListing(this.#keys, this.#timeline, this.index);
   }
 
-  /** A live key drawn evenly; undefined when there is none. */
-  randomEntry(random: Random): KeyEntry | undefined {
-    const { order, rows } = this.#keys;
-    let row = 0;
-    for (let tries = 0; tries < randomTriesMax; tries++) {
-      row = order.random(random);
-      if (row === 0) return undefined;
-      if (this.#isListed(row)) return this.#entryOf(row);
-    }
-    // Staged keys are among the newest.
-    if (this.#timeline.stagings.size > 0) row = order.ascending().next().value ?? row;
-    // Nearly all stored keys wait to be freed: take the next live one.
-    for (const older of order.descendingFrom(rows.sequenceOf(row)))
-      if (this.#isListed(older)) return this.#entryOf(older);
-    for (const any of order.descendingFrom(this.#lastSequence))
-      if (this.#isListed(any)) return this.#entryOf(any);
-    return undefined;
-  }
-
-  /**
-   * One step of a walk over all keys, from the newest to the oldest: visits up to `count` stored keys from `cursor` on (0 =
-   * from the start) and returns the live ones. A key that is there for the whole walk is returned once; keys created
-   * meanwhile are not and cannot prolong it. The cursor is the sequence of the key to visit next, the same on every
-   * replica, and good for ever. `count` is at least 1. With `showsAll`, expired and staged keys are returned too.
-   */
-  scan(cursor: number, count: number, showsAll: boolean = false): ScanStep {
-    const entries: KeyEntry[] = [];
-    let visited = 0;
-    const { order, rows } = this.#keys;
-    for (const row of order.descendingFrom(cursor === 0 ? this.#lastSequence : cursor)) {
-      if (visited === count) return { cursor: rows.sequenceOf(row), entries };
-      visited += 1;
-      if (showsAll || this.#isListed(row)) entries.push(this.#entryOf(row));
-    }
-    return { cursor: 0, entries };
-  }
-
-  /** The live keys, oldest first. The database must not change meanwhile. */
-  *entries(): Generator<KeyEntry, void, undefined> {
-    for (const row of this.#keys.order.ascending()) if (this.#isListed(row)) yield this.#entryOf(row);
-  }
-
-  /** All stored keys, oldest first, those that wait to be freed included: what a digest or a snapshot must cover. */
-  *storedEntries(): Generator<KeyEntry, void, undefined> {
-    for (const row of this.#keys.order.ascending()) yield this.#entryOf(row);
+  /** The keys by their slots in Redis Cluster, with the keyspace's pins or others. */
+  bySlot(pins: Pins = this.#timeline.pins): SlotIndex {
+    return new SlotIndex(this.#keys, pins, this.index, this.#timeline.dueMs);
   }
 
   /**
@@ -369,9 +312,8 @@ export class Database {
     else this.#frozen.leaveAlone();
     this.#frozen = null;
     this.#keys = new KeyStore();
-    this.#fieldDeadlines = new Heap(fieldsExpireBefore);
     this.#timeline.revision += 1;
-    this.#timeline.noteAll(this.index);
+    this.#timeline.announceDatabase(this.index);
   }
 
   /**
@@ -389,7 +331,7 @@ export class Database {
     keys.records.packText(row);
     if (stored.rawEncoded) keys.records.setRaw(row, true);
     if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
-    if (typeof value === "object") this.#placeFields(new KeyEntry(keys, row, key));
+    if (typeof value === "object") keys.hashExpiries.update(new KeyEntry(keys, row, key));
     keys.records.measure();
     return true;
   }
@@ -401,74 +343,32 @@ export class Database {
 
   /** Frees the key with the earliest deadline, or the field if one has an earlier one; with `sparesKeys` only a due field. True for a field. */
   dropEarliest(sparesKeys = false): boolean {
-    const { deadlines } = this.#keys;
-    const fields = this.#fieldDeadlines.first;
-    const isField =
-      (fields?.rankMs ?? Infinity) < (sparesKeys ? this.#timeline.dueMs + 1 : deadlines.firstMs);
-    if (isField) this.#dropField(fields!);
-    else if (!sparesKeys && deadlines.size > 0) this.#drop(this.#entryOf(deadlines.rowAt(0)));
+    const { deadlines, hashExpiries } = this.#keys;
+    const isField = hashExpiries.firstMs < (sparesKeys ? this.#timeline.dueMs + 1 : deadlines.firstMs);
+    if (isField) this.#dropField(hashExpiries.first!);
+    else if (!sparesKeys && deadlines.size > 0) this.#drop(this.#keys.entryOf(deadlines.rowAt(0)));
     return isField;
   }
 
   /** The name of the key that `dropEarliest` would free or change; null for none. */
   earliestKey(sparesKeys = false): string | null {
-    const { deadlines } = this.#keys;
-    const fields = this.#fieldDeadlines.first;
-    if (sparesKeys || (fields?.rankMs ?? Infinity) < deadlines.firstMs) return fields?.entry?.key ?? null;
-    return deadlines.size === 0 ? null : this.#entryOf(deadlines.rowAt(0)).key;
+    const { deadlines, hashExpiries } = this.#keys;
+    if (sparesKeys || hashExpiries.firstMs < deadlines.firstMs) return hashExpiries.first?.key ?? null;
+    return deadlines.size === 0 ? null : this.#keys.entryOf(deadlines.rowAt(0)).key;
   }
 
   /** Whether the key or one of its fields has a deadline in (clock, nowMs], or one that has come but is not freed yet. */
   expiresBy(key: string, nowMs: number): boolean {
     const entry = this.peek(key);
     if (entry === undefined) return false;
-    if (this.#isVolatile(entry.row) && entry.expireAtMs <= nowMs) return true;
-    return this.#fieldDeadlines.size > 0 && (this.#fieldsOf(entry)?.earliestMs ?? Infinity) <= nowMs;
+    if (this.#keys.hasExpiry(entry.row) && entry.expireAtMs <= nowMs) return true;
+    const { hashExpiries } = this.#keys;
+    return hashExpiries.size > 0 && (hashExpiries.fieldsOf(entry.row)?.earliestMs ?? Infinity) <= nowMs;
   }
 
   /** To be called before the value of `entry` becomes that of another key: what the database keeps about it ends here. */
   release(entry: KeyEntry): void {
-    const fields = this.#fieldsOf(entry);
-    // The value may have another key by now.
-    if (fields === null || fields.heapIndex < 0 || fields.entry?.is(entry) !== true) return;
-    this.#fieldDeadlines.delete(fields);
-    fields.entry = null;
-  }
-
-  get pinnedSlot(): number | null {
-    return this.#slots().pinnedSlot;
-  }
-
-  /** Count of stored keys in a slot of Redis Cluster. 10 us, however many there are. */
-  countInSlot(slot: number): number {
-    return this.#slots().countIn(slot);
-  }
-
-  /** Adds to `counts`, by slot, the stored keys of slots in a row. */
-  countInSlots(range: SlotRange, counts: Float64Array, pins = this.#timeline.pins): void {
-    this.#slots(pins).countEachIn(range, counts);
-  }
-
-  /** The live keys of slots in a row, in an order of this process. The database must not change meanwhile. */
-  *entriesInSlots(range: SlotRange, pins = this.#timeline.pins): Generator<KeyEntry, void, undefined> {
-    for (const row of this.#slots(pins).rowsIn(range)) if (!this.#isExpired(row)) yield this.#entryOf(row);
-  }
-
-  /** The first `countMax` of these keys, to be found again by {@link seen}. Half as long as with an entry for each. */
-  sightsInSlots(range: SlotRange, countMax: number): KeySight[] {
-    const sights: KeySight[] = [];
-    for (const row of this.#slots().rowsIn(range)) {
-      if (sights.length >= countMax) break;
-      if (!this.#isExpired(row)) sights.push({ sequence: this.#keys.rows.sequenceOf(row), row });
-    }
-    return sights;
-  }
-
-  /** The key that was seen then, unless its deadline has come. */
-  seen({ sequence, row }: KeySight): KeyEntry | undefined {
-    const { order, rows } = this.#keys;
-    const found = rows.isOf(row, sequence) ? row : order.rowOf(sequence);
-    return found === 0 || this.#isExpired(found) ? undefined : this.#entryOf(found);
+    this.#keys.hashExpiries.remove(entry);
   }
 
   /** See `Keyspace.defragment`. */
@@ -491,16 +391,11 @@ export class Database {
   /** Swaps everything but the numbers of the two. */
   swapWith(other: Database): void {
     [this.#keys, other.#keys] = [other.#keys, this.#keys];
-    [this.#fieldDeadlines, other.#fieldDeadlines] = [other.#fieldDeadlines, this.#fieldDeadlines];
     [this.#lastSequence, other.#lastSequence] = [other.#lastSequence, this.#lastSequence];
     [this.#frozen, other.#frozen] = [other.#frozen, this.#frozen];
     this.#markUsed();
     other.#markUsed();
-    this.#timeline.noteSwap(this.index, other.index);
-  }
-
-  #slots(pins = this.#timeline.pins): SlotIndex {
-    return new SlotIndex(this.#keys, pins, this.index);
+    this.#timeline.announceSwap(this.index, other.index);
   }
 
   #markUsed(): void {
@@ -515,28 +410,8 @@ export class Database {
     } else if (accessMs !== 0) entry.accessedMs = frequency.afterAccess(entry.accessedMs, accessMs);
   }
 
-  /** The key of a row, for who comes across it on a walk. */
-  #entryOf(row: number): KeyEntry {
-    return new KeyEntry(this.#keys, row, null, true);
-  }
-
-  /** A hash with deadlines is never packed. */
-  #fieldsOf({ row }: KeyEntry): FieldDeadlines | null {
-    const object = this.#keys.records.heldObjectOf(row);
-    return object instanceof HashValue ? object.deadlines : null;
-  }
-
-  #isVolatile(row: number): boolean {
-    return this.#keys.rows.placeOf(row) >= 0;
-  }
-
-  /** Neither expired nor staged by a slot migration. */
-  #isListed(row: number): boolean {
-    return !this.#isExpired(row) && !this.#timeline.isStaged(this.index, this.#keys, row);
-  }
-
   #isExpired(row: number): boolean {
-    return this.#isVolatile(row) && this.#keys.deadlines.deadlineOf(row) <= this.#timeline.dueMs;
+    return this.#keys.isExpired(row, this.#timeline.dueMs);
   }
 
   /**
@@ -545,33 +420,21 @@ export class Database {
    */
   #current(key: string): KeyEntry | undefined {
     const entry = this.peek(key);
-    if (entry === undefined || this.#fieldDeadlines.size === 0 || this.#timeline.isRead) return entry;
-    const fields = this.#fieldsOf(entry);
+    if (entry === undefined || this.#keys.hashExpiries.size === 0 || this.#timeline.isRead) return entry;
+    const fields = this.#keys.hashExpiries.fieldsOf(entry.row);
     if (fields === null || fields.earliestMs > this.#timeline.dueMs) return entry;
-    while (fields.earliestMs <= this.#timeline.dueMs) this.#dropField(fields);
+    while (fields.earliestMs <= this.#timeline.dueMs) this.#dropField(entry);
     return this.peek(key);
   }
 
   /** Removes the field with the earliest deadline, and the key with the last field. */
-  #dropField(fields: FieldDeadlines): void {
-    const { entry } = fields;
-    const hash = entry?.object;
-    if (entry === null || !(hash instanceof HashValue)) return;
+  #dropField(entry: KeyEntry): void {
+    const hash = entry.object;
+    if (!(hash instanceof HashValue) || hash.deadlines === null) return;
     if (this.#frozen !== null) this.#frozen.keep(entry);
-    const field = fields.earliestField;
-    hash.delete(field);
-    this.changed(entry, "hexpired");
-    this.#timeline.noteExpiredField(this.index, entry.key, field);
-  }
-
-  /** Puts the deadlines of a changed hash where they belong now. */
-  #placeFields(entry: KeyEntry): void {
-    const fields = this.#fieldsOf(entry);
-    if (fields === null) return;
-    if (fields.heapIndex >= 0) this.#fieldDeadlines.delete(fields);
-    fields.entry = entry;
-    fields.rankMs = fields.earliestMs;
-    if (fields.size > 0) this.#fieldDeadlines.push(fields);
+    const expiredField = hash.deadlines.earliestField;
+    hash.delete(expiredField);
+    this.changed(entry, { event: "hexpired", createdAs: null, expiredField });
   }
 
   #renew(row: number): void {
@@ -579,20 +442,19 @@ export class Database {
   }
 
   /** What happened to a key whose deadline has come is that, whoever comes upon it. */
-  #drop(entry: KeyEntry, change: KeyChange = "removed", event?: string): void {
+  #drop(entry: KeyEntry, change: KeyChange = "removed", event?: ChangeDetails): void {
     const isExpired = this.#isExpired(entry.row);
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
-    if (this.#fieldDeadlines.size > 0) this.release(entry);
+    this.release(entry);
     this.#dropDeadline(entry);
     this.#timeline.removedKeys?.add(this.index, entry.key, entry.version);
     this.#timeline.nextRevision(this.#keys.rows, entry.row);
     this.#keys.delete(entry.row, entry.key);
-    if (isExpired) this.#timeline.note("expired", this.index, entry.key);
-    else this.#timeline.note(change, this.index, entry.key, event);
+    this.#timeline.announce(isExpired ? "expired" : change, this.index, entry.key, event);
   }
 
   /** If it has one. */
   #dropDeadline({ row }: KeyEntry): void {
-    if (this.#isVolatile(row)) this.#keys.deadlines.delete(row);
+    if (this.#keys.hasExpiry(row)) this.#keys.deadlines.delete(row);
   }
 }

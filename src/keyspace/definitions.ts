@@ -3,7 +3,7 @@
 // makes it anew when the revision of its kind has moved.
 
 import { documentsLevel, effectsLevel, sessionsLevel } from "../base/version.ts";
-import { definitionBytes } from "./collections/data-size.ts";
+import { definitionBytes } from "../values/collections/data-size.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
 export type DefinitionKind = "script" | "library" | "user" | "feed" | SearchKind;

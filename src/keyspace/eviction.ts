@@ -92,7 +92,7 @@ function drawCandidates(
     let place = wish.random.below(total);
     let dbIndex = 0;
     while (place >= sizes[dbIndex]!) place -= sizes[dbIndex++]!;
-    const entry = databases[dbIndex]!.sample(wish.random, isVolatile);
+    const entry = databases[dbIndex]!.listing.sample(wish.random, isVolatile);
     if (entry !== undefined && !feeds.isSpared(dbIndex, entry))
       candidates.push({ dbIndex, entry, worth: worthOf(entry, wish, frequency) });
   }

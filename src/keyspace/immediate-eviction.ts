@@ -50,7 +50,7 @@ function leastRecentlyWritten({ databases, feeds }: Keyspace, spared: ReadonlySe
   for (let draws = 0, sampled = 0; total > 0 && draws < drawsMax && sampled < sampleSize; draws++) {
     let place = random.below(total);
     const database = databases.find(({ size }) => (place -= size) < 0)!;
-    const entry = database.sample(random, false)!;
+    const entry = database.listing.sample(random, false)!;
     if (feeds.isSpared(database.index, entry)) continue;
     if (spared.has(entry.key)) lastResort = { database, entry };
     else {
@@ -64,7 +64,7 @@ function leastRecentlyWritten({ databases, feeds }: Keyspace, spared: ReadonlySe
 function firstToExpire({ databases }: Keyspace): Victim | null {
   let best: Victim | null = null;
   for (const database of databases) {
-    const entry = database.sample(first, true);
+    const entry = database.listing.sample(first, true);
     if (entry !== undefined && (best === null || entry.expireAtMs < best.entry.expireAtMs))
       best = { database, entry };
   }

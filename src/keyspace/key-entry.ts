@@ -2,10 +2,10 @@
 // the rest stands, and is made anew whenever somebody asks for the key. It is good as long as the key is there, and for the command that runs.
 
 import type { ValueBytes } from "../base/value-bytes.ts";
-import type { TextOutput } from "./collections/listpack-entry.ts";
-import type { ObjectValue } from "./key-records.ts";
-import type { KeyStore } from "./key-store.ts";
-import type { Value, ValueType } from "./value.ts";
+import type { TextOutput } from "../values/collections/listpack-entry.ts";
+import type { ObjectValue } from "./records/key-records.ts";
+import type { KeyStore } from "./table/key-store.ts";
+import type { Value, ValueType } from "../values/value.ts";
 
 /** What replicas share of a key. */
 export interface StoredKey {

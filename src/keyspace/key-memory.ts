@@ -1,7 +1,7 @@
 // What a key takes of memory, name and value included.
 
 import { guaranteesLevel } from "../base/version.ts";
-import { expiryBytes } from "./collections/data-size.ts";
+import { expiryBytes } from "../values/collections/data-size.ts";
 import type { KeyEntry } from "./key-entry.ts";
 
 /** The part of `Keyspace.dataBytes` that the key accounts for, the same on all replicas. O(1). */

@@ -1,5 +1,5 @@
 // All databases of a node and the clock they share: the state that the log builds. The same entries in the same order
-// give the same keyspace on every replica, bit for bit; `digest` tells whether they did.
+// give the same keyspace on every replica, bit for bit; `stateDigest` tells whether they did.
 //
 // Time: the clock is the stamp of the newest applied entry and nothing else. A key whose deadline is at or before the clock
 // is gone at once, for every command and on every replica. Freeing its memory is bounded per entry, so that a million keys
@@ -12,28 +12,27 @@ import { assert } from "../base/assert.ts";
 import { featureLevel, guaranteesLevel } from "../base/version.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
-import { someBlocksAreScarce } from "./blocks.ts";
+import type { ChangeEvents, ChangeSubscriber } from "./change-events.ts";
+import { MigrationChanges } from "./migration-changes.ts";
+import { someBlocksAreScarce } from "./records/blocks.ts";
 import { defaultStreamSettings, type StreamSettings } from "../values/stream/stream-settings.ts";
 import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
 import { type Editions, isShared } from "./editions.ts";
-import { digestOf } from "./digest.ts";
 import { Feeds } from "./feeds/feeds.ts";
-import { type FrozenKeys, Moment } from "./frozen-keys.ts";
+import { type FrozenKeys, Moment } from "./snapshots/frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Following } from "./following.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
-import { someQueuesAreLong } from "./row-queue.ts";
+import { someQueuesAreLong } from "./records/row-queue.ts";
 import type { Shard } from "../shard-state/shard.ts";
-import type { ChangeRecorder } from "./change-recorder.ts";
-import type { ChangeWatcher } from "./change-watcher.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
-import { type IndexListener, revisionMax, Timeline } from "./timeline.ts";
+import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
 import { isEarliestLocked, isExpiryPaused } from "./expiry-pause.ts";
 
@@ -44,9 +43,6 @@ const freedKeysPerCommandMax = 2;
 const defragmentedPerEntryMax = 500;
 const defragmentedAtOnceMax = 2000;
 
-/** The same on all nodes, as whatever decides what a logged command does must be. */
-export const databaseCount = 16;
-
 export class Keyspace {
   readonly databases: readonly Database[];
   readonly counters = new KeyspaceCounters();
@@ -56,7 +52,7 @@ export class Keyspace {
       editions.changed(kind, name, clockMs, shard.id);
     if (kind !== "feed") return;
     this.feeds.redefined();
-    this.#timeline.feeds = this.feeds.all.length > 0 ? this.feeds : null;
+    this.changes.subscribe("feeds", this.feeds.all.length > 0 ? this.feeds : null);
   });
   /** Replicated. */
   readonly feeds: Feeds = new Feeds(this);
@@ -79,6 +75,7 @@ export class Keyspace {
   /** Replicated; what Redis replicas read. Null while none has asked for it lately. */
   replicationStream: ReplicationStream | null = null;
   readonly #timeline = new Timeline();
+  readonly #migrations = new MigrationChanges(this.#timeline);
   #isBehind = false;
   /** A database was full when the entry begun last was. */
   #mayBeFull = false;
@@ -123,6 +120,7 @@ export class Keyspace {
     // Others have other definitions.
     if (shard?.shardedClusterId !== this.shard?.shardedClusterId) this.editions = null;
     this.#timeline.shard = shard;
+    this.changes.subscribe("migrations", shard === null ? null : this.#migrations);
     this.feeds.forgetStreamKeys();
   }
 
@@ -180,8 +178,8 @@ export class Keyspace {
   }
 
   /** Of the outgoing stepwise slot migrations that this node drives, by their ids. */
-  get watchers(): Map<string, ChangeWatcher> {
-    return this.#timeline.watchers;
+  get watchers(): Map<string, ChangeSubscriber> {
+    return this.#migrations.watchers;
   }
 
   /** Commands that wait for keys. */
@@ -196,16 +194,11 @@ export class Keyspace {
 
   set observer(observer: KeyspaceObserver | null) {
     this.#timeline.observer = observer;
+    this.changes.subscribe("clients", observer);
   }
 
-  /** Null, which costs nothing, while nobody needs effects. */
-  set recorder(recorder: ChangeRecorder | null) {
-    this.#timeline.recorder = recorder;
-  }
-
-  /** Null while this node has no search index. */
-  set indexListener(listener: IndexListener | null) {
-    this.#timeline.indexListener = listener;
+  get changes(): ChangeEvents {
+    return this.#timeline.changes;
   }
 
   /** Judges on this node how often keys are used; null while only the time of the last access is noted. */
@@ -373,11 +366,6 @@ export class Keyspace {
     timeline.revision = timeline.loadedRevision = revision;
     for (const database of this.databases) database.resume(lastSequences[database.index] ?? 0);
     this.#isBehind = this.nextDeadlineMs <= clockMs;
-  }
-
-  /** A hash of the whole state that replicas share; equal states give equal digests. O(all bytes). */
-  digest(): string {
-    return digestOf(this);
   }
 
   /** Frees up to `countMax` keys whose deadline has come; false when those were all. */

@@ -2,7 +2,7 @@
 // keyspace, but this only by a full collection, for which the runtime sees no reason in a process that shrinks. Like that memory the count
 // is the whole process's, and nothing that replicas share depends on it.
 
-import { dataBytesOf, overheadBytesOf, type Value } from "./value.ts";
+import { dataBytesOf, overheadBytesOf, type Value } from "../values/value.ts";
 
 let totalBytes = 0;
 

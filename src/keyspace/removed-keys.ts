@@ -7,8 +7,8 @@
 //
 // The hash function and the constants decide the results of log entries: changing one needs a feature level.
 
-import { more, type PartReader, type PartSteps, type PartWriter } from "./collections/collection.ts";
-import type { KeyStore } from "./key-store.ts";
+import { more, type PartReader, type PartSteps, type PartWriter } from "../values/collections/collection.ts";
+import type { KeyStore } from "./table/key-store.ts";
 
 const ways = 8;
 const bucketCountMin = 4;

@@ -20,11 +20,10 @@ export function purgeStagings(keyspace: Keyspace): void {
   const id = abandonedStaging(keyspace);
   const staging = id === undefined ? undefined : keyspace.stagings.get(id);
   if (id === undefined || staging === undefined) return;
-  const { observer } = keyspace;
-  keyspace.observer = null;
-  if (keyspace.databases.every((database) => staging.removeSome(database, purgedPerEntryMax)))
-    keyspace.stagings.delete(id);
-  keyspace.observer = observer;
+  keyspace.changes.withOrigin("cleanup", () => {
+    if (keyspace.databases.every((database) => staging.removeSome(database, purgedPerEntryMax)))
+      keyspace.stagings.delete(id);
+  });
 }
 
 /** A flush has taken staged keys with it, so their sources must copy them again. The extra piece voids those that are in transit. */
@@ -41,6 +40,7 @@ export function restartStagings({ stagings, shard }: Timeline, dbIndex: number):
 export function stagedCount({ stagings }: Keyspace, database: Database): number {
   if (stagings.size === 0) return 0;
   const counts = new Float64Array(slotCount);
-  for (const { slots } of stagings.values()) for (const range of slots) database.countInSlots(range, counts);
+  for (const { slots } of stagings.values())
+    for (const range of slots) database.bySlot().countEachIn(range, counts);
   return counts.reduce((sum, count) => sum + count, 0);
 }

@@ -8,12 +8,13 @@
 
 import { bytesOf } from "../base/byte-strings.ts";
 import type { SlotRange } from "../shard-state/slots.ts";
+import { databaseCount } from "./database-count.ts";
 import type { Database } from "./database.ts";
 import { KeyDigest } from "./key-digest.ts";
 import type { KeyEntry, StoredKey } from "./key-entry.ts";
-import { databaseCount, Keyspace } from "./keyspace.ts";
-import { SnapshotFormatError } from "./snapshot-chunk.ts";
-import { keyLoader } from "./snapshot.ts";
+import { Keyspace } from "./keyspace.ts";
+import { SnapshotFormatError } from "./snapshots/snapshot-chunk.ts";
+import { keyLoader } from "./snapshots/snapshot-loader.ts";
 
 /** The keys of one incoming migration. Operations on one key are O(1). */
 export class Staging {
@@ -75,7 +76,7 @@ export class Staging {
   /** Removes up to `countMax` keys of a database; true when none is left. */
   removeSome(database: Database, countMax: number): boolean {
     const versions = this.store.db(database.index);
-    for (const key of versions.scan(0, countMax).entries.map((entry) => entry.key))
+    for (const key of versions.listing.scan(0, countMax).entries.map((entry) => entry.key))
       this.remove(database, key);
     return versions.size === 0;
   }
@@ -93,7 +94,7 @@ export class Staging {
   moveTo(keyspace: Keyspace): void {
     for (const database of keyspace.databases) {
       const large = this.largeKeys(database.index);
-      for (const name of Array.from(large.entries(), ({ key }) => key)) {
+      for (const name of Array.from(large.listing.entries(), ({ key }) => key)) {
         // `find` tells a snapshot in progress that the value is about to change.
         const entry = large.find(name) as KeyEntry;
         large.release(entry);

@@ -3,7 +3,7 @@
 
 import type { Budget } from "../base/budget.ts";
 import { matchesGlob } from "../base/glob.ts";
-import { more, type PartReader, type PartSteps, type PartWriter } from "./collections/collection.ts";
+import { more, type PartReader, type PartSteps, type PartWriter } from "../values/collections/collection.ts";
 
 export const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 type Kind = (typeof subscriptionKinds)[number];

@@ -2,14 +2,12 @@
 
 import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
-import type { ChangeRecorder } from "./change-recorder.ts";
-import type { ChangeWatcher, WatchedChange } from "./change-watcher.ts";
-import type { Feeds } from "./feeds/feeds.ts";
+import { type ChangeEvent, ChangeEvents, isAutomatic, type KeyChange } from "./change-events.ts";
 import type { Following } from "./following.ts";
-import type { KeyChange, KeyspaceObserver } from "./keyspace-observer.ts";
+import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../shard-state/shard.ts";
-import type { KeyRows } from "./key-rows.ts";
-import type { KeyStore } from "./key-store.ts";
+import type { KeyRows } from "./records/key-rows.ts";
+import type { KeyStore } from "./table/key-store.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { Staging } from "./staging.ts";
 import { restartStagings } from "./staging-upkeep.ts";
@@ -21,13 +19,11 @@ import { Waiters } from "./waiters.ts";
  */
 export const revisionMax = 2 ** 53 - 2 ** 48;
 
-/** Hears of the changes in database 0, for this node's search indexes. */
-export interface IndexListener {
-  keyChanged(key: string): void;
-  allChanged(): void;
-}
+/** The `event` of a change, or all that its kind does not tell. */
+export type ChangeDetails =
+  ChangeEvent["event"] | Readonly<Pick<ChangeEvent, "createdAs" | "event" | "expiredField">>;
 
-/** Every change of a key is reported through it. */
+/** Every change of a key is announced through it. */
 export class Timeline {
   /** The keyspace's clock: the stamp of the newest applied entry, milliseconds since 1970. */
   clockMs = 0;
@@ -53,29 +49,21 @@ export class Timeline {
   isRead = false;
   /** Null until it is needed; see `Keyspace.removedKeys`. */
   removedKeys: RemovedKeys | null = null;
+  readonly changes = new ChangeEvents();
   /** Commands that wait for keys. */
-  readonly waiters = new Waiters();
-  /** Who listens on this node; null when nobody does. */
+  readonly waiters = new Waiters(this.changes);
+  /** The subscriber in the role `clients`, which also hears of missed keys; null when nobody listens on this node. */
   observer: KeyspaceObserver | null = null;
-  /** Null while nobody needs effects. */
-  recorder: ChangeRecorder | null = null;
-  /** Null while there is no change feed. */
-  feeds: Feeds | null = null;
-  /** Null while this node has no search index. */
-  indexListener: IndexListener | null = null;
   /** Judges how often keys are used; null while no policy goes by it, and only the time of the last access is noted. */
   frequency: AccessFrequency | null = null;
   /** Of the incoming stepwise slot migrations, by their ids. */
   readonly stagings = new Map<string, Staging>();
-  /** Of the outgoing ones that this node drives. */
-  readonly watchers = new Map<string, ChangeWatcher>();
-  readonly #change: WatchedChange = { change: "changed", event: undefined, oldVersion: 0, sequence: 0 };
 
-  /** Takes the revision for a change or removal of the key in `row`, which is noted next. */
+  /** Takes the revision for a change or removal of the key in `row`, which is announced next. */
   nextRevision(rows: KeyRows, row: number): number {
-    if (this.watchers.size > 0) {
-      this.#change.oldVersion = rows.versionOf(row);
-      this.#change.sequence = rows.sequenceOf(row);
+    if (this.changes.hasSubscribers) {
+      this.changes.next.oldVersion = rows.versionOf(row);
+      this.changes.next.sequence = rows.sequenceOf(row);
     }
     return ++this.revision;
   }
@@ -95,60 +83,45 @@ export class Timeline {
     this.dueMs = this.following === null ? clockMs : 0;
   }
 
-  /** Tells whom it concerns what has happened to a key. Costs six checks while nobody waits or listens. */
-  note(change: KeyChange, dbIndex: number, key: string, event?: string): void {
-    if (this.indexListener !== null && dbIndex === 0) this.indexListener.keyChanged(key);
-    if (this.feeds !== null) this.feeds.keyChanged(change, dbIndex, key, event);
-    if (this.shard !== null) {
-      const departure = this.shard.keyChanged(dbIndex, key, this.revision, this.pins);
-      if (departure !== undefined) {
-        this.#change.change = change;
-        this.#change.event = event;
-        this.watchers.get(departure.id)?.keyChanged(dbIndex, key, this.#change);
-      }
-      // The source tells its clients when a staged key ends.
-      if (this.stagings.size > 0 && isAutomatic(change, event) && this.#isStaged(dbIndex, key)) return;
-    }
-    if (this.waiters.count > 0) this.waiters.signal(dbIndex, key);
-    if (this.observer !== null) this.observer.keyChanged(change, dbIndex, key, event);
-    if (this.recorder !== null && event !== "hexpired") this.recorder.keyChanged(change, dbIndex, key);
-  }
-
-  /** Follows the `note` of the hash. */
-  noteExpiredField(dbIndex: number, key: string, field: string): void {
-    if (this.recorder !== null && !this.#isStaged(dbIndex, key))
-      this.recorder.fieldExpired(dbIndex, key, field);
+  /** Announces a change that was just made. */
+  announce(change: KeyChange, dbIndex: number, key: string, details?: ChangeDetails): void {
+    if (!this.changes.hasSubscribers) return;
+    this.#describe(change, dbIndex, key, details);
+    this.changes.announce();
   }
 
   /** As `Database.notice`. */
-  notice(dbIndex: number, key: string, event: string): void {
-    if (event !== "" && event !== "new") this.feeds?.keyChanged("changed", dbIndex, key, event);
-    this.observer?.keyChanged("changed", dbIndex, key, event);
+  announceNotice(dbIndex: number, key: string, event: string): void {
+    if (!this.changes.hasSubscribers) return;
+    this.#describe("changed", dbIndex, key, event);
+    this.changes.announceNotice();
   }
 
-  /** Takes the revision for a swap of two databases, and notes it. */
-  noteSwap(one: number, other: number): void {
+  #describe(change: KeyChange, dbIndex: number, key: string, details: ChangeDetails): void {
+    const { next } = this.changes;
+    const isDetailed = typeof details === "object";
+    next.change = change;
+    next.dbIndex = dbIndex;
+    next.key = key;
+    // A key whose expiry time has passed is reported as expired, whichever command removes it.
+    next.event = change === "expired" ? undefined : isDetailed ? details.event : details;
+    next.createdAs = isDetailed ? details.createdAs : null;
+    next.expiredField = isDetailed ? details.expiredField : null;
+    next.isStaged = this.stagings.size > 0 && isAutomatic(change, next.event) && this.#isStaged(dbIndex, key);
+  }
+
+  /** Takes the revision for a swap of two databases, and announces it. */
+  announceSwap(one: number, other: number): void {
     this.revision += 1;
     for (const dbIndex of [one, other]) {
       this.removedKeys?.swapped(dbIndex, this.revision);
-      this.noteAll(dbIndex);
+      this.announceDatabase(dbIndex);
     }
   }
 
-  /** As {@link note} for all keys of a database. */
-  noteAll(dbIndex: number): void {
-    if (dbIndex === 0) this.indexListener?.allChanged();
-    if (this.shard !== null) this.shard.databaseEmptied(dbIndex, this.revision);
-    for (const watcher of this.watchers.values()) watcher.databaseEmptied();
+  /** All keys of a database were removed or replaced. */
+  announceDatabase(dbIndex: number): void {
     restartStagings(this, dbIndex);
-    this.feeds?.databaseChanged(dbIndex);
-    if (this.waiters.count > 0) this.waiters.signalAll(dbIndex);
-    if (this.observer !== null) this.observer.databaseChanged(dbIndex);
-    this.recorder?.databaseChanged();
+    this.changes.announceDatabase(dbIndex);
   }
-}
-
-/** Whether no command has asked for the change. */
-export function isAutomatic(change: KeyChange, event: string | undefined): boolean {
-  return change === "expired" || change === "evicted" || event === "hexpired";
 }

@@ -8,7 +8,8 @@
 
 import { assert } from "../base/assert.ts";
 import { Heap } from "../base/heap.ts";
-import type { ValueType } from "./value.ts";
+import type { ValueType } from "../values/value.ts";
+import type { ChangeEvent, ChangeEvents, ChangeSubscriber } from "./change-events.ts";
 
 /** What a command waits for. */
 export interface Wait {
@@ -98,8 +99,8 @@ interface ReadyKey {
   readonly createdAs: string | null;
 }
 
-/** Adding and removing are O(keys log waiters). */
-export class Waiters {
+/** Subscribed to changes while anybody waits. Adding and removing are O(keys log waiters). */
+export class Waiters implements ChangeSubscriber {
   /** The term in which all shared waiters came. */
   term = 0;
   /** How many ids `nextId` has given. Replicated. */
@@ -112,6 +113,11 @@ export class Waiters {
   #needingKey = 0;
   /** The highest number of a shared waiter so far; of this node alone, as a snapshot has only those that still wait. */
   #newestId = 0;
+  readonly #changes: ChangeEvents;
+
+  constructor(changes: ChangeEvents) {
+    this.#changes = changes;
+  }
 
   get count(): number {
     return this.#all.size;
@@ -155,6 +161,7 @@ export class Waiters {
   /** `waiter` has the highest id of its sort so far. */
   add(waiter: Waiter): void {
     this.#all.set(waiter.id, waiter);
+    this.#changes.subscribe("waiters", this);
     if (waiter.isShared) this.#newestId = waiter.id;
     if (waiter.wait.group !== null) this.#needingKey++;
     for (const key of waiter.wait.keys) {
@@ -177,6 +184,7 @@ export class Waiters {
   remove(waiter: Waiter): boolean {
     if (!this.#all.delete(waiter.id)) return false;
     this.#unlink(waiter);
+    if (this.#all.size === 0) this.#changes.subscribe("waiters", null);
     return true;
   }
 
@@ -200,14 +208,16 @@ export class Waiters {
     if (waiter.heapIndex >= 0) this.#deadlines.delete(waiter);
   }
 
-  /** A key has changed in whatever way. */
-  signal(dbIndex: number, key: string, createdAs: string | null = null): void {
-    if (this.#byKey.has(`${dbIndex}:${key}`))
-      this.#ready.push({ dbIndex, key, newestId: this.#newestId, createdAs });
+  /** A key that is created becomes ready twice: as for any change, and with its type. */
+  keyChanged({ createdAs, dbIndex, isStaged, key }: ChangeEvent): void {
+    if (isStaged || !this.#byKey.has(`${dbIndex}:${key}`)) return;
+    const newestId = this.#newestId;
+    this.#ready.push({ dbIndex, key, newestId, createdAs: null });
+    if (createdAs !== null) this.#ready.push({ dbIndex, key, newestId, createdAs });
   }
 
-  /** All keys of a database may have changed. O(keys waited for). */
-  signalAll(dbIndex: number): void {
+  /** O(keys waited for). */
+  databaseChanged(dbIndex: number): void {
     const prefix = `${dbIndex}:`;
     for (const name of this.#byKey.keys())
       if (name.startsWith(prefix))

@@ -8,6 +8,7 @@ import type { ClusterNodeView, ClusterPort, LentSnapshot, SentElsewhere } from "
 import type { PeerHello } from "../commands/context.ts";
 import type { HaltPort } from "../commands/raft/halt.ts";
 import type { Address } from "../config/option.ts";
+import { stateDigest } from "../keyspace/snapshots/snapshot.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
 import { refusals } from "../peer/hello.ts";
 import { type Member, type NodeId, noNode } from "../raft/types.ts";
@@ -460,7 +461,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     const replica = this.#member?.replica;
     replica?.finishEntry();
     const machine = replica?.stateMachine;
-    return { appliedIndex: machine?.appliedIndex ?? 0, digest: machine?.keyspace.digest() ?? "" };
+    return {
+      appliedIndex: machine?.appliedIndex ?? 0,
+      digest: machine === undefined ? "" : stateDigest(machine.keyspace),
+    };
   }
 
   traceWrites(entries: number): void {

@@ -1,7 +1,7 @@
 // One HTTP request and its complete response, with timeouts. It does not retry, and does not follow redirects.
 
 import type { Timer } from "../base/clock.ts";
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 
 export interface HttpRequest {
   readonly method: string;

@@ -2,8 +2,8 @@
 // error replies can quote them.
 
 import { messageOf } from "../base/message-of.ts";
-import { systemClock } from "../node/system-clock.ts";
-import { systemRandom } from "../node/system-random.ts";
+import { systemClock } from "../platform/system-clock.ts";
+import { systemRandom } from "../platform/system-random.ts";
 import {
   type AwsCredentials,
   type AwsSettings,

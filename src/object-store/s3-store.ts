@@ -9,7 +9,7 @@
 
 import type { FileHandle } from "node:fs/promises";
 import { randomHex } from "../base/random.ts";
-import { systemRandom } from "../node/system-random.ts";
+import { systemRandom } from "../platform/system-random.ts";
 import { asyncFs } from "./async-fs.ts";
 import { type BulkStore, byKey, checkFolder, checkKey, type TransferProgress } from "./bulk-store.ts";
 import { type StoredObject, StoreError } from "./object-store.ts";

@@ -1,6 +1,6 @@
 // Runs asynchronous jobs one at a time, where a job may hang and cannot be cancelled.
 
-import { systemClock } from "../node/system-clock.ts";
+import { systemClock } from "../platform/system-clock.ts";
 
 export class SerialQueue {
   readonly #timeoutMs: number;

@@ -4,14 +4,14 @@
 
 import { Budget } from "../base/budget.ts";
 import { featureLevel, redis8Level } from "../base/version.ts";
-import { isString, stringBytesMax, type Value } from "../keyspace/value.ts";
+import { isString, stringBytesMax, type Value } from "../values/value.ts";
 import { recordOf } from "../values/table.ts";
-import { Crc64 } from "./crc64.ts";
-import { RdbError } from "./rdb-error.ts";
-import { RdbInput } from "./rdb-input.ts";
-import { RdbOutput } from "./rdb-output.ts";
-import { payloadFormats, valueFormats } from "./values/formats.ts";
-import { LeftOut, type ValueFormats } from "./values/value-format.ts";
+import { Crc64 } from "../values/rdb/crc64.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
+import { RdbInput } from "../values/rdb/rdb-input.ts";
+import { RdbOutput } from "../values/rdb/rdb-output.ts";
+import { payloadFormats, valueFormats } from "./value-formats.ts";
+import { LeftOut, type ValueFormats } from "../values/rdb/value-format.ts";
 
 /** That of Redis 7.4, the latest that is taken below feature level 10. From then on any is, as in files, if its form is known. */
 const versionMax = 12;

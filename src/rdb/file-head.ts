@@ -1,9 +1,9 @@
 // The first bytes of a file: whose RDB file it is, or that it holds commands, or what it is instead. People bring files that were
 // packed, or that a program for text has had in its hands; they hear what to do about it.
 
-import type { Writer } from "./opcodes.ts";
-import { RdbError } from "./rdb-error.ts";
-import type { RdbInput, Steps } from "./rdb-input.ts";
+import type { Writer } from "../values/rdb/opcodes.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
+import type { RdbInput, Steps } from "../values/rdb/rdb-input.ts";
 
 export interface FileHead {
   readonly writer: Writer;

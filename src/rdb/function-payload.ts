@@ -3,11 +3,11 @@
 //   for each: 245, the source as a string   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
 import { isIntact } from "./dump.ts";
-import { opcode } from "./opcodes.ts";
-import { RdbError } from "./rdb-error.ts";
-import { RdbInput, type Steps } from "./rdb-input.ts";
-import { type Chunks, RdbOutput } from "./rdb-output.ts";
-import { readString } from "./strings.ts";
+import { opcode } from "../values/rdb/opcodes.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
+import { RdbInput, type Steps } from "../values/rdb/rdb-input.ts";
+import { type Chunks, RdbOutput } from "../values/rdb/rdb-output.ts";
+import { readString } from "../values/rdb/strings.ts";
 
 /** Of Redis 7.0, the first with functions. */
 const version = 10;

@@ -4,11 +4,11 @@
 import { keySlot } from "../base/key-slot.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { isString } from "../keyspace/value.ts";
+import { isString } from "../values/value.ts";
 import type { LoggedCommand } from "./logged-commands.ts";
-import { RdbError, shownKey } from "./rdb-error.ts";
+import { RdbError, shownKey } from "../values/rdb/rdb-error.ts";
 import { type RdbKey, RdbReader, type RdbRecord, type ResumePoint } from "./rdb-reader.ts";
-import { LeftOut } from "./values/value-format.ts";
+import { LeftOut } from "../values/rdb/value-format.ts";
 
 /** What has been read so far. */
 export interface ImportReport {

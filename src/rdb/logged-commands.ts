@@ -3,9 +3,9 @@
 //   *<count> CR LF   then <count> times   $<length> CR LF <length bytes> CR LF
 //   #<anything> CR LF                     a note, such as the time (#TS:1700000000)
 
-import { stringBytesMax } from "../keyspace/value.ts";
-import { RdbError } from "./rdb-error.ts";
-import type { RdbInput, Steps } from "./rdb-input.ts";
+import { stringBytesMax } from "../values/value.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
+import type { RdbInput, Steps } from "../values/rdb/rdb-input.ts";
 
 /** A command with its name and arguments, at least one. */
 export interface LoggedCommand {

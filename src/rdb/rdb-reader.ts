@@ -7,16 +7,16 @@
 // Measured with a million keys of 100-byte values (test/bench/rdb.ts): 1.0 s of processor time to read, 3 s to import.
 
 import { assert } from "../base/assert.ts";
-import type { Value } from "../keyspace/value.ts";
+import type { Value } from "../values/value.ts";
 import { type FileHead, readHead } from "./file-head.ts";
 import { beginsCommands, type LoggedCommand, readCommands } from "./logged-commands.ts";
-import { opcode, versionMax, type Writer } from "./opcodes.ts";
-import { RdbError } from "./rdb-error.ts";
-import { RdbInput, type Steps } from "./rdb-input.ts";
-import { readLength, readString, skipString } from "./strings.ts";
-import { fileFormats } from "./values/formats.ts";
-import { skipKeyMetadata, skipModuleData } from "./values/module.ts";
-import type { LeftOut } from "./values/value-format.ts";
+import { opcode, versionMax, type Writer } from "../values/rdb/opcodes.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
+import { RdbInput, type Steps } from "../values/rdb/rdb-input.ts";
+import { readLength, readString, skipString } from "../values/rdb/strings.ts";
+import { fileFormats } from "./value-formats.ts";
+import { skipKeyMetadata, skipModuleData } from "../values/rdb/module.ts";
+import type { LeftOut } from "../values/rdb/value-format.ts";
 
 export interface RdbKey {
   readonly kind: "key";

@@ -3,8 +3,8 @@
 import { redisVersion } from "../base/version.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { opcode } from "./opcodes.ts";
-import { type Chunks, RdbOutput } from "./rdb-output.ts";
+import { opcode } from "../values/rdb/opcodes.ts";
+import { type Chunks, RdbOutput } from "../values/rdb/rdb-output.ts";
 import { RdbReader } from "./rdb-reader.ts";
 import { recordOf } from "../values/table.ts";
 
@@ -60,7 +60,7 @@ export function streamPositionIn(head: Uint8Array): { readonly id: string; reado
 function versionFor({ databases, definitions }: Keyspace): number {
   let version = definitions.count("library") > 0 ? 10 : 9;
   for (const database of databases)
-    for (const { value } of database.entries())
+    for (const { value } of database.listing.entries())
       version = Math.max(version, recordOf(value).rdb.versionOf(value));
   return version;
 }
@@ -77,7 +77,7 @@ function* writeDatabase(output: RdbOutput, database: Database): Chunks {
   yield* output.byte(opcode.resizeDb);
   yield* output.length(database.size);
   yield* output.length(database.volatileSize);
-  for (const { key, value, expireAtMs } of database.entries()) {
+  for (const { key, value, expireAtMs } of database.listing.entries()) {
     if (expireAtMs !== 0) {
       yield* output.byte(opcode.deadlineMs);
       yield* output.int64(Math.min(expireAtMs, int64DoubleMax));

@@ -4,7 +4,7 @@
 // A wrong beginning can pass as well: it takes some keys for parts of one value, and goes on where a right one does. So of those that meet
 // the one counts that finds the most keys up to there.
 
-import { RdbError } from "./rdb-error.ts";
+import { RdbError } from "../values/rdb/rdb-error.ts";
 import { RdbReader, type ResumePoint } from "./rdb-reader.ts";
 
 /** Where to read: fills `into` from `offset` on and returns the count of bytes, less at the end. */

@@ -1,9 +1,9 @@
 // The indexes of a keyspace on this node. They are derived from the replicated definitions and keys, and are in no snapshot, digest or
 // memory limit: no logged command may use them. A keyspace has none until somebody asks, so tools that replay a log never build any.
 
+import type { ChangeEvent, ChangeSubscriber } from "../keyspace/change-events.ts";
 import type { Definitions } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import type { IndexListener } from "../keyspace/timeline.ts";
 import { schemaOf } from "./schema.ts";
 import { SearchIndex } from "./search-index.ts";
 
@@ -24,7 +24,7 @@ export function resolveName(definitions: Definitions, name: string): string | un
 }
 
 /** Get it from `indexesOf`. */
-export class Indexes implements IndexListener {
+export class Indexes implements ChangeSubscriber {
   all: readonly SearchIndex[] = [];
   readonly #keyspace: Keyspace;
   #byName = new Map<string, SearchIndex>();
@@ -58,15 +58,17 @@ export class Indexes implements IndexListener {
     });
     if (this.all.length < this.#byName.size) for (const index of this.all) index.resume();
     this.#byName = new Map(this.all.map((index) => [index.name, index]));
-    keyspace.indexListener = this.all.length > 0 ? this : null;
+    keyspace.changes.subscribe("indexes", this.all.length > 0 ? this : null);
   }
 
-  keyChanged(key: string): void {
+  /** Indexes cover database 0 only. */
+  keyChanged({ dbIndex, key }: ChangeEvent): void {
+    if (dbIndex !== 0) return;
     const { all } = this;
     for (let at = 0; at < all.length; at++) all[at]!.keyChanged(key);
   }
 
-  allChanged(): void {
-    for (const index of this.all) index.rebuild();
+  databaseChanged(dbIndex: number): void {
+    if (dbIndex === 0) for (const index of this.all) index.rebuild();
   }
 }

@@ -139,7 +139,7 @@ export class SearchIndex {
 
   #takeScanned(): string | undefined {
     if (this.#scanned.length === 0 && this.#cursor !== null) {
-      const { cursor, entries } = this.#database.scan(this.#cursor, scannedAtOnce, true);
+      const { cursor, entries } = this.#database.listing.scan(this.#cursor, scannedAtOnce, true);
       this.#cursor = cursor === 0 ? null : cursor;
       this.#scannedCount += entries.length;
       for (const { key } of entries) if (coversKey(this.schema, key)) this.#scanned.push(key);

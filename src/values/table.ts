@@ -1,6 +1,6 @@
 // All value types. To add one: put its name in `CollectionType`, write its class and its record in a folder beside this file, and add the record here.
 
-import { type Value, type ValueType, valueType } from "../keyspace/value.ts";
+import { type Value, type ValueType, valueType } from "./value.ts";
 import { hashType } from "./hash/record.ts";
 import { jsonType } from "./json/record.ts";
 import { listType } from "./list/record.ts";

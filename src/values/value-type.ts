@@ -1,11 +1,11 @@
 // The record that describes a value type to the code that handles all types alike. `table.ts` has one for each type.
 
-import type { Collection, PartReader, PartSteps } from "../keyspace/collections/collection.ts";
-import type { RawValue } from "../keyspace/collections/raw-value.ts";
-import type { Value } from "../keyspace/value.ts";
-import type { Writer } from "../rdb/opcodes.ts";
-import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
-import type { ValueFormats } from "../rdb/values/value-format.ts";
+import type { Collection, PartReader, PartSteps } from "./collections/collection.ts";
+import type { RawValue } from "./collections/raw-value.ts";
+import type { Value } from "./value.ts";
+import type { Writer } from "./rdb/opcodes.ts";
+import type { Chunks, RdbOutput } from "./rdb/rdb-output.ts";
+import type { ValueFormats } from "./rdb/value-format.ts";
 import type { RedisDigest } from "./redis-digest.ts";
 
 /** The value itself knows its size, its encoding and how to copy itself: see `Collection`. */

@@ -9,7 +9,7 @@ import { noKey, parseKeyRing } from "../../src/archive/key-ring.ts";
 import { mergeGroups } from "../../src/archive/merging.ts";
 import { folderName, gapName, logName, snapshotName } from "../../src/archive/object-names.ts";
 import { archiveExitStatuses } from "../../src/cli/failures.ts";
-import { fillRandom } from "../../src/node/system-random.ts";
+import { fillRandom } from "../../src/platform/system-random.ts";
 
 const contents = Buffer.from("the contents of an object");
 const keys = parseKeyRing(`# a comment\n${"ab".repeat(32)}\r\n${"CD".repeat(32)}\n`, "keys");

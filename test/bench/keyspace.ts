@@ -3,7 +3,9 @@
 
 import { fullGC } from "bun:jsc";
 import { SeededRandom } from "../../src/base/random.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 
 const count = Number(process.argv[2] ?? 1_000_000);
 const valueBytes = 64;
@@ -59,22 +61,22 @@ measure("set() of keys that are there", count, () => {
   for (const name of shuffled) db.set(name, 7);
 });
 measure("setExpiry() in random order of deadlines", count, () => {
-  for (const entry of db.entries()) db.setExpiry(entry, 2000 + random.below(1_000_000));
+  for (const entry of db.listing.entries()) db.setExpiry(entry, 2000 + random.below(1_000_000));
 });
 measure("scan() in steps of 10, a key", count, () => {
   for (let cursor = 0; ;) {
-    cursor = db.scan(cursor, 10).cursor;
+    cursor = db.listing.scan(cursor, 10).cursor;
     if (cursor === 0) break;
   }
 });
 measure("randomEntry()", count, () => {
-  for (let draw = 0; draw < count; draw++) db.randomEntry(random);
+  for (let draw = 0; draw < count; draw++) db.listing.randomEntry(random);
 });
 measure("remove() of half, in random order", count, () => {
   for (const name of shuffled) db.remove(name);
 });
 measure("digest(), a key", db.size, () => {
-  keyspace.digest();
+  stateDigest(keyspace);
 });
 /** Has `keyspace` give back what it can, and tells of the memory before and after. */
 function measureDefragmentation(title: string): void {

@@ -7,9 +7,10 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { MomentLostError } from "../../src/keyspace/frozen-keys.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { MomentLostError } from "../../src/keyspace/snapshots/frozen-keys.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks } from "../../src/keyspace/snapshots/snapshot.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 
 const elementCount = Number(process.argv[2] ?? 3_000_000);

@@ -1,8 +1,9 @@
 // What RDB files cost: `bun test/bench/rdb.ts [keys]`. Processor time, which a busy machine changes less than the clock,
 // to write a keyspace of 100-byte values, to sum up the file, to read it, and to import it.
 
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { Crc64 } from "../../src/rdb/crc64.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { Crc64 } from "../../src/values/rdb/crc64.ts";
 import { KeyspaceImport } from "../../src/rdb/keyspace-import.ts";
 import { RdbReader } from "../../src/rdb/rdb-reader.ts";
 import { writeRdb } from "../../src/rdb/rdb-writer.ts";

@@ -9,7 +9,8 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 
 /** A collection with `n` elements is built by the command in which `#` counts up to n; `@` is one of them, `^` a new one. */

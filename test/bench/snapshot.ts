@@ -16,8 +16,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SeededRandom } from "../../src/base/random.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader } from "../../src/keyspace/snapshots/snapshot.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { redisCli } from "../support/redis-cli.ts";
 import { until } from "../support/until.ts";
@@ -101,7 +102,7 @@ function load(path: string): number {
   const startedNs = Bun.nanoseconds();
   const file = openSync(path, "r");
   const length = Buffer.alloc(4);
-  const loader = new KeyspaceLoader(new Keyspace(databaseCount));
+  const loader = snapshotLoader(new Keyspace(databaseCount));
   while (readSync(file, length) > 0) {
     const chunk = Buffer.allocUnsafeSlow(length.readUInt32LE());
     readSync(file, chunk);
@@ -144,7 +145,7 @@ async function fillRedis(): Promise<void> {
   const child = Bun.spawn(["redis-cli", "-p", String(redisPort), "--pipe"], {
     stdio: ["pipe", "ignore", "inherit"],
   });
-  for (const { key, value } of keyspace.db(0).entries()) {
+  for (const { key, value } of keyspace.db(0).listing.entries()) {
     const head = `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$${valueBytes}\r\n`;
     child.stdin.write(Buffer.from(`${head}${value}\r\n`, "latin1"));
     if (Number(key.slice(4)) % 10_000 === 0) await child.stdin.flush();

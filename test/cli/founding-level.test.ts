@@ -5,8 +5,9 @@ import { bootstrapLevelMin, featureLevel } from "../../src/base/version.ts";
 import { foundingLevel } from "../../src/cli/founding-level.ts";
 import { stateOf } from "../../src/cli/founding.ts";
 import { Config } from "../../src/config/config.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { chainStart } from "../../src/storage/log/record.ts";
 import { CommandHarness } from "../commands/harness.ts";
 
@@ -18,7 +19,7 @@ function keyspaceAfter(...lines: readonly string[]): Keyspace {
 
 function written(keyspace: Keyspace, level: number): Keyspace {
   const loaded = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(loaded);
+  const loader = snapshotLoader(loaded);
   for (const chunk of stateOf(keyspace, chainStart, level).chunks) loader.load(chunk);
   loader.finish();
   return loaded;
@@ -36,10 +37,10 @@ test.each([
   ["CHANGEFEED CREATE changes", 13, "the feed 'changes'"],
   ["CLUSTER PINDB 3", 12, 'the snapshot part "pins"'],
 ])("stateOf() refuses the result of %s below level %d", (line, level, text) => {
-  const digest = keyspaceAfter(line).digest();
+  const digest = stateDigest(keyspaceAfter(line));
   for (let lower = bootstrapLevelMin; lower < level; lower++)
     expect(() => written(keyspaceAfter(line), lower)).toThrow(`level ${level}: ${text}`);
-  expect(written(keyspaceAfter(line), featureLevel).digest()).toBe(digest);
+  expect(stateDigest(written(keyspaceAfter(line), featureLevel))).toBe(digest);
   expect(() => written(keyspaceAfter(line), level)).not.toThrow();
 });
 

@@ -7,9 +7,10 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { limitTexts } from "../../src/keyspace/collections/text-limits.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { limitTexts } from "../../src/values/collections/text-limits.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { errors } from "../../src/resp/errors.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { startMs } from "./harness.ts";
@@ -42,7 +43,7 @@ class Replica {
   /** Another one, that has a snapshot of this one's data. */
   successor(): Replica {
     const keyspace = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(keyspace);
+    const loader = snapshotLoader(keyspace);
     for (const chunk of keyspaceChunks(this.keyspace)) loader.load(chunk);
     loader.finish();
     return new Replica(keyspace);
@@ -92,11 +93,11 @@ test("nothing is lost when a result is too large, or a member goes where no room
   ] as const)
     while (replica.run("SADD", key, text(from + Number(replica.run("SCARD", key).slice(1)))) !== full);
   replica.run("SADD", "small", "member", "x".repeat(70));
-  const before = replica.keyspace.digest();
+  const before = stateDigest(replica.keyspace);
   expect(replica.run("SUNIONSTORE", "small", "a", "b")).toBe(full);
   expect(replica.run("ZUNIONSTORE", "small", "2", "a", "b")).toBe(full);
   expect(replica.run("SMOVE", "small", "a", "member")).toBe(full);
-  expect(replica.keyspace.digest()).toBe(before);
+  expect(stateDigest(replica.keyspace)).toBe(before);
   const script = "return redis.pcall('SADD', 'a', string.rep('y', 200)).err";
   expect(replica.run("EVAL", script, "0")).toContain(errors.collectionTooLarge);
   expect(replica.run("SMOVE", "a", "small", text(0))).toBe(":1\r\n");
@@ -120,5 +121,5 @@ test(`replicas refuse the same, whatever they have seen (SEED=${seed})`, () => {
     if (step % 1500 === 0) other = other.successor();
   }
   expect(refused).toBeGreaterThan(100);
-  expect(other.keyspace.digest()).toBe(first.keyspace.digest());
+  expect(stateDigest(other.keyspace)).toBe(stateDigest(first.keyspace));
 });

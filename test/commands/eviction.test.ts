@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { evictionOf } from "../../src/commands/server/eviction.ts";
-import type { KeyChange } from "../../src/keyspace/keyspace-observer.ts";
+import type { KeyChange } from "../../src/keyspace/change-events.ts";
 import { harnessWith } from "./harness.ts";
 
 test("RAFT.EVICT removes the keys that have not changed since they were chosen", () => {
@@ -13,7 +13,7 @@ test("RAFT.EVICT removes the keys that have not changed since they were chosen",
   const changes: [KeyChange, string][] = [];
   h.keyspace.observer = {
     commandBegins: () => undefined,
-    keyChanged: (change, _, key) => changes.push([change, key]),
+    keyChanged: ({ change, key }) => void changes.push([change, key]),
     databaseChanged: () => undefined,
     keyMissed: () => undefined,
   };

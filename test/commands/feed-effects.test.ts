@@ -125,7 +125,7 @@ test(
 function contentsOf({ databases }: Keyspace, isWanted: (key: string) => boolean): Record<string, unknown> {
   const contents: Record<string, unknown> = {};
   for (const database of databases)
-    for (const entry of database.entries())
+    for (const entry of database.listing.entries())
       if (isWanted(entry.key)) contents[`${database.index} ${entry.key}`] = ownContent(entry, "redis-8.8");
   return contents;
 }

@@ -2,13 +2,14 @@
 
 import { describe, expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { acceptArgsWithFeeds } from "../../src/commands/feeds/migration.ts";
+import { migratingFeeds } from "../../src/commands/feeds/migration.ts";
 import { streamAt } from "../../src/commands/feeds/streams.ts";
 import { pieceOf } from "../../src/commands/shard-entries/key-copies.ts";
 import { digestOfSlots } from "../../src/node/shard-coordination/departing-keys.ts";
 import { stepwise } from "../../src/shard-state/progress.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
+import { encodeAccept } from "../../src/commands/shard-entries/accept-codec.ts";
 
 const slot = String(keySlot("{m}"));
 
@@ -45,13 +46,11 @@ class Migration {
   accept(): string {
     const { keyspace } = this.source;
     const departure = keyspace.shard!.departures.get("id")!;
-    const args = [String(this.#pieceCount), digestOfSlots(keyspace, departure), String(keyspace.clockMs)];
-    return this.target.runArgs([
-      "RAFT.MOVE",
-      "accept",
-      "id",
-      ...acceptArgsWithFeeds(keyspace, departure.slots, args),
-    ]);
+    const { clockMs, pins } = keyspace;
+    const digest = digestOfSlots(keyspace, departure);
+    const feeds = migratingFeeds(keyspace, departure.slots);
+    const args = encodeAccept({ pieceCount: this.#pieceCount, digest, clockMs, pins, feeds });
+    return this.target.runArgs(["RAFT.MOVE", "accept", "id", ...args]);
   }
 }
 

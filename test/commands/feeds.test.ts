@@ -1,11 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { streamAt } from "../../src/commands/feeds/streams.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { streamKeyIn } from "../../src/keyspace/feeds/stream-names.ts";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { hasEvictableKeys } from "../../src/keyspace/memory-limit.ts";
-import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { feedErrors } from "../../src/resp/feed-errors.ts";
 import { entriesOf, harnessAfter, harnessAt, runAll } from "./feed-streams.ts";
 import { CommandHarness, startMs } from "./harness.ts";
@@ -209,13 +210,13 @@ describe("CHANGEFEED", () => {
     h.keyspace.feeds.held.set("3:ab", { dbIndex: 3, key: "ab", events: ["hexpired", "del"] });
     const [copy, rest] = [new Keyspace(databaseCount), new Keyspace(0)];
     for (const loader of [
-      new KeyspaceLoader(copy),
-      new KeyspaceLoader(rest, new Keyspace(databaseCount).databases),
+      snapshotLoader(copy),
+      snapshotLoader(rest, new Keyspace(databaseCount).databases),
     ]) {
       for (const chunk of keyspaceChunks(h.keyspace)) loader.load(chunk);
       loader.finish();
     }
-    expect(copy.digest()).toBe(h.keyspace.digest());
+    expect(stateDigest(copy)).toBe(stateDigest(h.keyspace));
     expect(rest.feeds.all).toEqual(h.keyspace.feeds.all);
     expect([rest.feeds.held, rest.waiters.count]).toEqual([h.keyspace.feeds.held, 1]);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { followArgs } from "../../src/commands/raft/following.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { CommandHarness, harnessWith } from "./harness.ts";
 
 const refusal =
@@ -130,13 +130,13 @@ describe("RAFT.FOLLOW", () => {
     h.run("RAFT.FOLLOW BEGIN a");
     bring(h, "a", ">p1", `SET k v PXAT ${h.nowMs - 1}`);
     const copy = new Keyspace(h.keyspace.databases.length);
-    const loader = new KeyspaceLoader(copy);
+    const loader = snapshotLoader(copy);
     for (const chunk of keyspaceChunks(h.keyspace)) loader.load(chunk);
     loader.finish();
     expect(copy.following).toEqual({ importer: "a", position: "p1" });
-    expect([copy.digest(), copy.nextDeadlineMs]).toEqual([h.keyspace.digest(), Infinity]);
+    expect([stateDigest(copy), copy.nextDeadlineMs]).toEqual([stateDigest(h.keyspace), Infinity]);
     expect(copy.db(0).peek("k")).toBeDefined();
     h.run("RAFT.FOLLOW BEGIN b");
-    expect(copy.digest()).not.toBe(h.keyspace.digest());
+    expect(stateDigest(copy)).not.toBe(stateDigest(h.keyspace));
   });
 });

@@ -6,8 +6,10 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { KeyspaceLoader } from "../../src/keyspace/snapshots/snapshot-loader.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { CommandGenerator } from "../differential/generator/generator.ts";
 import type { Args } from "../differential/targets/target.ts";
 import { startMs } from "./harness.ts";
@@ -29,7 +31,7 @@ const groups = [
 function digestAfter(chunks: Iterable<Uint8Array>, loader: KeyspaceLoader, keyspace: Keyspace): string {
   for (const chunk of chunks) loader.load(chunk);
   loader.finish();
-  return keyspace.digest();
+  return stateDigest(keyspace);
 }
 
 test.each(groups)(`a snapshot is not changed by commands of group %s (SEED=${seed})`, (group) => {
@@ -57,9 +59,9 @@ test.each(groups)(`a snapshot is not changed by commands of group %s (SEED=${see
       run(["SET", `filler:${random.below(fillers)}`, filler]);
       for (let more = random.below(4); more > 0; more--) run(generator.next().args);
     }
-    const expected = keyspace.digest();
+    const expected = stateDigest(keyspace);
     const copy = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(copy);
+    const loader = snapshotLoader(copy);
     const chunks = keyspaceChunks(keyspace);
     const recent: Args[] = [];
     for (let pauses = random.below(12); pauses > 0; pauses--) {

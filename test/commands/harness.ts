@@ -14,7 +14,8 @@ import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import type { EffectRecorder } from "../../src/commands/effects/recorder.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";
 import { type RecordedReply, ReplyRecorder, replyText } from "./reply-recorder.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { testHyperLogLog } from "../../src/keyspace/hyperloglog/self-test.ts";
-import { digestOf } from "../../src/keyspace/digest.ts";
+import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
+import { testHyperLogLog } from "../../src/values/hyperloglog/self-test.ts";
 import { CommandHarness } from "./harness.ts";
 
 /** Adds `count` elements to `key`, the first one being number `from`. */
@@ -16,10 +16,10 @@ test("PFCOUNT leaves no trace that other nodes would not have", () => {
   const h = new CommandHarness();
   add(h, "sparse", 0, 100);
   add(h, "dense", 0, 10_000);
-  const before = digestOf(h.keyspace);
+  const before = stateDigest(h.keyspace);
   expect(h.run("PFCOUNT sparse")).toBe("(integer) 100");
   expect(h.run("PFCOUNT dense")).toBe(h.run("PFCOUNT dense sparse"));
-  expect(digestOf(h.keyspace)).toBe(before);
+  expect(stateDigest(h.keyspace)).toBe(before);
 });
 
 test("PFMERGE leaves the registers that PFADD of all elements would", () => {

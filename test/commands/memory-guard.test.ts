@@ -7,9 +7,10 @@ import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { transactionArgs } from "../../src/commands/transactions/execute.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { usedMemory } from "../../src/keyspace/memory-limit.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 
 const table = new CommandTable(allCommands);
@@ -47,12 +48,12 @@ class Replica {
   }
 
   get keys() {
-    return [...this.keyspace.db(0).storedEntries()].map(({ key }) => key);
+    return [...this.keyspace.db(0).listing.storedEntries()].map(({ key }) => key);
   }
 
   reload() {
     const keyspace = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(keyspace);
+    const loader = snapshotLoader(keyspace);
     for (const chunk of keyspaceChunks(this.keyspace)) loader.load(chunk);
     loader.finish();
     this.#use(keyspace);
@@ -168,7 +169,7 @@ describe("with eviction", () => {
         if (round % 10 === 7) nodes[1].reload();
       }
       expect(nodes[0].keyspace.counters.evicted).toBeGreaterThan(20);
-      expect(nodes[1].keyspace.digest()).toBe(nodes[0].keyspace.digest());
+      expect(stateDigest(nodes[1].keyspace)).toBe(stateDigest(nodes[0].keyspace));
     },
   );
 });

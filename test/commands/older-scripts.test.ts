@@ -6,7 +6,8 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { startMs } from "./harness.ts";
 import { ReplyRecorder, replyText } from "./reply-recorder.ts";
 

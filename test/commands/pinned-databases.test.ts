@@ -4,8 +4,9 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { transactionArgs } from "../../src/commands/transactions/execute.ts";
 import { pinGuard } from "../../src/commands/transactions/watched-keys.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { crossShardErrors } from "../../src/resp/cross-shard-errors.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
@@ -26,7 +27,7 @@ function pinnedWithout(...gone: readonly string[]): CommandHarness {
 test("keys that were there before the pin are in the database's slot", () => {
   const harness = pinnedWithout("a", "b");
   expect(harness.run("INCR a")).toBe("(integer) 2");
-  expect([keySlot("3"), keySlot("a")].map((slot) => harness.keyspace.db(3).countInSlot(slot))).toEqual([
+  expect([keySlot("3"), keySlot("a")].map((slot) => harness.keyspace.db(3).bySlot().countIn(slot))).toEqual([
     2, 0,
   ]);
   expect(harness.run("MOVE a 0")).toBe(`(error) MOVED ${keySlot("a")} 127.0.0.1:7000`);
@@ -48,19 +49,22 @@ test("the pins are in snapshots and digests", () => {
   harness.run("CLUSTER PINDB 15");
   const { keyspace } = harness;
   const copy = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(copy);
+  const loader = snapshotLoader(copy);
   for (const chunk of keyspaceChunks(keyspace)) loader.load(chunk);
   loader.finish();
-  expect([copy.pins, copy.digest()]).toEqual([{ epoch: 1, mask: 1 << 15 }, keyspace.digest()]);
+  expect([copy.pins, stateDigest(copy)]).toEqual([{ epoch: 1, mask: 1 << 15 }, stateDigest(keyspace)]);
   copy.pins = { epoch: 1, mask: 2 };
-  expect(copy.digest()).not.toBe(keyspace.digest());
+  expect(stateDigest(copy)).not.toBe(stateDigest(keyspace));
 });
 
 test("SWAPDB leaves the pins with the numbers", () => {
   const harness = new CommandHarness();
   for (const line of ["SET a 1", "CLUSTER PINDB 3", "SWAPDB 0 3"]) expect(harness.run(line)).toBe("OK");
   const { keyspace } = harness;
-  expect([keyspace.db(0).pinnedSlot, keyspace.db(3).countInSlot(keySlot("3"))]).toEqual([null, 1]);
+  expect([keyspace.db(0).bySlot().pinnedSlot, keyspace.db(3).bySlot().countIn(keySlot("3"))]).toEqual([
+    null,
+    1,
+  ]);
 });
 
 test("with several shards, the pins do not change while a slot migrates or has no owner", () => {

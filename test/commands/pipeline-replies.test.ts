@@ -6,7 +6,8 @@ import { nobody } from "../../src/commands/call.ts";
 import { mayReplyTooMuch, runSeparately } from "../../src/commands/cross-shard/pipelines.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 
 const commands = new CommandTable(allCommands);

@@ -7,8 +7,9 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { CommandGenerator } from "../differential/generator/generator.ts";
 import type { Args } from "../differential/targets/target.ts";
 import { startMs } from "./harness.ts";
@@ -41,7 +42,7 @@ class Replica {
 
   reload(): void {
     const keyspace = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(keyspace);
+    const loader = snapshotLoader(keyspace);
     for (const chunk of keyspaceChunks(this.keyspace)) loader.load(chunk);
     loader.finish();
     this.keyspace = keyspace;
@@ -66,7 +67,7 @@ test.each(groups)(`replicas stay equal under commands of group %s (SEED=${seed})
     expect([args, follower.run(args, index, false)]).toEqual([args, reply]);
     if (random.below(200) > 0) continue;
     if (random.below(2) === 0) follower.reload();
-    expect([args, follower.keyspace.digest()]).toEqual([args, original.keyspace.digest()]);
+    expect([args, stateDigest(follower.keyspace)]).toEqual([args, stateDigest(original.keyspace)]);
   }
-  expect(follower.keyspace.digest()).toBe(original.keyspace.digest());
+  expect(stateDigest(follower.keyspace)).toBe(stateDigest(original.keyspace));
 });

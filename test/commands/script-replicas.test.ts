@@ -9,8 +9,9 @@ import { Execution } from "../../src/commands/execution.ts";
 import { noEvents } from "../../src/commands/execution-events.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { CommandGenerator } from "../differential/generator/generator.ts";
 import { startMs } from "./harness.ts";
@@ -39,7 +40,7 @@ function replica(keyspace: Keyspace, listeners: number): Execution {
 
 function fromSnapshot(original: Keyspace): Keyspace {
   const keyspace = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(keyspace);
+  const loader = snapshotLoader(keyspace);
   for (const chunk of keyspaceChunks(original)) loader.load(chunk);
   loader.finish();
   return keyspace;
@@ -61,7 +62,7 @@ test(`scripts get the same answers on every replica (SEED=${seed})`, () => {
     expect([args, answers[0]]).toEqual([args, answers[1]]);
     read.read(callOf("TOUCH", ...args), noReply, { nowMs });
     if (index % snapshotEvery !== 0) continue;
-    expect(other.keyspace.digest()).toBe(read.keyspace.digest());
+    expect(stateDigest(other.keyspace)).toBe(stateDigest(read.keyspace));
     other = replica(fromSnapshot(other.keyspace), 3);
   }
 }, 60_000);

@@ -6,9 +6,10 @@ import { nobody } from "../../src/commands/call.ts";
 import { Execution } from "../../src/commands/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";
-import { Crc64 } from "../../src/rdb/crc64.ts";
+import { Crc64 } from "../../src/values/rdb/crc64.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { sha1Hex } from "../../src/script/script-engine.ts";
 import { long } from "../support/long-tests.ts";
@@ -111,7 +112,7 @@ describe("FUNCTION RESTORE", () => {
 
   test("refuses a payload that unpacks into more than any node has use for", () => {
     const copies = 150_000;
-    // A byte, and copies of 264 bytes each of what is before them: see rdb/lzf.ts.
+    // A byte, and copies of 264 bytes each of what is before them: see values/rdb/lzf.ts.
     const packed = Buffer.alloc(2 + copies * 3).fill(Buffer.from([0xe0, 0xff, 0]), 2);
     packed.set([0, 0x78]);
     const head = Buffer.from([245, 0xc3, 0x80, 0, 0, 0, 0, 0x80, 0, 0, 0, 0]);

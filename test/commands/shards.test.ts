@@ -44,7 +44,7 @@ test("keys of all types arrive as they were, with their deadlines and those of t
     "PFADD visitors a b c",
   ])
     expect(source.run(line)).not.toStartWith("(error)");
-  const names = [...source.keyspace.db(0).entries()].map(({ key }) => key);
+  const names = [...source.keyspace.db(0).listing.entries()].map(({ key }) => key);
   const changes = [...names, "absent"].map((key) => ({ dbIndex: 0, key }));
   const first = pieceOf(source.keyspace, changes);
   source.run("DEL text");

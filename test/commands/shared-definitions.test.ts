@@ -3,9 +3,10 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { changesAfter } from "../../src/commands/shard-entries/definition-entries.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { sharedKinds } from "../../src/keyspace/editions.ts";
-import { KeyspaceLoader, keyspaceChunks } from "../../src/keyspace/snapshot.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
@@ -124,9 +125,9 @@ test("a snapshot keeps which are the newest", () => {
   const one = shardNamed("one", "ACL SETUSER erin on ~*");
   one.run("ACL DELUSER erin");
   const copy = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(copy);
+  const loader = snapshotLoader(copy);
   for (const chunk of keyspaceChunks(one.keyspace)) loader.load(chunk);
   loader.finish();
-  expect(copy.digest()).toBe(one.keyspace.digest());
+  expect(stateDigest(copy)).toBe(stateDigest(one.keyspace));
   expect(changesAfter(copy, 0).words).toEqual(gossipOf(one));
 });

@@ -46,7 +46,7 @@ for (const [count, title] of [
     const keyspace = keyspaceWith(count);
     const { found, places } = walked(keyspace, walkStart);
     const expected = [0, 2].flatMap((dbIndex) =>
-      Array.from(keyspace.db(dbIndex).entries(), ({ key, sequence }) => ({ dbIndex, key, sequence }))
+      Array.from(keyspace.db(dbIndex).listing.entries(), ({ key, sequence }) => ({ dbIndex, key, sequence }))
         .filter(({ key }) => !key.startsWith("{c}"))
         .toReversed(),
     );

@@ -4,7 +4,8 @@
 import { expect, test } from "bun:test";
 import type { Effect } from "../../src/commands/effects/effect.ts";
 import { foundCalls, namedKeysOf } from "../../src/commands/cross-shard/named-keys.ts";
-import { databaseCount, type Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { sized } from "../support/long-tests.ts";
@@ -75,16 +76,12 @@ test(`every replica derives the same effects, and they name each key that change
 function watchedChanges(keyspace: Keyspace): Set<string> {
   const changed = new Set<string>();
   let commandEvent: string | undefined;
-  let { revision } = keyspace;
   keyspace.observer = {
     commandBegins: ({ event }) => void (commandEvent = event),
-    keyChanged(change, dbIndex, key, event = commandEvent) {
-      // An event without a new revision is only a notification.
-      if (keyspace.revision === revision) return;
-      ({ revision } = keyspace);
+    keyChanged({ change, dbIndex, key, event = commandEvent }) {
       if (change !== "changed" || event !== "") changed.add(`${dbIndex} ${key}`);
     },
-    databaseChanged: () => void ({ revision } = keyspace),
+    databaseChanged: () => undefined,
     keyMissed: () => undefined,
   };
   return changed;
@@ -111,7 +108,7 @@ async function compare(keyspace: Keyspace, server: Target, release: Release, con
     );
     const theirs = new Map<string, KeyContent>();
     await Promise.all(keys.map(async (key) => theirs.set(key, await serverContent(server, key, release))));
-    const ours = new Map(database.entries().map((entry) => [entry.key, ownContent(entry, release)]));
+    const ours = new Map(database.listing.entries().map((entry) => [entry.key, ownContent(entry, release)]));
     for (const key of new Set([...ours.keys(), ...keys]))
       expect(theirs.get(key), `key ${key} of database ${dbIndex} after ${context}`).toEqual(ours.get(key));
   }

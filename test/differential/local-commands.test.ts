@@ -2,7 +2,8 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { splitArguments } from "../../src/base/split-arguments.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Serving } from "../server/serving.ts";
 import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";

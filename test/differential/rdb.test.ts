@@ -87,7 +87,7 @@ withRedis("RDB files", (redis) => {
       leftOut: new Map(),
     });
     const client = await SocketTarget.connect("redis", { path: redis().socketPath });
-    for (const { key, value, expireAtMs } of keyspace.db(0).entries()) {
+    for (const { key, value, expireAtMs } of keyspace.db(0).listing.entries()) {
       const [deadline] = await client.exchange([["PEXPIRETIME", key]]);
       expect([key, contentOf(value)]).toEqual([key, await contentInRedis(client, key)]);
       expect([key, deadline]).toEqual([key, `:${expireAtMs === 0 ? -1 : expireAtMs}\r\n`]);
@@ -138,7 +138,7 @@ withRedis("RDB files", (redis) => {
 /** Keys, values and deadlines by database, in an order of their own. */
 function allOf({ databases }: Keyspace): unknown {
   return databases.map((database) =>
-    [...database.entries()]
+    [...database.listing.entries()]
       .map(({ key, value, expireAtMs }) => [key, contentOf(value), expireAtMs] as const)
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { downloadRdb } from "../../src/cli/import/redis-source.ts";
 import { RedisSourceError } from "../../src/cli/import/redis-source-error.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import { BunNetwork } from "../../src/peer/sockets/bun-network.ts";
 import type { Credentials } from "../../src/peer/hello.ts";
 import { KeyspaceImport } from "../../src/rdb/keyspace-import.ts";

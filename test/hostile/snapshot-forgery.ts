@@ -3,8 +3,9 @@
 
 import { Packr } from "msgpackr/pack";
 import type { SeededRandom } from "../../src/base/random.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks } from "../../src/keyspace/snapshots/snapshot.ts";
 import { frameType } from "../../src/peer/frame.ts";
 import { encodeChunk } from "../../src/peer/snapshots/snapshot-codec.ts";
 import type { Membership } from "../../src/raft/types.ts";

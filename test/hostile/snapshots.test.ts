@@ -4,14 +4,15 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { frameType } from "../../src/peer/frame.ts";
 import { encodeChunk } from "../../src/peer/snapshots/snapshot-codec.ts";
 import { snapshotBytesMax } from "../../src/peer/snapshots/snapshot-file.ts";
 import { type Counts, testHistories } from "../sim/histories.ts";
 import { snapshotsPath } from "../sim/faults/log-places.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks } from "../../src/keyspace/snapshots/snapshot.ts";
 import { leaderOf, othersThan } from "../jepsen/scene.ts";
 import { appliedBy, clusterWithStraggler, expectAgreement, receivedBy } from "../jepsen/snapshot-scene.ts";
 import { CommittedStates } from "./committed-states.ts";

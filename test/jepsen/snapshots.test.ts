@@ -6,6 +6,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { nobody } from "../../src/commands/call.ts";
+import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
 import { makeSnapshot } from "../../src/node/snapshots/snapshot-maker.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
@@ -121,7 +122,7 @@ testHistories(
     }
     const { head, keyspace } = loadedFrom(disk, path);
     expect([head.point.index, head.point.crc]).toEqual([toIndex, log.crcAt(toIndex)]);
-    expect(keyspace.digest()).toBe(replayed.keyspace.digest());
+    expect(stateDigest(keyspace)).toBe(stateDigest(replayed.keyspace));
     return { changes };
   },
 );

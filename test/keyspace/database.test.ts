@@ -115,7 +115,7 @@ describe("Database", () => {
     db.remove("absent");
     keyspace.db(1).clearExpiry(entry);
     db.find("k");
-    db.scan(0, 10);
+    db.listing.scan(0, 10);
     expect(keyspace.revision).toBe(revision);
   });
 
@@ -191,7 +191,7 @@ function changeBoth({ db, model, key, nowMs, random }: Change): void {
 
 function expectSame(db: Database, model: ReadonlyMap<string, ModelKey>): void {
   const found = new Map<string, ModelKey>();
-  for (const entry of db.entries()) {
+  for (const entry of db.listing.entries()) {
     const deadlineMs = entry.expireAtMs === 0 ? Infinity : entry.expireAtMs;
     found.set(entry.key, { value: String(entry.value), deadlineMs, version: entry.version });
     expect(db.find(entry.key)?.is(entry)).toBe(true);

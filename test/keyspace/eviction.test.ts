@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { AccessFrequency } from "../../src/keyspace/access-frequency.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { chooseVictims, type EvictionPolicy, type EvictionWish } from "../../src/keyspace/eviction.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 const nowMs = 1_790_000_000_000;
 const keyCount = 10_000;
@@ -64,7 +65,7 @@ test("no more goes than has to: large keys count as such", () => {
   expect(small.length).toBeWithin(5, 15);
   const large = "v".repeat(100_000);
   for (const database of keyspace.databases)
-    for (const entry of database.entries()) database.replaceValue(entry, large);
+    for (const entry of database.listing.entries()) database.replaceValue(entry, large);
   expect(numbersOf(keyspace, "allkeys-lru", { bytes: 150_000 }).length).toBe(2);
 });
 

@@ -1,9 +1,10 @@
 import { describe, expect, spyOn, test } from "bun:test";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
-import { MomentLostError } from "../../src/keyspace/frozen-keys.ts";
-import { KeyRows } from "../../src/keyspace/key-rows.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { MomentLostError } from "../../src/keyspace/snapshots/frozen-keys.ts";
+import { KeyRows } from "../../src/keyspace/records/key-rows.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 
 const long = "x".repeat(50_000);
 
@@ -19,20 +20,20 @@ function filled(): Keyspace {
 /** The digest of what is read of `keyspace` while `change` happens after each of the first chunks. */
 function digestRead(keyspace: Keyspace, change: (step: number) => void): string {
   const copy = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(copy);
+  const loader = snapshotLoader(copy);
   let step = 0;
   for (const chunk of keyspaceChunks(keyspace)) {
     loader.load(chunk);
     change(step++);
   }
   loader.finish();
-  return copy.digest();
+  return stateDigest(copy);
 }
 
 describe("keys that are read while they change", () => {
   test("stay what they were when databases are swapped and emptied, and keys removed, replaced and created", () => {
     const keyspace = filled();
-    const before = keyspace.digest();
+    const before = stateDigest(keyspace);
     const digest = digestRead(keyspace, (step) => {
       if (step === 1) keyspace.swap(0, 1);
       if (step === 2) for (let at = 0; at < 40; at += 3) keyspace.db(1).remove(`key${at}`);
@@ -42,7 +43,7 @@ describe("keys that are read while they change", () => {
       keyspace.db(0).set(`more${step}`, long);
     });
     expect(digest).toBe(before);
-    expect(digestRead(keyspace, () => undefined)).toBe(keyspace.digest());
+    expect(digestRead(keyspace, () => undefined)).toBe(stateDigest(keyspace));
   });
 
   test("come one by one with as little work when all of them have changed", () => {
@@ -75,7 +76,7 @@ describe("keys that are read while they change", () => {
       "many was changed without copy-on-write",
     );
     // Once it was read, nobody minds.
-    expect(digestRead(keyspace, () => undefined)).toBe(keyspace.digest());
+    expect(digestRead(keyspace, () => undefined)).toBe(stateDigest(keyspace));
   });
 });
 
@@ -88,7 +89,7 @@ test("keys that were found and left as they are, or changed in any order, are re
     if (at % 3 === 1) entry.rawEncoded = at % 2 === 0;
     if (at % 5 === 0) db.setExpiry(entry, 1_800_000_000_000 - at);
   }
-  const before = keyspace.digest();
+  const before = stateDigest(keyspace);
   const digest = digestRead(keyspace, (step) => {
     for (let at = 0; step < 3 && at < count; at++) {
       const entry = db.find(`small${(at * 7) % count}`);

@@ -3,10 +3,11 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { ArrivedKeys, pieceWith } from "../../src/commands/shard-entries/key-copies.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { KeyDigest } from "../../src/keyspace/key-digest.ts";
 import { AccessFrequency } from "../../src/keyspace/access-frequency.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { revisionMax } from "../../src/keyspace/timeline.ts";
 import { CommandHarness, startMs } from "../commands/harness.ts";
 import { reloaded } from "./reloaded.ts";
@@ -51,7 +52,7 @@ test.each(boundaries)("keys with one TTL expire in the order of their creation a
   const db = keyspace.db(0);
   for (const name of names.toReversed()) db.setExpiry(db.find(name), startMs + 1);
   keyspace.beginEntry(startMs + 1);
-  expect(Array.from(db.storedEntries(), ({ key }) => key)).toEqual(["old", ...names.slice(1000)]);
+  expect(Array.from(db.listing.storedEntries(), ({ key }) => key)).toEqual(["old", ...names.slice(1000)]);
 });
 
 test.each(boundaries)(
@@ -61,19 +62,19 @@ test.each(boundaries)(
     const db = keyspace.db(0);
     // The next key's version is then far below that of the one before.
     db.set("old", 2);
-    const digest = keyspace.digest();
+    const digest = stateDigest(keyspace);
     const copy = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(copy);
+    const loader = snapshotLoader(copy);
     let left = names.length;
     for (const chunk of keyspaceChunks(keyspace)) {
       loader.load(chunk);
       for (; left > 0; left -= 3) db.remove(names[left - 1]);
     }
     loader.finish();
-    expect(copy.digest()).toBe(digest);
+    expect(stateDigest(copy)).toBe(digest);
     while (keyspace.defragment(true));
     const drawn = [keyspace, reloaded(keyspace)].map(
-      (each) => each.db(0).randomEntry(new SeededRandom(3)).key,
+      (each) => each.db(0).listing.randomEntry(new SeededRandom(3)).key,
     );
     expect(drawn[0]).toBe(drawn[1]);
     expect(reloaded(keyspace).db(0).set("new", 1).sequence).toBe(2 ** power + count / 2 + 1);
@@ -94,7 +95,7 @@ test("keys of different databases have different ids, also after a flush", () =>
   const { keyspace } = crossing(2 ** 50);
   keyspace.db(1).clear();
   for (const name of names) keyspace.db(1).set(name, 1);
-  const ids = keyspace.databases.flatMap((db) => Array.from(db.entries(), ({ id }) => id));
+  const ids = keyspace.databases.flatMap((db) => Array.from(db.listing.entries(), ({ id }) => id));
   expect(new Set(ids).size).toBe(2 * count + 1);
 });
 

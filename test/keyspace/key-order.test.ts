@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { KeyOrder } from "../../src/keyspace/key-order.ts";
-import { KeyRows } from "../../src/keyspace/key-rows.ts";
+import { KeyOrder } from "../../src/keyspace/table/key-order.ts";
+import { KeyRows } from "../../src/keyspace/records/key-rows.ts";
 
 const rows = new KeyRows();
 

@@ -3,14 +3,15 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { HashValue } from "../../src/values/hash/hash-value.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
 import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
 import type { Database } from "../../src/keyspace/database.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { StringBuffer } from "../../src/keyspace/string-value.ts";
-import type { Value } from "../../src/keyspace/value.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { StringBuffer } from "../../src/values/string/string-value.ts";
+import type { Value } from "../../src/values/value.ts";
 import { contentOf } from "../support/value-content.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -60,7 +61,7 @@ function randomValue(random: SeededRandom): Value {
 function expectSame(db: Database, model: ReadonlyMap<string, unknown>): void {
   expect(db.size).toBe(model.size);
   let count = 0;
-  for (const { key, value } of db.entries()) {
+  for (const { key, value } of db.listing.entries()) {
     count++;
     if (!Bun.deepEquals(contentOf(value), model.get(key)))
       expect([key, contentOf(value)]).toEqual([key, model.get(key)]);
@@ -79,7 +80,7 @@ test(`keys hold what they were given, however they are moved (SEED=${seed})`, ()
       const key = textOf(random, `${random.below(3000)}:`);
       if (random.below(100) < removals) {
         expect(db.remove(key)).toBe(model.delete(key));
-        const any = db.randomEntry(random);
+        const any = db.listing.randomEntry(random);
         if (any !== undefined && removals > 50) {
           model.delete(any.key);
           db.remove(any.key);
@@ -90,7 +91,7 @@ test(`keys hold what they were given, however they are moved (SEED=${seed})`, ()
         const entry = db.set(key, value);
         if (random.below(4) === 0) db.setExpiry(entry, 2000 + random.below(1000));
       }
-      const used = db.randomEntry(random)?.key;
+      const used = db.listing.randomEntry(random)?.key;
       if (used !== undefined) {
         const found = db.find(used)!;
         // Whoever finds a collection during a command gets the same.
@@ -134,7 +135,7 @@ test("what is left of many keys moves together", () => {
   while (keyspace.defragment());
   expect(db.storedBytes).toBeLessThan(full / 4);
   const names = Array.from({ length: count / 10 }, (_, at) => `key:${at * 10}`);
-  expect(Array.from(db.entries(), ({ key }) => key)).toEqual([...names, "hash"]);
+  expect(Array.from(db.listing.entries(), ({ key }) => key)).toEqual([...names, "hash"]);
   for (let at = 0; at < count; at += 10) expect(db.peek(`key:${at}`)?.value).toBe(numberedText(at));
   // Keys and fields end when they should, wherever their rows are now.
   keyspace.beginEntry(5000);
@@ -170,16 +171,16 @@ test("a slot has its keys and no others, also when it outgrows the table that it
   const others = Array.from({ length: 20_000 }, (_, at) => `key:${at}`);
   const inSlot = others.filter((key) => keySlot(key) === slot).length;
   const keysIn = (only: number): string[] =>
-    Array.from(db.entriesInSlots({ first: only, last: only }), ({ key }) => key);
-  expect(db.countInSlot(slot)).toBe(tagged + inSlot);
+    Array.from(db.bySlot().entriesIn({ first: only, last: only }), ({ key }) => key);
+  expect(db.bySlot().countIn(slot)).toBe(tagged + inSlot);
   expect(new Set(keysIn(slot)).size).toBe(tagged + inSlot);
   const counts = new Float64Array(16_384);
-  db.countInSlots({ first: 0, last: 16_383 }, counts);
+  db.bySlot().countEachIn({ first: 0, last: 16_383 }, counts);
   expect([counts[slot], counts.reduce((sum, count) => sum + count)]).toEqual([tagged + inSlot, db.size]);
   for (const other of [0, 1, 16_383, keySlot("key:5")])
     expect(keysIn(other).toSorted()).toEqual(others.filter((key) => keySlot(key) === other).toSorted());
   for (let at = 0; at < tagged; at++) expect(db.remove(`{tag}${at}`)).toBe(true);
-  expect(db.countInSlot(slot)).toBe(inSlot);
+  expect(db.bySlot().countIn(slot)).toBe(inSlot);
   db.set("{tag}", 1);
   expect(db.peek("{tag}")?.value).toBe(1);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { KeyRecords } from "../../src/keyspace/key-records.ts";
-import { KeyTable, lookAheadMax } from "../../src/keyspace/key-table.ts";
+import { KeyRecords } from "../../src/keyspace/records/key-records.ts";
+import { KeyTable, lookAheadMax } from "../../src/keyspace/table/key-table.ts";
 
 /** A new row with this name. */
 function rowNamed(records: KeyRecords, key: string): number {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 
 describe("Keyspace.beginEntry()", () => {
   test("moves the clock forward and never back", () => {
@@ -32,17 +33,17 @@ describe("Keyspace.beginEntry()", () => {
     expect(db.volatileSize).toBe(1500);
     expect(db.find("k4")).toBeUndefined();
     expect(db.remove("k9")).toBe(false);
-    expect([...db.entries()].map((entry) => entry.key)).toEqual(["stays"]);
+    expect([...db.listing.entries()].map((entry) => entry.key)).toEqual(["stays"]);
     const names = new Set<string>();
     for (let cursor = 0; ;) {
-      const step = db.scan(cursor, 100);
+      const step = db.listing.scan(cursor, 100);
       for (const entry of step.entries) names.add(entry.key);
       cursor = step.cursor;
       if (cursor === 0) break;
     }
     expect([...names]).toEqual(["stays"]);
     const random = new SeededRandom(1);
-    for (let draw = 0; draw < 20; draw++) expect(db.randomEntry(random)?.key).toBe("stays");
+    for (let draw = 0; draw < 20; draw++) expect(db.listing.randomEntry(random)?.key).toBe("stays");
     // The next deadline is past, so that the leader goes on proposing clock entries until all are freed.
     expect(keyspace.nextDeadlineMs).toBeLessThanOrEqual(keyspace.clockMs);
     keyspace.beginEntry(2000);
@@ -78,7 +79,7 @@ describe("Keyspace.beginEntry()", () => {
     }
     keyspace.beginEntry(10);
     const random = new SeededRandom(2);
-    const drawn = new Set(Array.from({ length: 20 }, () => db.randomEntry(random)?.key));
+    const drawn = new Set(Array.from({ length: 20 }, () => db.listing.randomEntry(random)?.key));
     expect([...drawn].sort()).toEqual(["k10000", "k19999"]);
   });
 
@@ -88,7 +89,7 @@ describe("Keyspace.beginEntry()", () => {
     for (let index = 0; index < 1100; index++) db.setExpiry(db.set(`k${index}`, ""), 10);
     keyspace.beginEntry(10);
     expect(db.size).toBe(100);
-    expect(db.randomEntry(new SeededRandom(1))).toBeUndefined();
+    expect(db.listing.randomEntry(new SeededRandom(1))).toBeUndefined();
   });
 
   test("a name whose old key waits to be freed can be taken anew, as a new key", () => {
@@ -100,7 +101,7 @@ describe("Keyspace.beginEntry()", () => {
     expect(entry.sequence).toBe(1501);
     expect(entry.expireAtMs).toBe(0);
     keyspace.beginEntry(10);
-    expect([...db.entries()].map(({ row }) => row)).toEqual([entry.row]);
+    expect([...db.listing.entries()].map(({ row }) => row)).toEqual([entry.row]);
     expect(db.size).toBe(1);
   });
 
@@ -116,7 +117,7 @@ describe("Keyspace.beginEntry()", () => {
       keyspace.db(0).setExpiry(keyspace.db(0).set(`k${index}`, ""), 90);
     keyspace.beginEntry(100);
     for (const db of keyspace.databases) {
-      for (const entry of db.storedEntries()) expectedVersions.push(`${db.index} ${entry.key}`);
+      for (const entry of db.listing.storedEntries()) expectedVersions.push(`${db.index} ${entry.key}`);
     }
     expect(expectedVersions).toEqual(["2 b"]);
   });
@@ -162,9 +163,9 @@ describe("Keyspace", () => {
     expect(keyspace.db(0).find("k")?.value).toBe("two");
     expect(keyspace.db(2).find("k")?.value).toBe("zero");
     expect(keyspace.db(2).nextDeadlineMs).toBe(1000);
-    const before = keyspace.digest();
+    const before = stateDigest(keyspace);
     keyspace.swap(1, 1);
-    expect(keyspace.digest()).toBe(before);
+    expect(stateDigest(keyspace)).toBe(before);
     keyspace.beginEntry(1000);
     expect(keyspace.db(2).find("k")).toBeUndefined();
     expect(keyspace.db(0).set("new", "").sequence).toBe(3);
@@ -181,7 +182,7 @@ describe("Keyspace", () => {
   });
 });
 
-describe("Keyspace.digest()", () => {
+describe("stateDigest()", () => {
   /** A keyspace after some entries, the last change being `last`. */
   function built(last: (keyspace: Keyspace) => void = () => undefined): Keyspace {
     const keyspace = new Keyspace(2);
@@ -200,11 +201,11 @@ describe("Keyspace.digest()", () => {
     const read = built((keyspace) => {
       keyspace.beginRead(5000);
       keyspace.db(0).find("a");
-      keyspace.db(0).scan(0, 10);
-      keyspace.db(0).randomEntry(new SeededRandom(1));
+      keyspace.db(0).listing.scan(0, 10);
+      keyspace.db(0).listing.randomEntry(new SeededRandom(1));
     });
-    expect(read.digest()).toBe(built().digest());
-    expect(read.digest()).toMatch(/^[0-9a-f]{40}$/);
+    expect(stateDigest(read)).toBe(stateDigest(built()));
+    expect(stateDigest(read)).toMatch(/^[0-9a-f]{40}$/);
   });
 
   const changes: readonly [what: string, change: (keyspace: Keyspace) => void][] = [
@@ -215,7 +216,7 @@ describe("Keyspace.digest()", () => {
   ];
 
   test.each(changes)("tells apart %s", (_what, change) => {
-    expect(built(change).digest()).not.toBe(built().digest());
+    expect(stateDigest(built(change))).not.toBe(stateDigest(built()));
   });
 
   test.each([
@@ -230,7 +231,7 @@ describe("Keyspace.digest()", () => {
     const [one, other] = [key, { ...key, ...difference }].map((stored) => {
       const keyspace = new Keyspace(1);
       keyspace.db(0).restore(stored, 0);
-      return keyspace.digest();
+      return stateDigest(keyspace);
     });
     expect(one).not.toBe(other);
   });
@@ -240,7 +241,7 @@ describe("Keyspace.digest()", () => {
     one.db(0).set("a", "\xff\x00");
     const other = new Keyspace(1);
     other.db(0).set("a\xff", "\x00");
-    expect(one.digest()).not.toBe(other.digest());
+    expect(stateDigest(one)).not.toBe(stateDigest(other));
   });
 
   test("tells the order of creation apart, and the sequence to come", () => {
@@ -250,7 +251,7 @@ describe("Keyspace.digest()", () => {
     const other = new Keyspace(1);
     other.db(0).set("b", "");
     other.db(0).set("a", "");
-    expect(one.digest()).not.toBe(other.digest());
+    expect(stateDigest(one)).not.toBe(stateDigest(other));
     // Both are empty after three changes, but the next key gets another sequence.
     const twoCreated = new Keyspace(1);
     twoCreated.db(0).set("a", "");
@@ -261,6 +262,6 @@ describe("Keyspace.digest()", () => {
     oneCreated.db(0).set("a", "");
     oneCreated.db(0).clear();
     expect(oneCreated.revision).toBe(twoCreated.revision);
-    expect(oneCreated.digest()).not.toBe(twoCreated.digest());
+    expect(stateDigest(oneCreated)).not.toBe(stateDigest(twoCreated));
   });
 });

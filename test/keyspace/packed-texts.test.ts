@@ -3,11 +3,10 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { valueBytesMax } from "../../src/base/value-bytes.ts";
-import { digestOf } from "../../src/keyspace/digest.ts";
 import { bytesLeftBehind } from "../../src/keyspace/left-behind.ts";
-import { ChunkReader } from "../../src/keyspace/snapshot-chunk.ts";
-import { keyspaceChunks } from "../../src/keyspace/snapshot.ts";
-import { stringOf } from "../../src/keyspace/string-value.ts";
+import { ChunkReader } from "../../src/keyspace/snapshots/snapshot-chunk.ts";
+import { keyspaceChunks, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
+import { stringOf } from "../../src/values/string/string-value.ts";
 import { CommandHarness } from "../commands/harness.ts";
 import { recount } from "./recount.ts";
 import { reloaded } from "./reloaded.ts";
@@ -85,7 +84,7 @@ test.each(sized({ quick: [1], long: [1, 2] }))(
         const entry = h.keyspace.db(0).peek(name, true);
         expect((entry && stringOf(entry.value)) === model.get(name)).toBe(true);
       }
-      if (step % 50 === 0) expect(digestOf(reloaded(h.keyspace))).toBe(digestOf(h.keyspace));
+      if (step % 50 === 0) expect(stateDigest(reloaded(h.keyspace))).toBe(stateDigest(h.keyspace));
     }
   },
 );

@@ -9,13 +9,14 @@ import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { definitionKinds } from "../../src/keyspace/definitions.ts";
 import type { StoredKey } from "../../src/keyspace/key-entry.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { stringOf } from "../../src/keyspace/string-value.ts";
-import { isString, type Value } from "../../src/keyspace/value.ts";
-import { partsOf } from "./collections/parts.ts";
+import { stringOf } from "../../src/values/string/string-value.ts";
+import { isString, type Value } from "../../src/values/value.ts";
+import { partsOf } from "../values/collections/parts.ts";
 
 export function recount({ databases, definitions }: Keyspace): number {
   let bytes = 0;
-  for (const database of databases) for (const entry of database.storedEntries()) bytes += recountKey(entry);
+  for (const database of databases)
+    for (const entry of database.listing.storedEntries()) bytes += recountKey(entry);
   for (const kind of definitionKinds)
     for (const [name, text] of definitions.entries(kind)) bytes += 96 + name.length + text.length;
   return bytes;

@@ -9,7 +9,7 @@ function walk(db: Database, count: number, between: (step: number) => void = () 
   let cursor = 0;
   let steps = 0;
   do {
-    const step = db.scan(cursor, count);
+    const step = db.listing.scan(cursor, count);
     for (const entry of step.entries) names.push(entry.key);
     cursor = step.cursor;
     steps += 1;
@@ -18,22 +18,22 @@ function walk(db: Database, count: number, between: (step: number) => void = () 
   return names;
 }
 
-describe("Database.scan()", () => {
+describe("KeyListing.scan()", () => {
   test("returns all keys once, from the newest to the oldest, in steps of COUNT", () => {
     const db = new Keyspace(1).db(0);
     for (let index = 0; index < 1200; index++) db.set(`k${index}`, "");
     const names = walk(db, 7);
     expect(names).toEqual(Array.from({ length: 1200 }, (_, index) => `k${1199 - index}`));
-    expect(db.scan(0, 10)).toMatchObject({ cursor: 1190 });
-    expect(db.scan(1190, 10).entries[0]?.key).toBe("k1189");
+    expect(db.listing.scan(0, 10)).toMatchObject({ cursor: 1190 });
+    expect(db.listing.scan(1190, 10).entries[0]?.key).toBe("k1189");
   });
 
   test("ends with a cursor of 0 when the last step takes all that is left", () => {
     const db = new Keyspace(1).db(0);
-    expect(db.scan(0, 10)).toEqual({ cursor: 0, entries: [] });
+    expect(db.listing.scan(0, 10)).toEqual({ cursor: 0, entries: [] });
     for (let index = 0; index < 10; index++) db.set(`k${index}`, "");
-    expect(db.scan(0, 10).cursor).toBe(0);
-    expect(db.scan(0, 9).cursor).toBe(1);
+    expect(db.listing.scan(0, 10).cursor).toBe(0);
+    expect(db.listing.scan(0, 9).cursor).toBe(1);
   });
 
   test("returns every key that is there throughout exactly once, and no new one, under any changes", () => {
@@ -69,22 +69,22 @@ describe("Database.scan()", () => {
     for (let index = 1; index <= 5; index++) db.set(`k${index}`, "");
     db.remove("k1");
     db.remove("k4");
-    expect(db.scan(Number.MAX_SAFE_INTEGER, 10).entries.map((entry) => entry.key)).toEqual([
+    expect(db.listing.scan(Number.MAX_SAFE_INTEGER, 10).entries.map((entry) => entry.key)).toEqual([
       "k5",
       "k3",
       "k2",
     ]);
-    expect(db.scan(4, 1)).toMatchObject({ cursor: 2 });
-    expect(db.scan(1, 10)).toEqual({ cursor: 0, entries: [] });
+    expect(db.listing.scan(4, 1)).toMatchObject({ cursor: 2 });
+    expect(db.listing.scan(1, 10)).toEqual({ cursor: 0, entries: [] });
   });
 
   test("goes on at the same key after the databases were swapped there and back", () => {
     const keyspace = new Keyspace(2);
     for (let index = 0; index < 20; index++) keyspace.db(0).set(`k${index}`, "");
-    const { cursor } = keyspace.db(0).scan(0, 5);
+    const { cursor } = keyspace.db(0).listing.scan(0, 5);
     keyspace.swap(0, 1);
-    expect(keyspace.db(1).scan(cursor, 1).entries[0]?.key).toBe("k14");
+    expect(keyspace.db(1).listing.scan(cursor, 1).entries[0]?.key).toBe("k14");
     keyspace.swap(1, 0);
-    expect(keyspace.db(0).scan(cursor, 1).entries[0]?.key).toBe("k14");
+    expect(keyspace.db(0).listing.scan(cursor, 1).entries[0]?.key).toBe("k14");
   });
 });

@@ -1,11 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import { Packr, Unpackr } from "msgpackr/pack";
 import { type Random, SeededRandom } from "../../src/base/random.ts";
+import { KeyspaceLoader } from "../../src/keyspace/snapshots/snapshot-loader.ts";
 import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { SnapshotFormatError } from "../../src/keyspace/snapshot-chunk.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { SnapshotFormatError } from "../../src/keyspace/snapshots/snapshot-chunk.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { sized } from "../support/long-tests.ts";
 
 const packr = new Packr({ useRecords: false });
@@ -13,7 +14,7 @@ const unpackr = new Unpackr({ useRecords: false });
 
 function loaded(chunks: Iterable<Uint8Array>, databaseCount = 3): Keyspace {
   const keyspace = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(keyspace);
+  const loader = snapshotLoader(keyspace);
   for (const chunk of chunks) loader.load(chunk);
   loader.finish();
   return keyspace;
@@ -24,15 +25,18 @@ function contentOf(keyspace: Keyspace): unknown {
   return keyspace.databases.map((db) => ({
     lastSequence: db.lastSequence,
     volatileSize: db.volatileSize,
-    entries: Array.from(db.storedEntries(), ({ key, value, expireAtMs, version, sequence, rawEncoded }) => ({
-      ...{ key, value, expireAtMs, version, sequence, rawEncoded },
-    })),
+    entries: Array.from(
+      db.listing.storedEntries(),
+      ({ key, value, expireAtMs, version, sequence, rawEncoded }) => ({
+        ...{ key, value, expireAtMs, version, sequence, rawEncoded },
+      }),
+    ),
   }));
 }
 
 function expectSame(copy: Keyspace, original: Keyspace): void {
   expect(contentOf(copy)).toEqual(contentOf(original));
-  expect(copy.digest()).toBe(original.digest());
+  expect(stateDigest(copy)).toBe(stateDigest(original));
   expect([copy.clockMs, copy.revision, copy.nextDeadlineMs]).toEqual([
     original.clockMs,
     original.revision,
@@ -65,19 +69,22 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
     keyspace.swap(1, 2);
     const copy = loaded(keyspaceChunks(keyspace));
     expectSame(copy, keyspace);
-    expect(copy.db(0).scan(7, 2)).toMatchObject({ cursor: 5, entries: [{ sequence: 7 }, { sequence: 6 }] });
+    expect(copy.db(0).listing.scan(7, 2)).toMatchObject({
+      cursor: 5,
+      entries: [{ sequence: 7 }, { sequence: 6 }],
+    });
   });
 
   test("bring back settings, which count for the digest only when there are any", () => {
     const keyspace = new Keyspace(3);
-    const before = keyspace.digest();
+    const before = stateDigest(keyspace);
     keyspace.settings.set("a", "1\xff").set("long", "x".repeat(1_000_000)).set("b", "");
     const copy = loaded(keyspaceChunks(keyspace));
     expect([...copy.settings]).toEqual([...keyspace.settings]);
     expectSame(copy, keyspace);
-    expect(copy.digest()).not.toBe(before);
+    expect(stateDigest(copy)).not.toBe(before);
     copy.settings.clear();
-    expect(copy.digest()).toBe(before);
+    expect(stateDigest(copy)).toBe(before);
   });
 
   test("take a stream over several chunks, and the key behind it", () => {
@@ -96,7 +103,7 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
     keyspace.db(0).set("behind", "text");
     const chunks = [...keyspaceChunks(keyspace)];
     expect(chunks.length).toBeGreaterThan(10);
-    expect(loaded(chunks).digest()).toBe(keyspace.digest());
+    expect(stateDigest(loaded(chunks))).toBe(stateDigest(keyspace));
   });
 
   test("take texts of any length, in chunks of bounded size", () => {
@@ -140,7 +147,7 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
       const [next, nextOfCopy] = [new SeededRandom(future), new SeededRandom(future)];
       for (let entry = 0; entry < 60; entry++) {
         expect(applyEntries(copy, nextOfCopy, 1)).toEqual(applyEntries(original, next, 1));
-        expect(copy.digest()).toBe(original.digest());
+        expect(stateDigest(copy)).toBe(stateDigest(original));
         expect(copy.isBehind).toBe(original.isBehind);
       }
       expectSame(copy, original);
@@ -290,7 +297,7 @@ describe("KeyspaceLoader refuses", () => {
         continue;
       }
       for (const db of keyspace.databases) {
-        for (const entry of db.storedEntries()) {
+        for (const entry of db.listing.storedEntries()) {
           expect(entry.key).toBeString();
           expect(["string", "number"]).toContain(typeof entry.value);
           expect(db.peek(entry.key)?.is(entry) === true || entry.expireAtMs <= keyspace.clockMs).toBe(true);
@@ -332,8 +339,9 @@ function applyCommand(keyspace: Keyspace, random: Random): unknown {
   if (choice === 1) return db.clear();
   if (choice < 300) return db.remove(key);
   // What a script may do: remove what chance gives it.
-  if (choice < 400) return db.remove(db.randomEntry(random)?.key ?? "");
-  if (choice < 450) return db.scan(random.below(db.lastSequence + 1), 5).entries.map((found) => found.key);
+  if (choice < 400) return db.remove(db.listing.randomEntry(random)?.key ?? "");
+  if (choice < 450)
+    return db.listing.scan(random.below(db.lastSequence + 1), 5).entries.map((found) => found.key);
   if (entry === undefined || choice < 600)
     return db.set(key, choice % 2 === 0 ? choice : `v${choice}`).version;
   if (choice < 800) return db.setExpiry(entry, keyspace.clockMs + random.below(1000));

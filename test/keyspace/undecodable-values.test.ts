@@ -1,9 +1,9 @@
 // Loading a snapshot around values that cannot be decoded.
 
 import { expect, test } from "bun:test";
-import { digestOf } from "../../src/keyspace/digest.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { recordOf, typeRecords } from "../../src/values/table.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 
@@ -43,7 +43,7 @@ function filled() {
 
 function loadDropping(chunks) {
   const keyspace = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(keyspace);
+  const loader = snapshotLoader(keyspace);
   loader.dropped = [];
   for (const chunk of chunks) loader.load(chunk);
   loader.finish();
@@ -59,7 +59,7 @@ test("the layout of every form agrees with its reader", () => {
   );
   const loaded = loadDropping(keyspaceChunks(keyspace));
   expect(loaded.dropped).toEqual([]);
-  expect(digestOf(loaded.keyspace)).toBe(digestOf(keyspace));
+  expect(stateDigest(loaded.keyspace)).toBe(stateDigest(keyspace));
 });
 
 test("values that cannot be decoded are left out with all their bytes, and all other keys are loaded", () => {

@@ -6,7 +6,7 @@ import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
 import { unheardCalls } from "../../src/commands/inner-calls.ts";
 import { Config } from "../../src/config/config.ts";
-import { limitBlocks } from "../../src/keyspace/blocks.ts";
+import { limitBlocks } from "../../src/keyspace/records/blocks.ts";
 import { ClusterNode } from "../../src/node/cluster-node.ts";
 import { MemoryDisk } from "../storage/memory-disk.ts";
 import { plainStation, VirtualNetwork } from "../sim/world/virtual-network.ts";

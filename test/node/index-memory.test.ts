@@ -31,7 +31,7 @@ function build({ keyspace }, options, deadlyBytes = Infinity) {
   const logger = { warning: (text) => warnings.push(text) };
   const memory = new IndexMemory({ config: new Config(), logger, ...options });
   const indexes = indexesOf(keyspace);
-  indexes.allChanged();
+  indexes.databaseChanged(0);
   while (indexes.all.some(({ hasKeysToIndex }) => hasKeysToIndex)) {
     for (const index of indexes.all) index.advance(() => 0, 1, 8);
     if (indexes.bytes > deadlyBytes) return "died";

@@ -3,7 +3,7 @@
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import type {
   Connection,
   ConnectionHandlers,

@@ -11,7 +11,7 @@
 import { silentLogger } from "../../src/base/logger.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import { BunNetwork } from "../../src/peer/sockets/bun-network.ts";
 import type { ProxyResponse } from "../../src/peer/proxy-codec.ts";
 import { noSnapshots } from "../../src/peer/snapshots/snapshot-file.ts";

@@ -4,10 +4,10 @@
 import { expect, test } from "bun:test";
 import { bytesOf } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { digestOf } from "../../src/keyspace/digest.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
-import { Crc64 } from "../../src/rdb/crc64.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
+import { Crc64 } from "../../src/values/rdb/crc64.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
 import { sized } from "../support/long-tests.ts";
@@ -89,7 +89,7 @@ function use(target, uses, random, done) {
     done.push(uses[random.below(uses.length)].replaceAll("#", () => random.below(6)));
     target.run(argsOf(done.at(-1)));
     if (step % 4 !== 3) continue;
-    expect(digestOf(reloaded(target.keyspace))).toBe(digestOf(target.keyspace));
+    expect(stateDigest(reloaded(target.keyspace))).toBe(stateDigest(target.keyspace));
     const dump = target.run(["DUMP", "k"]);
     if (dump !== "$-1\r\n")
       expect(target.run(["RESTORE", "o", "0", bodyOf(dump), "REPLACE"])).toBe("+OK\r\n");
@@ -128,7 +128,7 @@ test("a stream node whose length bytes depend on a flag survives the change of t
     if (target.run(["RESTORE", "k", "0", wrong, "REPLACE"]) !== "+OK\r\n") continue;
     acceptedCount++;
     for (const line of ["XADD k * f d", "XDEL k 1-2", "XTRIM k MAXLEN 2"]) target.run(argsOf(line));
-    expect(digestOf(reloaded(target.keyspace))).toBe(digestOf(target.keyspace));
+    expect(stateDigest(reloaded(target.keyspace))).toBe(stateDigest(target.keyspace));
   }
   expect(acceptedCount).toBeGreaterThan(2);
 });
@@ -141,10 +141,10 @@ function loadChanged(before, after) {
   const chunk = chunks.find((each) => each.includes(before, 0, "hex"));
   chunk.write(after, chunk.indexOf(before, 0, "hex"), "hex");
   const loaded = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(loaded);
+  const loader = snapshotLoader(loaded);
   for (const each of chunks) loader.load(each);
   loader.finish();
-  return [loaded, target.keyspace].map(digestOf);
+  return [loaded, target.keyspace].map(stateDigest);
 }
 
 test("a snapshot that an earlier version wrote of such a node is repaired", () => {

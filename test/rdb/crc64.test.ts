@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { Crc64 } from "../../src/rdb/crc64.ts";
+import { Crc64 } from "../../src/values/rdb/crc64.ts";
 
 /** The definition: one bit after the other. */
 function bitByBit(bytes: Uint8Array): bigint {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { HashValue } from "../../src/values/hash/hash-value.ts";
-import { appendEntries, bytesOfPack, emptyListpack } from "../../src/keyspace/collections/listpack.ts";
+import { appendEntries, bytesOfPack, emptyListpack } from "../../src/values/collections/listpack.ts";
 import { StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import { minStreamId } from "../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { valueType } from "../../src/keyspace/value.ts";
+import { valueType } from "../../src/values/value.ts";
 import { KeyspaceImport } from "../../src/rdb/keyspace-import.ts";
 import { contentOf } from "../support/value-content.ts";
 import { listpack } from "./packed-bytes.ts";
@@ -33,7 +33,7 @@ describe("KeyspaceImport", () => {
     running.push(file.subarray(0, 20));
     running.push(file.subarray(20));
     expect(running.finish().stored).toBe(3);
-    expect([...keyspace.db(2).entries()]).toMatchObject([
+    expect([...keyspace.db(2).listing.entries()]).toMatchObject([
       { key: "b", value: "text", expireAtMs: 0, accessedMs: nowMs },
       { key: "a", value: 42, expireAtMs: nowMs + 9, accessedMs: nowMs - 7000 },
     ]);
@@ -46,7 +46,7 @@ describe("KeyspaceImport", () => {
     const running = new KeyspaceImport(keyspace);
     running.push(rdbFile(withDeadline(0, key("gone", "")) + withDeadline(1, key("stays", ""))));
     expect(running.finish()).toMatchObject({ stored: 1, expired: 1 });
-    expect([...keyspace.db(0).entries()]).toMatchObject([{ key: "stays" }]);
+    expect([...keyspace.db(0).listing.entries()]).toMatchObject([{ key: "stays" }]);
   });
 
   test("takes values of all forms, and counts by type what has no place in vlot", () => {
@@ -69,7 +69,7 @@ describe("KeyspaceImport", () => {
       modules: new Set(["TSDB-TYPE"]),
       isAppendOnlyBase: true,
     });
-    const keys = [...keyspace.db(0).entries()].map(({ key, value }) => [key, valueType(value)]);
+    const keys = [...keyspace.db(0).listing.entries()].map(({ key, value }) => [key, valueType(value)]);
     expect(keys).toEqual(stored.map(([form, type]) => [`k${form}`, type]));
   });
 
@@ -81,7 +81,7 @@ describe("KeyspaceImport", () => {
     const gone = string(listpack("f", "v", String(nowMs)));
     running.push(rdbFile(`\x17\x01a${string(listpack(...fields))}\x17\x01b${gone}`));
     expect(running.finish()).toMatchObject({ stored: 1 });
-    expect([...keyspace.db(0).entries()].map(({ value }) => contentOf(value))).toEqual([
+    expect([...keyspace.db(0).listing.entries()].map(({ value }) => contentOf(value))).toEqual([
       ["hash", ["f0", "v"], ["f3", "v", nowMs + 1]],
     ]);
     expect(keyspace.nextDeadlineMs).toBe(nowMs + 1);

@@ -2,7 +2,7 @@
 
 import { byteStringOf } from "../../src/base/byte-strings.ts";
 import { parseInteger } from "../../src/base/numbers/parse-integer.ts";
-import { bytesOfPack, emptyListpack, endOf, insertEntry } from "../../src/keyspace/collections/listpack.ts";
+import { bytesOfPack, emptyListpack, endOf, insertEntry } from "../../src/values/collections/listpack.ts";
 
 /** Numbers of `width` bytes, lowest byte first. */
 function littleEndian(width: 1 | 2 | 3 | 4 | 8, value: number | bigint): string {

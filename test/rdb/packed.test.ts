@@ -3,14 +3,14 @@
 import { expect, test } from "bun:test";
 import { bytesOf } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { intsetTexts } from "../../src/rdb/packed/intset.ts";
-import { listpackTexts } from "../../src/rdb/packed/listpack.ts";
-import { ziplistTexts } from "../../src/rdb/packed/ziplist.ts";
-import { zipmapTexts } from "../../src/rdb/packed/zipmap.ts";
-import { RdbError } from "../../src/rdb/rdb-error.ts";
-import { RdbInput } from "../../src/rdb/rdb-input.ts";
-import type { PackedTexts } from "../../src/rdb/values/value-format.ts";
-import { awkwardTexts } from "../keyspace/collections/texts.ts";
+import { intsetTexts } from "../../src/values/rdb/packed/intset.ts";
+import { listpackTexts } from "../../src/values/rdb/packed/listpack.ts";
+import { ziplistTexts } from "../../src/values/rdb/packed/ziplist.ts";
+import { zipmapTexts } from "../../src/values/rdb/packed/zipmap.ts";
+import { RdbError } from "../../src/values/rdb/rdb-error.ts";
+import { RdbInput } from "../../src/values/rdb/rdb-input.ts";
+import type { PackedTexts } from "../../src/values/rdb/value-format.ts";
+import { awkwardTexts } from "../values/collections/texts.ts";
 import { intset, listpack, ziplist, zipmap } from "./packed-bytes.ts";
 
 const seed = Number(process.env["SEED"] ?? 7);

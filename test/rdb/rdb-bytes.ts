@@ -1,7 +1,7 @@
 // RDB files made by hand, as byte strings: for what no Redis at hand writes, and for what none should.
 
 import { bytesOf } from "../../src/base/byte-strings.ts";
-import { Crc64 } from "../../src/rdb/crc64.ts";
+import { Crc64 } from "../../src/values/rdb/crc64.ts";
 import { RdbReader, type RdbRecord } from "../../src/rdb/rdb-reader.ts";
 
 /** A file of format `version` with `records`, its end and the right checksum. */

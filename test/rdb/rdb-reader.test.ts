@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { RdbError } from "../../src/rdb/rdb-error.ts";
+import { RdbError } from "../../src/values/rdb/rdb-error.ts";
 import type { RdbRecord } from "../../src/rdb/rdb-reader.ts";
-import type { Value } from "../../src/keyspace/value.ts";
-import { LeftOut } from "../../src/rdb/values/value-format.ts";
+import type { Value } from "../../src/values/value.ts";
+import { LeftOut } from "../../src/values/rdb/value-format.ts";
 import { contentOf } from "../support/value-content.ts";
 import { checksumOf, logged, rdbFile, recordsOf, string } from "./rdb-bytes.ts";
 import { laterValues, values } from "./values.ts";

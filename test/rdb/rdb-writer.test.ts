@@ -61,7 +61,7 @@ describe("writeRdb()", () => {
     running.finish();
     const contentOf = ({ databases }: Keyspace): unknown =>
       databases.map((database) =>
-        [...database.entries()].map(({ key, value, expireAtMs }) => [key, value, expireAtMs]),
+        [...database.listing.entries()].map(({ key, value, expireAtMs }) => [key, value, expireAtMs]),
       );
     expect(contentOf(copy)).toEqual(contentOf(keyspace));
   });

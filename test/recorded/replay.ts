@@ -3,11 +3,12 @@
 import { bytesOf, byteStringOf } from "../../src/base/byte-strings.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
 import { forEachCommand } from "../../src/node/requests/batch.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
+import { isVisibleToClients } from "../../src/keyspace/change-events.ts";
 
 export const table = new CommandTable(allCommands);
 
@@ -84,7 +85,7 @@ function restart(machine) {
 
 function fingerprintsOf(keyspace) {
   const snapshot = Buffer.concat(Array.from(keyspaceChunks(keyspace), (chunk) => Buffer.from(chunk)));
-  return { digest: keyspace.digest().slice(0, 10), snapshot: checksumOf(snapshot) };
+  return { digest: stateDigest(keyspace).slice(0, 10), snapshot: checksumOf(snapshot) };
 }
 
 /** The replies to blocked clients follow the reply of the command that causes them. */
@@ -110,9 +111,14 @@ function eventsWith(reply) {
 function observe(keyspace) {
   const events = [];
   let name = "";
+  const keyChanged = (changed) => {
+    const { change, dbIndex, key, event } = changed;
+    if (isVisibleToClients(changed)) events.push(`${name} ${change} ${dbIndex} ${key} ${event}`);
+  };
   keyspace.observer = {
     commandBegins: (command) => (name = command.name),
-    keyChanged: (change, dbIndex, key, event) => events.push(`${name} ${change} ${dbIndex} ${key} ${event}`),
+    keyChanged,
+    keyNoticed: keyChanged,
     databaseChanged: (dbIndex) => events.push(`${name} all ${dbIndex}`),
     keyMissed: (dbIndex, key) => events.push(`${name} missed ${dbIndex} ${key}`),
   };

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { transactionArgs } from "../../src/commands/transactions/execute.ts";
+import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { indexesOf } from "../../src/search/indexes.ts";
 import { OrderedIds } from "../../src/search/storage/ordered-ids.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
@@ -101,12 +102,12 @@ test("a logged command cannot read an index, and indexes are no part of the repl
   const script = ["EVAL", "return redis.call('FT.SEARCH', 'i', '*')", "0"];
   for (const each of [node, other]) expect(each.ask(script)).toContain("that may write");
   expect(node.ask(script.with(0, "EVAL_RO"))[0]).toBe(3);
-  expect([node.keyspace.digest(), node.keyspace.dataBytes]).toEqual([
-    other.keyspace.digest(),
+  expect([stateDigest(node.keyspace), node.keyspace.dataBytes]).toEqual([
+    stateDigest(other.keyspace),
     other.keyspace.dataBytes,
   ]);
   other.ask(["FT.ALIASADD", "alias", "i"]);
-  expect(other.keyspace.digest()).not.toBe(node.keyspace.digest());
+  expect(stateDigest(other.keyspace)).not.toBe(stateDigest(node.keyspace));
   expect(other.keyspace.dataBytes).toBeGreaterThan(node.keyspace.dataBytes);
 });
 

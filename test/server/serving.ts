@@ -3,7 +3,7 @@
 import { silentLogger } from "../../src/base/logger.ts";
 import type { Logger } from "../../src/base/logger.ts";
 import { Config } from "../../src/config/config.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import type { ConnectionHandlers } from "../../src/peer/connection.ts";
 import type { PeerHello } from "../../src/commands/context.ts";
 import type { Client } from "../../src/server/client/client.ts";

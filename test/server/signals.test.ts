@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { silentLogger } from "../../src/base/logger.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import { handleSignals, Shutdown } from "../../src/server/shutdown.ts";
 
 const signals = ["SIGTERM", "SIGINT"] as const;

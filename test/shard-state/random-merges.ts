@@ -9,8 +9,9 @@ import { introductionEntry } from "../../src/commands/shard-entries/introduction
 import { mayJoin, gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader } from "../../src/keyspace/snapshots/snapshot.ts";
 import { shardErrors } from "../../src/resp/shard-errors.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
@@ -54,7 +55,7 @@ class Log {
   /** Goes on from a snapshot. */
   reload(): void {
     const keyspace = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(keyspace);
+    const loader = snapshotLoader(keyspace);
     for (const chunk of keyspaceChunks(this.#keyspace)) loader.load(chunk);
     loader.finish();
     this.#keyspace = keyspace;

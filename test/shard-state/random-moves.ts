@@ -11,8 +11,9 @@ import { Execution } from "../../src/commands/execution.ts";
 import { gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader } from "../../src/keyspace/snapshots/snapshot.ts";
 import { MigrationDriver } from "../../src/node/shard-coordination/migration-driver.ts";
 import {
   defaultMigrationLimits,
@@ -66,7 +67,7 @@ export class Log {
   /** Goes on from a snapshot; the state so far stays as it is, for whoever led until now. */
   reload(): void {
     const keyspace = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(keyspace);
+    const loader = snapshotLoader(keyspace);
     for (const chunk of keyspaceChunks(this.keyspace)) loader.load(chunk);
     loader.finish();
     this.keyspace = keyspace;

@@ -4,9 +4,10 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { gossipArgs } from "../../src/commands/shard-entries/shard-entries.ts";
-import { databaseCount, Keyspace } from "../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../src/keyspace/snapshot.ts";
-import { isString } from "../../src/keyspace/value.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
+import { isString } from "../../src/values/value.ts";
 import { MigrationDriver } from "../../src/node/shard-coordination/migration-driver.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
 import { tinyMigrationLimits } from "../support/migration-limits.ts";
@@ -125,7 +126,7 @@ class Migration {
 /** Everything that a snapshot would say of each value. */
 function contentsOf(keyspace: Keyspace): Record<string, unknown[]> {
   const contents: Record<string, unknown[]> = {};
-  for (const { key, value, expireAtMs } of keyspace.db(0).entries()) {
+  for (const { key, value, expireAtMs } of keyspace.db(0).listing.entries()) {
     const parts: unknown[] = (contents[key] = [expireAtMs]);
     const add = (part: unknown): void => void parts.push(part);
     const bulkSlice = (bytes: Buffer, from: number, to: number): void => add(bytes.latin1Slice(from, to));
@@ -160,9 +161,9 @@ test.each(seeds)(
       else if (dice === 2 && seed % 2 === 0) migration.run(source, "FLUSHALL");
       else if (dice === 3) migration.run(source, "SUNIONSTORE Ks Ks Kt");
       else if (dice > 52) {
-        const digest = target.keyspace.digest();
+        const digest = stateDigest(target.keyspace);
         target.reload();
-        expect(target.keyspace.digest()).toBe(digest);
+        expect(stateDigest(target.keyspace)).toBe(digest);
       }
     });
   },
@@ -197,18 +198,18 @@ test("hashes, sets and sorted sets of many chunks are copied as they were, while
 test("a snapshot has the staged keys as they were when it began", () => {
   const migration = new Migration(1);
   migration.stepUntil(() => migration.sent.length > 4);
-  const digest = migration.target.keyspace.digest();
+  const digest = stateDigest(migration.target.keyspace);
   const chunks = keyspaceChunks(migration.target.keyspace);
   const loaded = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(loaded);
+  const loader = snapshotLoader(loaded);
   loader.load(chunks.next().value as Uint8Array);
   migration.stepUntil(() => migration.sent.length > 8);
-  expect(migration.target.keyspace.digest()).not.toBe(digest);
+  expect(stateDigest(migration.target.keyspace)).not.toBe(digest);
   migration.finish();
   migration.run(migration.target, "HSET Kh later 1");
   for (const chunk of chunks) loader.load(chunk);
   loader.finish();
-  expect(loaded.digest()).toBe(digest);
+  expect(stateDigest(loaded)).toBe(digest);
 });
 
 test("staged keys are hidden, and removed when the migration is cancelled", () => {
@@ -244,7 +245,7 @@ test("staged keys have no effects, and freed keys only DELs that are no changes 
   expect(target.takeSteps()).toEqual([]);
   source.takeSteps();
   source.takeChanges();
-  const keys = [...migration.source.keyspace.db(0).storedEntries()].map(({ key }) => key);
+  const keys = [...migration.source.keyspace.db(0).listing.storedEntries()].map(({ key }) => key);
   migration.source.run(["raft.move", "free", "m", "0", ...keys], 0);
   expect(source.takeSteps()).toEqual([`DEL ${keys.join(" ")}`]);
   expect(source.takeChanges()).toEqual([]);

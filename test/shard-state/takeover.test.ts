@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { shardIn } from "../../src/keyspace/shard-in-snapshot.ts";
-import { keyspaceChunks } from "../../src/keyspace/snapshot.ts";
+import { shardIn } from "../../src/keyspace/snapshots/shard-in-snapshot.ts";
+import { keyspaceChunks } from "../../src/keyspace/snapshots/snapshot.ts";
 import type { ShardGossip } from "../../src/shard-state/remote-shard.ts";
 import { Shard } from "../../src/shard-state/shard.ts";
 import { bar, isOverruled, isRetired, replace, retire } from "../../src/shard-state/takeover.ts";

@@ -1,8 +1,8 @@
 // What a server holds, vlot or Redis, to be compared with what another one holds.
 
 import { bytesOf } from "../../src/base/byte-strings.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
-import { databaseCount } from "../../src/keyspace/keyspace.ts";
 import { dumpOf, restoredValue } from "../../src/rdb/dump.ts";
 import { sized } from "./long-tests.ts";
 import { RespClient, type RespClientOptions } from "./resp-client.ts";

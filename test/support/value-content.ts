@@ -6,8 +6,8 @@ import { SetValue } from "../../src/values/set/set-value.ts";
 import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
 import { idText } from "../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
-import { stringOf } from "../../src/keyspace/string-value.ts";
-import { isString, type Value } from "../../src/keyspace/value.ts";
+import { stringOf } from "../../src/values/string/string-value.ts";
+import { isString, type Value } from "../../src/values/value.ts";
 
 /** Elements in their order; members of a set, and fields with their values, in one of their own. */
 export type ValueContent = string | readonly [type: string, ...(string | number)[][]];

@@ -1,9 +1,25 @@
 import { expect, test } from "bun:test";
-import { forbiddenImports, importsOf } from "./rooms.ts";
+import { forbiddenImports, importsOf, rooms, runtimeCycles } from "./rooms.ts";
 import { madeUp, sourceFiles } from "./source-text.ts";
 
 test("rooms import only what the table lets them", () => {
   expect(sourceFiles("src").flatMap(forbiddenImports)).toEqual([]);
+});
+
+test("no two modules may import each other", () => {
+  const mayUse = (name) => new Set(rooms[name].rooms.map((path) => path.split("/")[0]));
+  const names = Object.keys(rooms);
+  expect(names.filter((name) => [...mayUse(name)].some((other) => mayUse(other).has(name)))).toEqual([]);
+});
+
+test("no files import each other in a cycle at run time", () => {
+  expect(runtimeCycles(sourceFiles("src"))).toEqual([]);
+  const pair = (kind) => [
+    madeUp("src/base/a.ts", 'import { b } from "./b.ts";'),
+    madeUp("src/base/b.ts", `${kind} { A } from "./a.ts";`),
+  ];
+  expect(runtimeCycles(pair("import"))).toEqual(["src/base/a.ts → src/base/b.ts → src/base/a.ts"]);
+  expect(runtimeCycles(pair("import type"))).toEqual([]);
 });
 
 test.each([

@@ -13,11 +13,14 @@ interface Room {
   readonly modules: readonly string[];
 }
 
-const platform = "platform/platform.ts";
+/** The interface of the module, without its implementations. */
+const platform = ["platform/platform.ts"];
+/** The machine's own time and chance, for modules whose work is not replicated. */
+const system = [...platform, "platform/system-clock.ts", "platform/system-random.ts"];
 
 const all = [
   "base",
-  platform,
+  ...system,
   "config",
   "raft",
   "storage",
@@ -43,16 +46,16 @@ export const rooms: Readonly<Record<string, Room>> = {
   base: { rooms: [], modules: [] },
   // The only module that calls the C library.
   platform: { rooms: ["base"], modules: ["bun:ffi", "node:*"] },
-  config: { rooms: ["base", platform], modules: ["minimist", "node:fs", "node:path"] },
+  config: { rooms: ["base", ...platform], modules: ["minimist", "node:fs", "node:path"] },
   raft: { rooms: ["base"], modules: [] },
-  storage: { rooms: ["base", platform, "raft/types.ts"], modules: ["msgpackr/pack", "node:*"] },
-  peer: { rooms: ["base", platform, "tls", "raft/types.ts"], modules: ["msgpackr/pack", "bun", "node:*"] },
+  storage: { rooms: ["base", ...platform, "raft/types.ts"], modules: ["msgpackr/pack", "node:*"] },
+  peer: { rooms: ["base", ...platform, "tls", "raft/types.ts"], modules: ["msgpackr/pack", "bun", "node:*"] },
   // The runtime has certificates and handshakes.
   tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
   "shard-state": { rooms: ["base"], modules: [] },
   "object-store": {
-    rooms: ["base", platform, "node/system-clock.ts", "node/system-random.ts"],
+    rooms: ["base", ...system],
     modules: ["bun", "node:*"],
   },
   archive: {
@@ -60,18 +63,14 @@ export const rooms: Readonly<Record<string, Room>> = {
     modules: ["node:crypto", "node:fs"],
   },
   // Whose slots the keys are in is state that replicas share as well.
-  keyspace: { rooms: ["base", platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
-  // A value type is built from the parts that collections share, and reads and writes itself. It knows no database.
-  values: {
-    rooms: ["base", "keyspace", "rdb"],
-    except: ["keyspace/keyspace.ts", "keyspace/database.ts", "keyspace/snapshot.ts", "rdb/dump.ts"],
-    modules: ["re2js"],
-  },
+  keyspace: { rooms: ["base", ...platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
+  // A value type has its data structure, its encodings in snapshots and RDB files, and its size. It knows no key.
+  values: { rooms: ["base"], modules: ["re2js"] },
   rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
   // Indexes and queries. It has no clock and writes no replies.
   search: { rooms: ["base", "shard-state", "keyspace", "values"], modules: ["porter2"] },
   script: {
-    rooms: ["base", platform],
+    rooms: ["base", ...platform],
     // The engine's binary, and the Lua that runs in it first.
     modules: [
       "../../node_modules/lua-redis-wasm/dist/redis_lua.wasm",
@@ -89,7 +88,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     // Of rdb only the writer, for those who want the data in Redis' format.
     rooms: [
       "base",
-      platform,
+      ...system,
       "config",
       "raft",
       "storage",
@@ -113,7 +112,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     // Clients' connections are probed as those between nodes.
     rooms: [
       "base",
-      platform,
+      ...platform,
       "config",
       "resp",
       "keyspace",
@@ -168,7 +167,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   cli: {
     rooms: [
       "base",
-      platform,
+      ...system,
       "config",
       "resp",
       "peer",
@@ -195,14 +194,13 @@ export const rooms: Readonly<Record<string, Room>> = {
   host: {
     rooms: [
       "base",
-      platform,
+      ...system,
       "config",
       "storage",
       "shard-state/slots.ts",
       "node/executable-memory.ts",
       "node/member-options.ts",
       "node/membership/new-node.ts",
-      "node/system-clock.ts",
       "server/log/line-output.ts",
       "server/log/process-log.ts",
       "server/log/standard-error.ts",
@@ -211,7 +209,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
     modules: ["node:*"],
   },
-  "heartbeat-worker.ts": { rooms: ["base", platform, "peer", "node/system-clock.ts"], modules: ["node:*"] },
+  "heartbeat-worker.ts": { rooms: ["base", ...system, "peer"], modules: ["node:*"] },
   "serving-node.ts": { rooms: all, modules: [] },
   "serve.ts": { rooms: [...all, "host/host-link.ts", "serving-node.ts"], modules: ["node:*"] },
   "main.ts": { rooms: [...all, "cli", "host", "serve.ts"], modules: ["node:*"] },
@@ -262,6 +260,26 @@ export function importsOf(file: SourceFile): string[] {
     const path = /["'`]([^"'`]+)["'`][^"'`]*$/.exec(text)?.[1];
     return path === undefined ? [] : [path];
   });
+}
+
+/** The cycles among the imports that remain when types are removed. */
+export function runtimeCycles(files: readonly SourceFile[]): string[] {
+  const importsByPath = new Map(
+    files.map(({ path, text }) => {
+      const found = text.matchAll(/^(?:import|export) (?!type )[^;]*?from "(\.[^"]+)";/gm);
+      return [path, Array.from(found, ([, target = ""]) => posix.join(posix.dirname(path), target))];
+    }),
+  );
+  const cycles: string[] = [];
+  const done = new Set<string>();
+  const visit = (path: string, way: readonly string[]): void => {
+    if (way.includes(path)) cycles.push([...way.slice(way.indexOf(path)), path].join(" → "));
+    if (way.includes(path) || done.has(path)) return;
+    for (const target of importsByPath.get(path) ?? []) visit(target, [...way, path]);
+    done.add(path);
+  };
+  for (const { path } of files) visit(path, []);
+  return cycles;
 }
 
 /** What `file` imports and may not, as sentences. */

@@ -29,7 +29,9 @@ const isDeterministic = (path: string): boolean => {
 };
 // A page in a browser has no other clock than its own.
 const mayTellTime = (path: string): boolean =>
-  /^src\/(node|server|web\/console\/page)\/|^src\/(main|serve)\.ts$/.test(path);
+  /^src\/(node|server|web\/console\/page)\/|^src\/(main|serve|platform\/system-(clock|random))\.ts$/.test(
+    path,
+  );
 
 export const rules: readonly Rule[] = [
   lineRule(

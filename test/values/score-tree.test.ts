@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { ScoreTree } from "../../src/values/sorted-set/score-tree.ts";
-import { TextBlocks } from "../../src/keyspace/collections/text-blocks.ts";
+import { TextBlocks } from "../../src/values/collections/text-blocks.ts";
 import { sized } from "../support/long-tests.ts";
 
 type Scored = readonly [score: number, member: string];

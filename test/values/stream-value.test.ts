@@ -8,8 +8,8 @@ import { readStream, StreamBuilder } from "../../src/values/stream/stream-builde
 import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import { idText, maxStreamId, minStreamId, type StreamId } from "../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
-import { fromParts, partsOf } from "../keyspace/collections/parts.ts";
-import { awkwardText, commonText } from "../keyspace/collections/texts.ts";
+import { fromParts, partsOf } from "./collections/parts.ts";
+import { awkwardText, commonText } from "./collections/texts.ts";
 import { sized } from "../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 12);

@@ -1,7 +1,7 @@
 import { expect } from "bun:test";
 import { connect } from "node:tls";
 import { silentLogger } from "../../src/base/logger.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import { readKeyPair } from "../../src/tls/certificate-files.ts";
 import { Posts } from "../../src/web/posts.ts";
 import { WebPort } from "../../src/web/web-port.ts";

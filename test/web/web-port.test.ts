@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { silentLogger } from "../../src/base/logger.ts";
 import { Posts } from "../../src/web/posts.ts";
-import { systemClock } from "../../src/node/system-clock.ts";
+import { systemClock } from "../../src/platform/system-clock.ts";
 import { WebPort } from "../../src/web/web-port.ts";
 
 let isLoopbackOnly = false;

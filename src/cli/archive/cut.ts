@@ -7,7 +7,8 @@
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
 import type { Task } from "../../archive/task.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
 import { emptyMembership } from "../../raft/types.ts";
 import { Shard } from "../../shard-state/shard.ts";

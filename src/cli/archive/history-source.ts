@@ -6,7 +6,7 @@ import { ArchiveError } from "../../archive/archive-error.ts";
 import { type ArchiveSettings, openArchive } from "../../archive/open-archive.ts";
 import { promiseOf } from "../../archive/task.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
-import { fillRandom } from "../../node/system-random.ts";
+import { fillRandom } from "../../platform/system-random.ts";
 import { isStoreUrl } from "../../object-store/open-store.ts";
 import { type ArchivedCluster, archivedClusters } from "./archived-history.ts";
 import { DirectoryHistory, nodeDirectoriesIn } from "./directory-history.ts";

@@ -5,7 +5,7 @@ import { promiseOf } from "../../archive/task.ts";
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import { ConfigError, damagedExitStatus, usageExitStatus } from "../../config/config-error.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 import { withFailuresTold } from "../failures.ts";
 import { subcommandFlags } from "../flags.ts";

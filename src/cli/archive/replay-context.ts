@@ -3,7 +3,7 @@
 import { fullGC } from "bun:jsc";
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";

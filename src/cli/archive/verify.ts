@@ -11,6 +11,7 @@ import {
   type SnapshotObject,
 } from "../../archive/object-names.ts";
 import type { Task } from "../../archive/task.ts";
+import { stateDigest } from "../../keyspace/snapshots/snapshot.ts";
 import type { ArchivedHistory } from "./archived-history.ts";
 import { isMissing, missingError, prefetchCount } from "./history.ts";
 import { Replay, type ReplayContext } from "./replay.ts";
@@ -128,7 +129,7 @@ function* compareDigests(context: ReplayContext, history: ArchivedHistory, found
     const replay = yield* Replay.load(context, history, snapshot);
     const { keyspace } = replay.state;
     if (replayed !== null) {
-      const digest = keyspace.digest();
+      const digest = stateDigest(keyspace);
       const finding = `has digest ${digest}, but replaying the log up to it gives ${replayed}`;
       if (digest !== replayed)
         throw new ArchiveError("CORRUPT", `${shard.urlOf(snapshotName(snapshot))} ${finding}`);
@@ -138,7 +139,7 @@ function* compareDigests(context: ReplayContext, history: ArchivedHistory, found
     yield* replay.advance({ ...newestState, toIndex });
     const owners = keyspace.shard?.table.runs().map(({ owner }) => folderName(owner)) ?? [];
     found.slotOwners = [...new Set(owners)].filter((owner) => owner !== "");
-    return toIndex === nextIndex ? keyspace.digest() : null;
+    return toIndex === nextIndex ? stateDigest(keyspace) : null;
   }
   let replayed: string | null = null;
   for (const [at, snapshot] of catalog.snapshots.entries()) {

@@ -1,7 +1,8 @@
 // Copies the keys of some slots from a snapshot file into a keyspace.
 
 import { Keyspace } from "../../keyspace/keyspace.ts";
-import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
+import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
@@ -30,7 +31,7 @@ export function addKeys(
   }));
   const reader = new SnapshotReader(new ReadOnlyDisk(), path);
   const rest = new Keyspace(0);
-  const loader = new KeyspaceLoader(rest, receivers);
+  const loader = snapshotLoader(rest, receivers);
   withFormatFaults(path, () => {
     for (const chunk of chunksOf(reader)) {
       loader.load(chunk);

@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { basename } from "node:path";
 import { damagedExitStatus, foreignExitStatus, startExitStatus } from "../../config/config-error.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
-import { RdbError } from "../../rdb/rdb-error.ts";
+import { RdbError } from "../../values/rdb/rdb-error.ts";
 import { Shard } from "../../shard-state/shard.ts";
 import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
 import { DiskError } from "../../storage/disk/disk.ts";

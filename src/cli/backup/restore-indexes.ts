@@ -1,7 +1,7 @@
 // The search indexes and aliases that `vlot restore --keys` creates again: a flush drops them with the keys.
 
 import type { Definitions } from "../../keyspace/definitions.ts";
-import { shownKey } from "../../rdb/rdb-error.ts";
+import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { listsIn, schemaOf } from "../../search/schema.ts";
 import { mayOverlap } from "./key-patterns.ts";

@@ -6,14 +6,14 @@
 import { matchesGlob } from "../../base/glob.ts";
 import { startExitStatus } from "../../config/config-error.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
-import { stringBytesMax } from "../../keyspace/value.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { stringBytesMax } from "../../values/value.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { dumpOf } from "../../rdb/dump.ts";
-import { shownKey } from "../../rdb/rdb-error.ts";
+import { shownKey } from "../../values/rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
-import { counted } from "../check.ts";
 import type { NodeTarget } from "../connection-flags.ts";
+import { counted } from "../counted.ts";
 import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
 import { backupFormatOf } from "./backup-format.ts";

@@ -2,7 +2,7 @@
 // A refusal here does not keep the keys from being restored.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { shownKey } from "../../rdb/rdb-error.ts";
+import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { literalPrefixOf, mayOverlap } from "./key-patterns.ts";
 import { FeedStream } from "./restore-feed-streams.ts";

@@ -6,8 +6,8 @@ import { ConfigError, startExitStatus, usageExitStatus } from "../../config/conf
 import { archiveUsage, selectionFlags } from "../archive/history-source.ts";
 import { targetFlags, targetOf } from "../archive/point-in-time.ts";
 import { timeText } from "../archive/restore-plan.ts";
-import { counted } from "../check.ts";
 import { connectionFlags, nodeTarget } from "../connection-flags.ts";
+import { counted } from "../counted.ts";
 import { withFailuresTold } from "../failures.ts";
 import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
 import { foundingLevel, holdAtLevel } from "../founding-level.ts";

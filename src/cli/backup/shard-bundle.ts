@@ -9,7 +9,7 @@
 
 import { closeSync, openSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import type { DiskFile } from "../../storage/disk/disk.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { StorageError } from "../../storage/errors.ts";

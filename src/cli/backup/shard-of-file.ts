@@ -1,8 +1,8 @@
 // Which slots the snapshot in a file has.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { definitionsIn, pinsIn, shardIn } from "../../keyspace/shard-in-snapshot.ts";
-import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
+import { definitionsIn, pinsIn, shardIn } from "../../keyspace/snapshots/shard-in-snapshot.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { storageErrorOf } from "../../node/replica/state-loader.ts";
 import type { Pins } from "../../shard-state/pins.ts";
 import { Shard } from "../../shard-state/shard.ts";

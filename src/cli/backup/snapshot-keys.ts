@@ -1,8 +1,10 @@
 // Reads the keys of a backup's snapshots one after the other, without building a keyspace.
 
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
-import { type KeyReceiver, KeyspaceLoader } from "../../keyspace/snapshot.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
+import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
+import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { slotCount } from "../../shard-state/slots.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
@@ -70,7 +72,7 @@ export class SnapshotKeys {
       const pins = pinsOfFile(path);
       const isTaken = (dbIndex: number, key: string): boolean =>
         isWanted(key, dbIndex) && this.#sources[slotOfKey(pins, dbIndex, key)] === at;
-      const loader = new KeyspaceLoader(new Keyspace(0), receivers(isTaken, found));
+      const loader = snapshotLoader(new Keyspace(0), receivers(isTaken, found));
       const reader = new SnapshotReader(new ReadOnlyDisk(), path);
       try {
         for (const chunk of chunksOf(reader)) {

@@ -1,9 +1,10 @@
 // The data of a whole cluster out of the snapshots of its shards.
 
 import { adoptPins } from "../../commands/shard-entries/definition-entries.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { definitionKinds, type Definitions } from "../../keyspace/definitions.ts";
 import { Editions } from "../../keyspace/editions.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";

@@ -1,7 +1,7 @@
 // `vlot feed`: prints a change feed of all shards as JSON lines.
 
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { ClusterError, RoutedClient } from "../backup/routed-client.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { subcommandFlags } from "../flags.ts";

@@ -8,7 +8,7 @@ import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { splitArguments } from "../../base/split-arguments.ts";
-import { RdbError } from "../../rdb/rdb-error.ts";
+import { RdbError } from "../../values/rdb/rdb-error.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 
 const manifestEnd = ".manifest";

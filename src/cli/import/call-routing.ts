@@ -4,7 +4,7 @@ import { keysOf } from "../../commands/keys-of.ts";
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
-import { shownKey } from "../../rdb/rdb-error.ts";
+import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { FollowError, StartOverError } from "./follow-error.ts";
 
 type Args = readonly string[];

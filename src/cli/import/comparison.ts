@@ -2,12 +2,13 @@
 // value and expiry time.
 
 import { digestOfValue } from "../../commands/debug/redis-digest.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
-import type { Value } from "../../keyspace/value.ts";
-import { systemRandom } from "../../node/system-random.ts";
-import { shownKey } from "../../rdb/rdb-error.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
+import type { Value } from "../../values/value.ts";
+import { systemRandom } from "../../platform/system-random.ts";
+import { shownKey } from "../../values/rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { counted } from "../check.ts";
+import { counted } from "../counted.ts";
 import { type DumpedKey, dumpedKeys, valueIn } from "./dumped-keys.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { infoFields, type KeyCount, keyCountsIn, type SourceClient } from "./source-client.ts";

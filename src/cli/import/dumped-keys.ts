@@ -1,8 +1,8 @@
 // Keys of the source server as DUMP and its expiry commands show them.
 
 import { bytesOf } from "../../base/byte-strings.ts";
-import type { Value } from "../../keyspace/value.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import type { Value } from "../../values/value.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { isIntact, restoredValue } from "../../rdb/dump.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { SourceClient } from "./source-client.ts";

@@ -4,7 +4,7 @@
 // we. Any other damage ends the import, unless it is to be left out as well.
 
 import { dirname } from "node:path";
-import { RdbError } from "../../rdb/rdb-error.ts";
+import { RdbError } from "../../values/rdb/rdb-error.ts";
 import type { ResumePoint } from "../../rdb/rdb-reader.ts";
 import { findRecord } from "../../rdb/record-search.ts";
 import type { DiskFile } from "../../storage/disk/disk.ts";

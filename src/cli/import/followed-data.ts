@@ -7,10 +7,11 @@ import { compiledLibrary } from "../../commands/scripting/programs.ts";
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
-import { stringOf } from "../../keyspace/string-value.ts";
-import { isString } from "../../keyspace/value.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
+import { stringOf } from "../../values/string/string-value.ts";
+import { isString } from "../../values/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { KeyspaceImport } from "../../rdb/keyspace-import.ts";
 import { RdbReader, type RdbRecord } from "../../rdb/rdb-reader.ts";
@@ -72,7 +73,7 @@ export class FollowedFile {
     }
     for (const database of this.#keyspace.databases) {
       if (database.size === 0) continue;
-      for (const entry of database.entries())
+      for (const entry of database.listing.entries())
         calls.push({ dbIndex: database.index, args: creationOf(entry) });
       database.clear();
     }

@@ -2,7 +2,7 @@
 // the disk until it is used: a server gives up on replicas that are slow to take it, and begins with them anew.
 
 import type { Timer } from "../../base/clock.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { sourceNetwork } from "../encryption.ts";
 import type { FollowedPlace } from "./followed-position.ts";
 import type { RedisAddress } from "./redis-address.ts";

@@ -2,8 +2,8 @@
 // interrupted anywhere, and an import that starts over finds data and position that belong together. All servers of the source are loaded
 // together: when one needs a full synchronization, the others get one too.
 
-import { systemClock } from "../../node/system-clock.ts";
-import { counted } from "../check.ts";
+import { systemClock } from "../../platform/system-clock.ts";
+import { counted } from "../counted.ts";
 import { pause } from "../pause.ts";
 import { megabytes } from "../progress.ts";
 import { CrossShardError } from "./call-routing.ts";

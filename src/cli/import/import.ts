@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
-import { RdbError, type RdbErrorCode } from "../../rdb/rdb-error.ts";
+import { RdbError, type RdbErrorCode } from "../../values/rdb/rdb-error.ts";
 import { encryptConnections, encryptionFlags, encryptionUsage } from "../encryption.ts";
 import { withFailuresTold } from "../failures.ts";
 import { followData, isFollowing } from "./follow.ts";

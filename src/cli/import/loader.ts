@@ -2,8 +2,8 @@
 
 import { randomHex } from "../../base/random.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
-import { systemRandom } from "../../node/system-random.ts";
-import { counted } from "../check.ts";
+import { systemRandom } from "../../platform/system-random.ts";
+import { counted } from "../counted.ts";
 import type { Progress } from "../progress.ts";
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";

@@ -2,7 +2,7 @@
 
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../commands/table.ts";
-import { counted } from "../check.ts";
+import { counted } from "../counted.ts";
 import type { SourceClient } from "./source-client.ts";
 
 /** What servers and migration tools send each other, and no application needs. */

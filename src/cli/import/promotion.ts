@@ -2,7 +2,7 @@
 // Either the clients of the source have stopped before, or it is paused. Progress is read from the cluster's positions, so it makes no
 // difference whether another process feeds the cluster, or this one because no other does.
 
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { pause } from "../pause.ts";
 import { compare } from "./comparison.ts";
 import type { FedShards } from "./fed-shards.ts";

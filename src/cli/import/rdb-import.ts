@@ -4,11 +4,12 @@
 import { featureLevel } from "../../base/version.ts";
 import { defineLibraries } from "../../commands/scripting/libraries.ts";
 import { compiledLibrary } from "../../commands/scripting/programs.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { type ImportReport, KeyspaceImport } from "../../rdb/keyspace-import.ts";
 import type { ChainPoint } from "../../storage/log/record.ts";
-import { counted } from "../check.ts";
+import { counted } from "../counted.ts";
 import { CommandHistory } from "./command-history.ts";
 import { sizeOf } from "../founding.ts";
 import { YoungGarbage } from "./young-garbage.ts";

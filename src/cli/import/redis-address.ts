@@ -3,7 +3,7 @@
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
 /** A running Redis. */

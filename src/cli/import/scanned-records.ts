@@ -1,11 +1,11 @@
 // Copies a server that refuses both PSYNC and SYNC, as managed services do, key by key with SCAN and DUMP. Each key is read at another
 // moment, so the copy is consistent only if nobody writes meanwhile.
 
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { RdbRecord } from "../../rdb/rdb-reader.ts";
-import { LeftOut } from "../../rdb/values/value-format.ts";
+import { LeftOut } from "../../values/rdb/value-format.ts";
 import { fieldsOf } from "../backup/shard-backups.ts";
-import { counted } from "../check.ts";
+import { counted } from "../counted.ts";
 import type { Progress } from "../progress.ts";
 import { itemsOf } from "./cluster-view.ts";
 import { dumpedKeys } from "./dumped-keys.ts";

@@ -3,7 +3,7 @@
 
 import { formatAddress } from "../../config/parse-value.ts";
 import { keySlot } from "../../base/key-slot.ts";
-import { systemClock } from "../../node/system-clock.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { clusterView, isOneOfMany } from "./cluster-view.ts";
 import { sourceNetwork } from "../encryption.ts";
 import type { Progress } from "../progress.ts";

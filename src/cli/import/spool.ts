@@ -4,7 +4,7 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { randomHex } from "../../base/random.ts";
-import { systemRandom } from "../../node/system-random.ts";
+import { systemRandom } from "../../platform/system-random.ts";
 import type { DiskFile } from "../../storage/disk/disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 

@@ -1,7 +1,7 @@
 // Where a bit lies in a string, as SETBIT, GETBIT and BITFIELD take it: bit 0 is the highest of the first byte.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { stringBytesMax } from "../../keyspace/value.ts";
+import { stringBytesMax } from "../../values/value.ts";
 
 const offsetMax = stringBytesMax * 8 - 1;
 

@@ -2,8 +2,8 @@
 
 import { type BitOperation, combineBits, invertBits, tallyBits } from "../../base/bits.ts";
 import { collectionsLevel, redis8Level } from "../../base/version.ts";
-import { piecesOf } from "../../keyspace/string-bytes.ts";
-import { lengthOf, StringBuffer, type StringValue } from "../../keyspace/string-value.ts";
+import { piecesOf } from "../../values/string/string-bytes.ts";
+import { lengthOf, StringBuffer, type StringValue } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import type { Command, DataCommand } from "../command.ts";

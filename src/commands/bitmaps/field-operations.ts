@@ -2,8 +2,8 @@
 // was named last before them.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import type { FieldType, OverflowMode } from "../../keyspace/bit-field.ts";
-import { stringBytesMax } from "../../keyspace/value.ts";
+import type { FieldType, OverflowMode } from "../../values/string/bit-field.ts";
+import { stringBytesMax } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import { parseFieldOffset } from "./bit-offset.ts";
 

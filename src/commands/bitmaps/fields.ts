@@ -2,9 +2,9 @@
 
 import { exactSum } from "../../base/exact-sum.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { fieldMax, fitField, readField, writeField } from "../../keyspace/bit-field.ts";
-import { editableBytes } from "../../keyspace/string-bytes.ts";
-import { lengthOf, type StringBuffer } from "../../keyspace/string-value.ts";
+import { fieldMax, fitField, readField, writeField } from "../../values/string/bit-field.ts";
+import { editableBytes } from "../../values/string/string-bytes.ts";
+import { lengthOf, type StringBuffer } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -3,8 +3,8 @@
 
 import { bitsOfByte, countBits, findBit } from "../../base/bits.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { byteAt, piecesOf } from "../../keyspace/string-bytes.ts";
-import { lengthOf, type StringValue } from "../../keyspace/string-value.ts";
+import { byteAt, piecesOf } from "../../values/string/string-bytes.ts";
+import { lengthOf, type StringValue } from "../../values/string/string-value.ts";
 import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

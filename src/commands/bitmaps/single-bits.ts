@@ -2,8 +2,8 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { byteAt, editableBytes } from "../../keyspace/string-bytes.ts";
-import { lengthOf } from "../../keyspace/string-value.ts";
+import { byteAt, editableBytes } from "../../values/string/string-bytes.ts";
+import { lengthOf } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -1,7 +1,7 @@
 // The filters of CLIENT LIST and CLIENT KILL: those of Redis, and those that Valkey adds, of which most have a negation with `NOT-`.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valkeyErrorFor } from "../../resp/valkey-errors.ts";
 import type { ArgumentSpec } from "../command.ts";

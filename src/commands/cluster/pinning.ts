@@ -3,7 +3,8 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { crossShardLevel } from "../../base/version.ts";
-import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { isPinned, pinnedSlot, toggled } from "../../shard-state/pins.ts";
@@ -47,7 +48,7 @@ const list: LocalCommand = {
   summary: "Returns the number and the slot of each pinned database.",
   readsReplicated: () => true,
   run({ cluster: { keyspace }, reply }) {
-    const pinned = keyspace?.databases.filter((database) => database.pinnedSlot !== null) ?? [];
+    const pinned = keyspace?.databases.filter((database) => database.bySlot().pinnedSlot !== null) ?? [];
     reply.array(pinned.length);
     for (const { index } of pinned) {
       reply.array(2);

@@ -97,7 +97,7 @@ function readOptions(args: readonly string[]): ClusterScanOptions | string {
 
 /** How many keys a walk has to list to find those of its slot; null when it passes the keys of all slots instead. */
 export function listedCount(db: Database, { run }: ScanWalk): number | null {
-  const count = run.first === run.last ? db.countInSlot(run.first) : Infinity;
+  const count = run.first === run.last ? db.bySlot().countIn(run.first) : Infinity;
   return count * listedShare <= db.size ? count : null;
 }
 
@@ -106,11 +106,13 @@ export function stepOf(db: Database, walk: ScanWalk): ScanStep {
   const { run, pinnedAt, position, options } = walk;
   const listed = listedCount(db, walk);
   if (listed === null) {
-    const { cursor, entries } = db.scan(position, options.count);
+    const { cursor, entries } = db.listing.scan(position, options.count);
     const isInRun = (slot: number): boolean => slot >= run.first && slot <= run.last;
     return { cursor, entries: entries.filter(({ key }) => isInRun(pinnedAt ?? keySlot(key))) };
   }
-  const left = [...db.entriesInSlots(run)].filter(({ sequence }) => position === 0 || sequence <= position);
+  const left = [...db.bySlot().entriesIn(run)].filter(
+    ({ sequence }) => position === 0 || sequence <= position,
+  );
   left.sort((a, b) => b.sequence - a.sequence);
   const count = Math.max(options.count, Math.ceil(listed / listedShare));
   return { cursor: left[count]?.sequence ?? 0, entries: left.slice(0, count) };

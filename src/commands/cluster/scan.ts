@@ -34,7 +34,7 @@ const clusterScan = {
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   routedBy: (args) => (args[1] === "0" ? undefined : args[1]),
   run({ budget, reply, keyspace, db }, args) {
-    const plan = planScan(args, keyspace.shard, db.pinnedSlot);
+    const plan = planScan(args, keyspace.shard, db.bySlot().pinnedSlot);
     if (plan.kind !== "walk")
       return plan.kind === "error" ? reply.error(plan.text) : answerStep(reply, plan.text, []);
     const { pattern, type } = plan.options;

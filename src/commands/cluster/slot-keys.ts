@@ -31,7 +31,7 @@ const countKeysInSlot: LocalCommand = {
     if (slot < 0 || slot >= slotCount) return reply.error(errors.slotInvalid);
     const error = cluster.stateError() ?? (cluster.isLoading ? errors.loading : null);
     if (error !== null) return reply.error(error);
-    reply.integer(cluster.keyspace?.db(client.dbIndex).countInSlot(Number(slot)) ?? 0);
+    reply.integer(cluster.keyspace?.db(client.dbIndex).bySlot().countIn(Number(slot)) ?? 0);
   },
 };
 
@@ -55,7 +55,8 @@ const getKeysInSlot: LocalCommand = {
     if (error !== null) return reply.error(error);
     const entries = cluster.keyspace
       ?.db(client.dbIndex)
-      .entriesInSlots({ first: Number(slot), last: Number(slot) });
+      .bySlot()
+      .entriesIn({ first: Number(slot), last: Number(slot) });
     const found = entries?.take(Math.min(Number(countMax), Number.MAX_SAFE_INTEGER)).toArray() ?? [];
     reply.array(found.length);
     for (const { key } of found) reply.bulk(key);

@@ -64,7 +64,7 @@ const slotStats: LocalCommand = {
     const query = readQuery(args, metrics);
     if (typeof query === "string") return reply.error(query);
     const { keyspace } = cluster;
-    for (const database of keyspace?.databases ?? []) database.countInSlots(query.range, keyCounts);
+    for (const database of keyspace?.databases ?? []) database.bySlot().countEachIn(query.range, keyCounts);
     const own = [...slotsOf([query.range])].filter(
       (slot) => keyspace !== null && (keyspace.shard?.table.isOwn(slot) ?? true),
     );

@@ -8,7 +8,7 @@ import { leaveBytes } from "../../keyspace/left-behind.ts";
 import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { errors } from "../../resp/errors.ts";
-import { CollectionFullError } from "../../keyspace/collections/text-limits.ts";
+import { CollectionFullError } from "../../values/collections/text-limits.ts";
 
 const megabyte = 1024 * 1024;
 /** By default 125 million steps, about half a second. */

@@ -1,7 +1,7 @@
 // The work of commands on single elements and ranges of hashes, sets and sorted sets. A large collection finds an element by its hash or in
 // a tree; a small one is a listpack, which is searched from its beginning.
 
-import type { Collection } from "../../keyspace/collections/collection.ts";
+import type { Collection } from "../../values/collections/collection.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { WorkMeter } from "./meter.ts";
 import {

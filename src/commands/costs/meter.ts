@@ -1,12 +1,12 @@
 // One call as the formulas of a `Work` see it: its arguments, and the data without a trace of having been looked at.
 
-import type { Collection } from "../../keyspace/collections/collection.ts";
+import type { Collection } from "../../values/collections/collection.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { isString } from "../../keyspace/value.ts";
+import { isString } from "../../values/value.ts";
 import type { Budget } from "../../script/script-engine.ts";
 import type { DataContext } from "../context.ts";
 
-/** A value that counts how far it is walked; see keyspace/collections/visits.ts. */
+/** A value that counts how far it is walked; see values/collections/visits.ts. */
 interface Walked {
   readonly visits: number;
 }

@@ -30,7 +30,7 @@ const noPattern: GlobCost = { perName: 0, perByte: 0 };
 export const matchesKeys = plainWith({
   before(call) {
     const { db } = call;
-    return keySteps(db.size, globCost(call.args[1]!), () => db.entries());
+    return keySteps(db.size, globCost(call.args[1]!), () => db.listing.entries());
   },
   multiplies: true,
 });
@@ -56,7 +56,7 @@ export const drawsKey = plainWith({
   before({ db, context }) {
     if (db.nextDeadlineMs > context.keyspace.dueMs) return db.size * stepsPerRankedKey;
     for (let tries = 1; tries <= randomTriesMax; tries++)
-      if (db.sample(context.random, false) !== undefined) return 2 * tries * lookup;
+      if (db.listing.sample(context.random, false) !== undefined) return 2 * tries * lookup;
     return 2 * randomTriesMax * lookup + db.size * stepsPerPosition;
   },
 });
@@ -72,12 +72,12 @@ function scanSteps({ args, db, context }: WorkMeter): number {
     type === null ? { perName, perByte } : { perName: perName + lookup, perByte: perByte + scannedByte };
   // The cursor is a key's number in the order of creation, so no more keys are left than it says.
   const visited = Math.min(count, db.size, cursor || Infinity);
-  return keySteps(visited, cost, () => db.scan(cursor, count).entries);
+  return keySteps(visited, cost, () => db.listing.scan(cursor, count).entries);
 }
 
 function slotScanSteps({ args, db, context }: WorkMeter): number {
   const { shard } = context.keyspace;
-  const plan = planScan(args, shard, db.pinnedSlot);
+  const plan = planScan(args, shard, db.bySlot().pinnedSlot);
   if (plan.kind !== "walk") return 0;
   const { run, position, options } = plan;
   const { perName, perByte } = options.pattern === null ? noPattern : globCost(options.pattern);
@@ -85,9 +85,9 @@ function slotScanSteps({ args, db, context }: WorkMeter): number {
   const cost = { perName, perByte: perByte + scannedByte };
   const searchSteps = shard === null && run.first < run.last ? 0 : stepsPerSlotSearch;
   const listed = listedCount(db, plan);
-  if (listed !== null) return searchSteps + keySteps(2 * listed, cost, () => db.entriesInSlots(run));
+  if (listed !== null) return searchSteps + keySteps(2 * listed, cost, () => db.bySlot().entriesIn(run));
   const visited = Math.min(options.count, db.size, position || Infinity);
-  return searchSteps + keySteps(visited, cost, () => db.scan(position, options.count).entries);
+  return searchSteps + keySteps(visited, cost, () => db.listing.scan(position, options.count).entries);
 }
 
 /** For `count` keys. Their names are looked at only if the cost depends on their lengths. */

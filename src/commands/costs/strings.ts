@@ -6,10 +6,10 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
-import { denseLength } from "../../keyspace/hyperloglog/layout.ts";
-import { bufferLengthMin } from "../../keyspace/string-bytes.ts";
-import { stringOf } from "../../keyspace/string-value.ts";
-import { isString, stringBytesMax } from "../../keyspace/value.ts";
+import { denseLength } from "../../values/hyperloglog/layout.ts";
+import { bufferLengthMin } from "../../values/string/string-bytes.ts";
+import { stringOf } from "../../values/string/string-value.ts";
+import { isString, stringBytesMax } from "../../values/value.ts";
 import { tableBytes } from "../strings/longest-common-subsequence.ts";
 import { packedSearchSteps } from "./elements.ts";
 import type { WorkMeter } from "./meter.ts";

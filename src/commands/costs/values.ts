@@ -1,10 +1,10 @@
 // The work of commands on whole values and databases, whatever the type. Deleting and renaming take constant time.
 
-import type { Collection } from "../../keyspace/collections/collection.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import type { Collection } from "../../values/collections/collection.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
 import { orderSteps, packedSearchSteps } from "./elements.ts";
 import { globCost, globSteps } from "./glob.ts";
 import type { WorkMeter } from "./meter.ts";

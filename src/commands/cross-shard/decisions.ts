@@ -27,7 +27,7 @@ import {
 import { answerTexts, entryFacts, openEntry, runCalls } from "./parts.ts";
 import { runSeparately } from "./pipelines.ts";
 import { TextReader } from "./text-lists.ts";
-import { removeTravelled, storePieces, travelMegabytesMax, unobserved } from "./travelling-values.ts";
+import { removeTravelled, storePieces, travelMegabytesMax } from "./travelling-values.ts";
 
 /** What an entry answers beside the outcome, which is read from the state; or an error. */
 type Result =
@@ -179,7 +179,7 @@ export function runPart(context: DataContext, part: PreparedPart, ending: Ending
     for (const events of ending.events ?? []) keyspace.feeds.add(events);
     // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
     context.effects.recordResultsOf(() =>
-      unobserved(keyspace, () => {
+      keyspace.changes.withOrigin("transaction", () => {
         for (const key of ending.removed) removeTravelled(keyspace, key);
         storePieces(keyspace, ending.pieces);
       }),

@@ -5,7 +5,7 @@ import { guaranteesLevel } from "../../base/version.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { stringBytesMax } from "../../keyspace/value.ts";
+import { stringBytesMax } from "../../values/value.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../shard-state/lock-set.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
@@ -22,7 +22,6 @@ import {
   storePieces,
   travelBytesMax,
   travelMegabytesMax,
-  unobserved,
 } from "./travelling-values.ts";
 
 /** What the home has done to the keys of one other shard. */
@@ -98,7 +97,7 @@ export class Gathering {
   begin(): void {
     const keyspace = this.#keyspace;
     keyspace.feeds.isGathering = true;
-    unobserved(keyspace, () => {
+    keyspace.changes.withOrigin("transaction", () => {
       for (const { keys, pieces, existing } of this.#gathered) {
         for (const key of keys) this.#displace(key);
         storePieces(keyspace, pieces);
@@ -159,7 +158,7 @@ export class Gathering {
   end(): void {
     const keyspace = this.#keyspace;
     keyspace.feeds.endGathering();
-    unobserved(keyspace, () => {
+    keyspace.changes.withOrigin("transaction", () => {
       for (const { keys } of this.#gathered)
         for (const { dbIndex, key } of keys) keyspace.db(dbIndex).remove(key);
       for (const { dbIndex, key, value, expireAtMs, rawEncoded } of this.#displaced) {

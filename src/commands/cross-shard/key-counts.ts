@@ -75,7 +75,7 @@ export function slotsOfPart({ keyspace, part }: DataContext): ((slot: number) =>
 export function countInSlots(db: Database, covers: (slot: number) => boolean): number {
   let count = db.size;
   for (const range of count === 0 ? [] : rangesOf((slot) => !covers(slot))) {
-    db.countInSlots(range, counts.fill(0, range.first, range.last + 1));
+    db.bySlot().countEachIn(range, counts.fill(0, range.first, range.last + 1));
     for (let slot = range.first; slot <= range.last; slot++) count -= counts[slot]!;
   }
   return count;
@@ -90,15 +90,15 @@ export function namesInSlots(
   const covers = (key: string): boolean => coversSlot(slotOfKey(keyspace.pins, dbIndex, key));
   const names: string[] = [];
   if (name.toLowerCase() === "keys") {
-    for (const { key } of db.entries())
+    for (const { key } of db.listing.entries())
       if ((pattern === "*" || matchesGlob(pattern, key, false, budget)) && covers(key)) names.push(key);
   } else if (name.toLowerCase() === "randomkey") {
     for (let draws = 0; draws < drawsMax; draws++) {
-      const key = db.randomEntry(random)?.key;
+      const key = db.listing.randomEntry(random)?.key;
       if (key === undefined) return [];
       if (covers(key)) return [key];
     }
-    for (const { key } of db.entries()) if (covers(key)) return [key];
+    for (const { key } of db.listing.entries()) if (covers(key)) return [key];
   }
   return names;
 }

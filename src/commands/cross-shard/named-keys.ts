@@ -1,7 +1,7 @@
 // The keys that commands name, each with its database.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { isPinned, type Pins } from "../../shard-state/pins.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";

@@ -50,7 +50,7 @@ export function stepAtPosition(
     if (passedCount >= count || !isServed(slot)) break;
     if (slot >= countedEnd) {
       countedEnd = Math.min(slotCount, slot + width);
-      db.countInSlots({ first: slot, last: countedEnd - 1 }, counts.fill(0, slot, countedEnd), noPins);
+      db.bySlot(noPins).countEachIn({ first: slot, last: countedEnd - 1 }, counts.fill(0, slot, countedEnd));
       width *= 2;
     }
     const size = counts[slot]!;
@@ -72,7 +72,7 @@ export function* entriesOfStep(
   { from, to }: PositionStep,
 ): Generator<KeyEntry, void, undefined> {
   if (to === from) return;
-  for (const entry of db.entriesInSlots({ first: slotAt(from), last: slotAt(to - 1) }, noPins)) {
+  for (const entry of db.bySlot(noPins).entriesIn({ first: slotAt(from), last: slotAt(to - 1) })) {
     const position = keySlot(entry.key) * positionsPerSlot + Bun.hash.xxHash32(entry.key);
     if (position >= from && position < to) yield entry;
   }

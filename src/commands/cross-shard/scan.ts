@@ -102,7 +102,7 @@ function stepOf(
   { from, count }: ScanRequest,
 ): PositionStep {
   const { shard } = keyspace;
-  const { pinnedSlot } = db;
+  const { pinnedSlot } = db.bySlot();
   return stepAtPosition(
     db,
     (slot) => shard === null || shard.standingOf(pinnedSlot ?? slot) === "served",

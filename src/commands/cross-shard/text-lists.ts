@@ -1,8 +1,8 @@
 // Nested lists as a flat row of texts, for arguments and replies between shards: each list is its length followed by its items.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { KeyEvents } from "../../keyspace/feeds/feed.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
 import type { InnerCall } from "../transactions/execute.ts";
 
 export interface NamedKey {

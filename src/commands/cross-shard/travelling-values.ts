@@ -46,13 +46,3 @@ export function removeTravelled(keyspace: Keyspace, { dbIndex, key }: NamedKey):
   if (keyspace.level >= guaranteesLevel && database.peek(key) === undefined) database.set(key, "");
   database.remove(key);
 }
-
-/** Changes keys without notifications, invalidations or entries in change feeds. */
-export function unobserved(keyspace: Keyspace, change: () => void): void {
-  const { observer } = keyspace;
-  keyspace.observer = null;
-  keyspace.feeds.isMuted = true;
-  change();
-  keyspace.feeds.isMuted = false;
-  keyspace.observer = observer;
-}

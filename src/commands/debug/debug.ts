@@ -2,7 +2,7 @@
 // the node asked has applied, without a round through the cluster.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { encodingOf, referenceCount } from "../../keyspace/value.ts";
+import { encodingOf, referenceCount } from "../../values/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";

@@ -5,7 +5,7 @@
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { isString } from "../../keyspace/value.ts";
+import { isString } from "../../values/value.ts";
 import { RedisDigest } from "../../values/redis-digest.ts";
 import { recordOf } from "../../values/table.ts";
 
@@ -27,7 +27,7 @@ export function* digestOfAll(keyspace: Keyspace): Generator<void, string, void> 
   for (const database of keyspace.databases) {
     if (database.size === 0) continue;
     all.chain(fourBytes(database.index));
-    for (const entry of countsExpired ? database.storedEntries() : database.entries()) {
+    for (const entry of countsExpired ? database.listing.storedEntries() : database.listing.entries()) {
       const digest = new RedisDigest();
       digest.chain(entry.key);
       addValue(digest, entry);

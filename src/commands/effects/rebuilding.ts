@@ -1,10 +1,10 @@
 // Commands that give a key its present value and TTL on Redis 7.2, Redis 8.8 and Valkey alike, whatever it held before.
 
 import { dumpOf } from "../../rdb/dump.ts";
-import type { Collection } from "../../keyspace/collections/collection.ts";
+import type { Collection } from "../../values/collections/collection.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { stringOf } from "../../keyspace/string-value.ts";
-import { isString } from "../../keyspace/value.ts";
+import { stringOf } from "../../values/string/string-value.ts";
+import { isString } from "../../values/value.ts";
 import { assert } from "../../base/assert.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { differenceOf } from "../../base/numbers/uint64.ts";

@@ -6,8 +6,7 @@
 // again. A command that only reads such a key gets a DEL in advance (`#deleteExpiredSources`).
 
 import { argumentsOf } from "../../base/value-bytes.ts";
-import type { ChangeRecorder } from "../../keyspace/change-recorder.ts";
-import type { KeyChange } from "../../keyspace/keyspace-observer.ts";
+import type { ChangeEvent, ChangeSubscriber } from "../../keyspace/change-events.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import type { DataCommand } from "../command.ts";
@@ -25,7 +24,7 @@ export const stepBytesMax = 1024 * 1024 * 1024;
 /** About what an argument takes beside its bytes. */
 const argumentOverheadBytes = 32;
 
-export class EffectRecorder implements ChangeRecorder {
+export class EffectRecorder implements ChangeSubscriber {
   /** Called in this order. One that calls `add` from its `stepEnded` must come before the others. */
   readonly consumers: EffectConsumer[] = [];
   /** Some consumer wants the effects of the running step. */
@@ -140,16 +139,14 @@ export class EffectRecorder implements ChangeRecorder {
 
   // ── For the keyspace ────────────────────────────────────────────────────────────────────────────────────────────
 
-  keyChanged(change: KeyChange, dbIndex: number, key: string): void {
+  keyChanged({ change, dbIndex, expiredField, isStaged, key }: ChangeEvent): void {
+    if (isStaged) return;
     if (change === "expired" || change === "evicted") this.#deliverRemoval(dbIndex, key, ["DEL", key]);
-    else if (!this.#isDelivering) {
+    if (expiredField !== null) this.#deliverRemoval(dbIndex, key, ["HDEL", key, expiredField]);
+    else if (change !== "expired" && change !== "evicted" && !this.#isDelivering) {
       this.#hasChanged = true;
       this.#changedKeys.push({ dbIndex, key });
     }
-  }
-
-  fieldExpired(dbIndex: number, key: string, field: string): void {
-    this.#deliverRemoval(dbIndex, key, ["HDEL", key, field]);
   }
 
   databaseChanged(): void {
@@ -166,7 +163,7 @@ export class EffectRecorder implements ChangeRecorder {
     if (active.length !== count) active.length = count;
     if (this.isOn === count > 0) return;
     this.isOn = count > 0;
-    this.#keyspace.recorder = this.isOn ? this : null;
+    this.#keyspace.changes.subscribe("effects", this.isOn ? this : null);
   }
 
   /** The expiry itself is reported later, when the key is freed. */

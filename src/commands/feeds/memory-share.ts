@@ -5,7 +5,7 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import { guaranteesLevel } from "../../base/version.ts";
-import { pendingEntryBytes } from "../../keyspace/collections/data-size.ts";
+import { pendingEntryBytes } from "../../values/collections/data-size.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { usedMemory } from "../../keyspace/memory-limit.ts";
 import type { StreamGroup } from "../../values/stream/stream-group.ts";

@@ -1,11 +1,11 @@
 // PFDEBUG and PFSELFTEST: what a HyperLogLog is made of, and whether this machine computes with it as it should.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { isHyperLogLog, isSparse, registerCount } from "../../keyspace/hyperloglog/layout.ts";
-import { makeDense, mergeRegisters } from "../../keyspace/hyperloglog/registers.ts";
-import { testHyperLogLog } from "../../keyspace/hyperloglog/self-test.ts";
-import { describeRuns } from "../../keyspace/hyperloglog/sparse-runs.ts";
-import { editableBytes } from "../../keyspace/string-bytes.ts";
+import { isHyperLogLog, isSparse, registerCount } from "../../values/hyperloglog/layout.ts";
+import { makeDense, mergeRegisters } from "../../values/hyperloglog/registers.ts";
+import { testHyperLogLog } from "../../values/hyperloglog/self-test.ts";
+import { describeRuns } from "../../values/hyperloglog/sparse-runs.ts";
+import { editableBytes } from "../../values/string/string-bytes.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, DataCommand, LocalCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

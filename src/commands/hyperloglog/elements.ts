@@ -1,7 +1,7 @@
 // PFADD, PFCOUNT and PFMERGE: how many different elements there were, without keeping them.
 
 import { collectionsLevel } from "../../base/version.ts";
-import { estimateCardinality } from "../../keyspace/hyperloglog/cardinality.ts";
+import { estimateCardinality } from "../../values/hyperloglog/cardinality.ts";
 import {
   cachedCardinality,
   emptyHyperLogLog,
@@ -9,18 +9,18 @@ import {
   isHyperLogLog,
   isSparse,
   registerCount,
-} from "../../keyspace/hyperloglog/layout.ts";
+} from "../../values/hyperloglog/layout.ts";
 import {
   addElement,
   makeDense,
   mergeRegisters,
   raiseRegisters,
   type RegisterChange,
-} from "../../keyspace/hyperloglog/registers.ts";
+} from "../../values/hyperloglog/registers.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { editableBytes } from "../../keyspace/string-bytes.ts";
-import type { StringBuffer } from "../../keyspace/string-value.ts";
+import { editableBytes } from "../../values/string/string-bytes.ts";
+import type { StringBuffer } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

@@ -36,7 +36,7 @@ const keys = {
     if (covers !== null) return answerTexts(context.reply, namesInSlots(context, args, covers));
     const pattern = args[1] ?? "";
     const names: string[] = [];
-    for (const entry of context.db.entries()) {
+    for (const entry of context.db.listing.entries()) {
       if (pattern === "*" || matchesGlob(pattern, entry.key, false, context.budget)) names.push(entry.key);
     }
     context.reply.array(names.length);
@@ -70,7 +70,7 @@ const scan = {
     if (cursor === null) return context.reply.error(errors.invalidCursor);
     const options = readScanOptions(args, 2, "keys", context.keyspace.level);
     if (typeof options === "string") return context.reply.error(options);
-    const step = context.db.scan(cursor, options.count);
+    const step = context.db.listing.scan(cursor, options.count);
     const names: string[] = [];
     for (const entry of step.entries) {
       if (options.pattern !== null && !matchesGlob(options.pattern, entry.key, false, context.budget))
@@ -108,7 +108,7 @@ const randomkey = {
       return name === undefined ? context.reply.nil() : context.reply.bulk(name);
     }
     const isAllStaged = db.size > 0 && stagedCount(keyspace, db) === db.size;
-    const entry = isAllStaged ? undefined : db.randomEntry(context.random);
+    const entry = isAllStaged ? undefined : db.listing.randomEntry(context.random);
     if (entry === undefined) context.reply.nil();
     else context.reply.bulk(entry.key);
   },

@@ -1,7 +1,7 @@
 // OBJECT: what a key's value is made of. Encodings and reference counts are told as Redis would have them; idle times and access
 // frequencies, of which there is one or the other, are those of the node that answers.
 
-import { encodingOf, referenceCount } from "../../keyspace/value.ts";
+import { encodingOf, referenceCount } from "../../values/value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../command.ts";

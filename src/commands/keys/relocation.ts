@@ -2,7 +2,7 @@
 
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { copyOf, type Value } from "../../keyspace/value.ts";
+import { copyOf, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";

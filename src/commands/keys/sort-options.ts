@@ -10,8 +10,8 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { stringOf } from "../../keyspace/string-value.ts";
-import { isString } from "../../keyspace/value.ts";
+import { stringOf } from "../../values/string/string-value.ts";
+import { isString } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { staysInSlotOf } from "./sort-slots.ts";

@@ -2,7 +2,7 @@
 
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import { soughtText } from "../../keyspace/collections/listpack-entry.ts";
+import { soughtText } from "../../values/collections/listpack-entry.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";

@@ -8,8 +8,8 @@
 // Counted in members of a collection, each worth about 25 ns of work.
 
 import type { Database } from "../../keyspace/database.ts";
-import { lengthOf } from "../../keyspace/string-value.ts";
-import { isString } from "../../keyspace/value.ts";
+import { lengthOf } from "../../values/string/string-value.ts";
+import { isString } from "../../values/value.ts";
 import { keysOf } from "../keys-of.ts";
 import type { FoundCommand } from "../table.ts";
 

@@ -170,7 +170,7 @@ function documentsToDelete(context: DataContext, call: readonly string[], schema
   checkChange(context, call, schema, true);
   if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
   const keys: string[] = [];
-  for (const entry of database.entries()) {
+  for (const entry of database.listing.entries()) {
     if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key)) continue;
     if (shard !== null && shard.standingOf(slotOfKey(pins, 0, entry.key)) !== "served") continue;
     if (keys.push(entry.key) > dropDeletedKeysMax) throw new SearchError(tooLarge);

@@ -2,7 +2,7 @@
 // at FENCE, and the journals of the large ones.
 
 import type { RandomState } from "../../base/random.ts";
-import type { ChangeWatcher, WatchedChange } from "../../keyspace/change-watcher.ts";
+import type { ChangeEvent, ChangeSubscriber } from "../../keyspace/change-events.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -34,7 +34,7 @@ export function runWatched(context: Execution, command: DataCommand, args: reado
 }
 
 /** Correct only while it is among the keyspace's `watchers`. A change costs O(1). */
-export class DepartureWatcher implements ChangeWatcher {
+export class DepartureWatcher implements ChangeSubscriber {
   readonly #keyspace: Keyspace;
   readonly #slots: readonly SlotRange[];
   /** By `database:key`. */
@@ -106,7 +106,7 @@ export class DepartureWatcher implements ChangeWatcher {
     this.#touched = null;
   }
 
-  keyChanged(dbIndex: number, key: string, { change, event, oldVersion, sequence }: WatchedChange): void {
+  keyChanged({ change, dbIndex, event, key, oldVersion, sequence }: ChangeEvent): void {
     if (change !== "created" && (oldVersion > this.#revision || this.#hasPassed(dbIndex, sequence)))
       this.#digest.remove(dbIndex, key, oldVersion);
     const isDeadline = change === "deadlineSet" || change === "deadlineCleared";
@@ -123,7 +123,7 @@ export class DepartureWatcher implements ChangeWatcher {
     else if (!isTouched) touched.push(journal);
   }
 
-  databaseEmptied(): void {
+  databaseChanged(): void {
     for (const journal of this.#journals.values()) journal.record(null);
     this.#digest = new KeyDigest();
     this.#revision = this.#keyspace.revision;

@@ -4,23 +4,25 @@
 //   emptied  databases all of whose keys went, "0 3"
 //   gone     count of keys that there are no more, then database and name of each
 //   versions of those that there are, "12 15", in the order of the last part
-//   chunks   those keys as a snapshot has them (keyspace/snapshot.ts)
+//   chunks   those keys as a snapshot has them (keyspace/snapshots/snapshot.ts)
 //
 // Later pieces count. In the end the target has what the source had, which a digest of names and versions proves: each key is there, in
 // its last version, and no other.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
-import type { Collection, FrozenValue } from "../../keyspace/collections/collection.ts";
-import type { TextOutput } from "../../keyspace/collections/listpack-entry.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
+import { chunksOfKeys, type KeySource } from "../../keyspace/snapshots/snapshot-writer.ts";
+import type { Collection, FrozenValue } from "../../values/collections/collection.ts";
+import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { KeyEntry, StoredKey, WrittenKey } from "../../keyspace/key-entry.ts";
-import { lookAheadMax } from "../../keyspace/key-table.ts";
-import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
-import { ChunkWriter } from "../../keyspace/snapshot-chunk.ts";
-import { chunksOfKeys, keyLoader, type KeySource } from "../../keyspace/snapshot.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { ChunkWriter } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { storeKey } from "../../keyspace/staging.ts";
-import { copyOf, isString, type Value } from "../../keyspace/value.ts";
+import { copyOf, isString, type Value } from "../../values/value.ts";
 import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../../shard-state/change-record.ts";
 

@@ -4,7 +4,7 @@
 import type { RandomState } from "../../base/random.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { isString } from "../../keyspace/value.ts";
+import { isString } from "../../values/value.ts";
 import { streamSettingValues } from "../../values/stream/stream-settings.ts";
 
 /** One change. Without arguments it is that of the key's TTL, or with `isFieldExpiry` that of the hash field that expires first. */

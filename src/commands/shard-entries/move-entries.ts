@@ -3,28 +3,28 @@
 //   source   RAFT.MOVE begin { id target slots } … , all or none · fence id · release id · lift id · cancel id · end id     answer 1, or 0 when void
 //            RAFT.MOVE free id database key …        keys that are the target's now
 //            RAFT.MOVE copied id revision            the target knows all changes up to that one
-//   target   RAFT.MOVE prepare id source slots epoch cluster [stepwise] · piece id count progress text … · accept id count digest clock
+//   target   RAFT.MOVE prepare id source slots epoch cluster [stepwise] · piece id count progress text … · accept id … (accept-codec.ts)
 //            RAFT.MOVE refuse id source slots epoch · forget id     answer how the move stands: stage, count of pieces, progress
 //
 // Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { crossShardLevel, guaranteesLevel, piecePartsLevel } from "../../base/version.ts";
-import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
-import { lookAheadMax } from "../../keyspace/key-table.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Arrival, ArrivalStatus } from "../../shard-state/move.ts";
-import { formatPins, noPins, parsePins, type Pins, slotOfKey } from "../../shard-state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { stepwise } from "../../shard-state/progress.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { hasSlot, overlap, parseSlots, type SlotRange } from "../../shard-state/slots.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
-import { unobserved } from "../cross-shard/travelling-values.ts";
-import { acceptFeeds, unmarkedDigest } from "../feeds/migration.ts";
+import { acceptFeeds } from "../feeds/migration.ts";
+import { decodeAccept } from "./accept-codec.ts";
 import { adoptPins } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { ArrivedKeys } from "./key-copies.ts";
@@ -146,7 +146,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const staging = context.keyspace.stagings.get(id);
     if (staging !== undefined) {
       if (arrival?.stage !== "staging" || arrival.pieces.length !== count) return true;
-      unobserved(context.keyspace, () => {
+      context.keyspace.changes.withOrigin("migration", () => {
         // The piece is only counted.
         if (applyPiece(context, staging, texts)) shard.stage(id, count, { progress, texts: [""] });
       });
@@ -157,31 +157,26 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     if (arrival?.stage === "staging") arrivedKeys(arrival);
     return true;
   },
-  accept({ keyspace }, shard, id, [countText = "", markedDigest = "", clockText = "", ...feedWords]) {
-    const digestText = unmarkedDigest(keyspace, markedDigest);
-    const [digest = "", pinsText = ""] =
-      keyspace.level < crossShardLevel ? [digestText] : digestText.split(pinsMark);
-    const clockMs = parseSafeInteger(clockText);
+  accept({ keyspace }, shard, id, words) {
+    const accept = decodeAccept(words, keyspace.level);
+    if (accept === null) return false;
+    const { clockMs, digest, feeds, pieceCount, pins } = accept;
     const arrival = shard.arrivals.get(id);
-    if (clockMs === null) return false;
-    if (arrival?.stage !== "staging" || String(arrival.pieces.length) !== countText) return true;
+    if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount) return true;
     const isReadable = keyspace.level >= piecePartsLevel || !arrival.pieces.some(isPart);
     const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(arrival) : null);
     // What is not as the source has it must never be served.
     if (keys?.digest !== digest) shard.refuse(arrival);
     else {
-      acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feedWords);
+      if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
       // What was seen expired there is gone here.
       if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
-      adoptPins(keyspace, parsePins(pinsText) ?? noPins);
+      adoptPins(keyspace, pins);
       shard.accept(id);
       keyspace.stagings.delete(id);
       // Redis replicas get the keys by a full sync.
       if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
-      keyspace.feeds.isArriving = true;
-      // Migrated keys cause no notifications or invalidations.
-      unobserved(keyspace, () => keys.moveTo(keyspace));
-      keyspace.feeds.isArriving = false;
+      keyspace.changes.withOrigin("accept", () => keys.moveTo(keyspace));
     }
     return true;
   },
@@ -205,13 +200,6 @@ function removeLeftKeys({ effects, keyspace }: DataContext, slots: readonly Slot
     for (const name of names) database.remove(name, "");
     if (effects.isOn && names.length > 0) effects.addToStep(database.index, ["DEL", ...names]);
   }
-}
-
-const pinsMark = "/";
-
-/** The digest in `accept`. A shard gets the pins with its first slots at the latest; one that knows no pins finds it wrong, and refuses. */
-export function digestWithPins(digest: string, pins: Pins): string {
-  return pins.epoch === 0 ? digest : digest + pinsMark + formatPins(pins);
 }
 
 /** Whether another shard may ask for an entry with that word. */

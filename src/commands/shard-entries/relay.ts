@@ -1,7 +1,7 @@
 // RAFT.RELAY: how another shard has an entry written into the log of this one. Any node of the shard takes it, its leader writes it.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Shard } from "../../shard-state/shard.ts";

@@ -1,7 +1,7 @@
 // The call that repeats, on a copy of one collection alone, what a command has done to that collection.
 
 import { ListValue } from "../../values/list/list-value.ts";
-import type { Value } from "../../keyspace/value.ts";
+import type { Value } from "../../values/value.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 

@@ -80,7 +80,7 @@ export function keepSlots(keyspace: Keyspace, shard: Shard): void {
   keyspace.stagings.clear();
   for (const database of keyspace.databases) {
     const foreign: string[] = [];
-    for (const { key } of database.storedEntries())
+    for (const { key } of database.listing.storedEntries())
       if (!shard.table.isOwn(slotOfKey(keyspace.pins, database.index, key))) foreign.push(key);
     for (const key of foreign) database.remove(key);
   }

@@ -1,9 +1,10 @@
 // The keys of some slots, in steps: to copy them and to free them. A copy goes on under another leader where it was, so the steps go by the
 // order of creation, which replicas share. The index of keys by slot has an order of each process: what it finds is put in order first.
 
-import type { Database, KeySight } from "../../keyspace/database.ts";
+import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import type { KeyHandle } from "../../keyspace/table/slot-index.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasSlot, type SlotRange } from "../../shard-state/slots.ts";
 
@@ -41,7 +42,7 @@ export class SlotWalk {
   /** Slots that have yet to be looked into, the last first; null once all keys are known, or too many. */
   #unseen: SlotRange[] | null;
   /** By database; null when there are too many. */
-  #known: KeySight[][] | null = [];
+  #known: KeyHandle[][] | null = [];
   #knownCount = 0;
 
   constructor(slots: readonly SlotRange[]) {
@@ -58,16 +59,16 @@ export class SlotWalk {
     }
     if (this.#known === null) return this.#stepOverAll(keyspace, place);
     const keys = this.#known[dbIndex] ?? [];
-    const database = keyspace.db(dbIndex);
+    const index = keyspace.db(dbIndex).bySlot();
     const found: KeyEntry[] = [];
     let at = cursor === 0 ? 0 : firstAtMost(keys, cursor);
     for (; at < keys.length && found.length < foundPerStep; at++) {
-      const entry = database.seen(keys[at]!);
+      const entry = index.entryOf(keys[at]!);
       if (entry !== undefined) found.push(entry);
     }
     const following = keys[at];
     if (following !== undefined) return { dbIndex, found, next: { dbIndex, cursor: following.sequence } };
-    const next = this.#known.findIndex((others, index) => index > dbIndex && others.length > 0);
+    const next = this.#known.findIndex((others, other) => other > dbIndex && others.length > 0);
     return { dbIndex, found, next: next < 0 ? null : { dbIndex: next, cursor: 0 } };
   }
 
@@ -84,7 +85,8 @@ export class SlotWalk {
     if (last < range.last) unseen.push({ first: last + 1, last: range.last });
     for (const { index, size } of databases) {
       const most = knownMax + 1 - this.#knownCount;
-      const keys = size === 0 ? [] : databases[index]!.sightsInSlots({ first: range.first, last }, most);
+      const keys =
+        size === 0 ? [] : databases[index]!.bySlot().keyHandlesIn({ first: range.first, last }, most);
       known[index] = (known[index] ?? []).concat(keys);
       this.#knownCount += keys.length;
     }
@@ -94,7 +96,7 @@ export class SlotWalk {
   }
 
   #stepOverAll({ databases, pins }: Keyspace, { dbIndex, cursor }: WalkPlace): WalkStep {
-    const step = databases[dbIndex]?.scan(cursor, lookedAtPerStep);
+    const step = databases[dbIndex]?.listing.scan(cursor, lookedAtPerStep);
     const found = (step?.entries ?? []).filter(({ key }) =>
       hasSlot(this.#slots, slotOfKey(pins, dbIndex, key)),
     );
@@ -107,12 +109,13 @@ export class SlotWalk {
 
 /** The names of a database's live keys in the slots, sorted. Not in steps: for slots that should be empty. */
 export function namesInSlots(database: Database, slots: readonly SlotRange[]): string[] {
-  const sights = database.size === 0 ? [] : slots.flatMap((range) => database.sightsInSlots(range, Infinity));
-  return sights.flatMap((sight) => database.seen(sight)?.key ?? []).sort();
+  const index = database.bySlot();
+  const handles = database.size === 0 ? [] : slots.flatMap((range) => index.keyHandlesIn(range, Infinity));
+  return handles.flatMap((handle) => index.entryOf(handle)?.key ?? []).sort();
 }
 
 /** The place of the first of the keys, newest first, that is no newer than `sequence`. */
-function firstAtMost(keys: readonly KeySight[], sequence: number): number {
+function firstAtMost(keys: readonly KeyHandle[], sequence: number): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -9,10 +9,11 @@
 // A section that does not fit is not applied, or removes its key. The digest then differs, and the target refuses the migration.
 
 import type { RandomState } from "../../base/random.ts";
-import { databaseCount, type Keyspace } from "../../keyspace/keyspace.ts";
-import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { IncomingKey, type Staging } from "../../keyspace/staging.ts";
-import { isString } from "../../keyspace/value.ts";
+import { isString } from "../../values/value.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { streamSettingsOf } from "../../values/stream/stream-settings.ts";

@@ -10,7 +10,7 @@ import { countDelivery } from "./consumers.ts";
 import { take } from "./entry-reply.ts";
 import type { ReadOptions } from "./read-arguments.ts";
 
-/** What it takes to pass a pending entry; see keyspace/collections/visits.ts. */
+/** What it takes to pass a pending entry; see values/collections/visits.ts. */
 const visitsPerPendingEntry = 30;
 
 export interface Recipient {

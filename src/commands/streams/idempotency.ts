@@ -20,7 +20,7 @@ import { parseId } from "./ids.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
-/** What it takes to add or free a record; see keyspace/collections/visits.ts. */
+/** What it takes to add or free a record; see values/collections/visits.ts. */
 const visitsPerRecord = 100;
 
 const xcfgset = {

@@ -154,7 +154,7 @@ export const streamInspectionCommands: readonly Command[] = [xinfo];
 
 /** How many entries of each list XINFO STREAM FULL shows. */
 const shownDefault = 10;
-/** See keyspace/collections/visits.ts. */
+/** See values/collections/visits.ts. */
 const visitsPerExpiredRecord = 15;
 
 /** null after an error was answered. */

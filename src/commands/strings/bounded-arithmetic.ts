@@ -13,7 +13,7 @@ import { int64Max, int64Min, parseInt64 } from "../../base/numbers/parse-integer
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import { type StoredString, storedString } from "../../keyspace/string-value.ts";
+import { type StoredString, storedString } from "../../values/string/string-value.ts";
 
 /** A kind of number. Errors are their texts. */
 export interface Arithmetic<Value extends bigint | LongDouble> {

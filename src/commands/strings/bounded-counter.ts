@@ -2,7 +2,7 @@
 
 import { type LongDouble, textLengthLimit } from "../../base/numbers/long-double.ts";
 import { redis8Level } from "../../base/version.ts";
-import { sliceOf, type StoredString } from "../../keyspace/string-value.ts";
+import { sliceOf, type StoredString } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import type { Command, DataCommand } from "../command.ts";

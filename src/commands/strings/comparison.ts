@@ -1,7 +1,7 @@
 // Conditions on what a string holds, as SET and DELEX take them: it is or is not a given value, or has or has not a given digest.
 
 import { bytesOf } from "../../base/byte-strings.ts";
-import { lengthOf, stringOf, type StringValue } from "../../keyspace/string-value.ts";
+import { lengthOf, stringOf, type StringValue } from "../../values/string/string-value.ts";
 import type { ArgumentSpec } from "../command.ts";
 
 /** The options by their names in lower case. */

@@ -11,7 +11,12 @@ import {
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { type StoredString, storedString, stringOf, type StringValue } from "../../keyspace/string-value.ts";
+import {
+  type StoredString,
+  storedString,
+  stringOf,
+  type StringValue,
+} from "../../values/string/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";

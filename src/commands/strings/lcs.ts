@@ -2,8 +2,8 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
-import { stringOf } from "../../keyspace/string-value.ts";
-import { stringBytesMax } from "../../keyspace/value.ts";
+import { stringOf } from "../../values/string/string-value.ts";
+import { stringBytesMax } from "../../values/value.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange } from "../key-specs.ts";

@@ -4,7 +4,7 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import { storedString } from "../../keyspace/string-value.ts";
+import { storedString } from "../../values/string/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { keyRange, keyRangeWithStep } from "../key-specs.ts";

@@ -2,9 +2,9 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
-import { editableBytes } from "../../keyspace/string-bytes.ts";
-import { lengthOf, sliceOf, storedString } from "../../keyspace/string-value.ts";
-import { stringBytesMax } from "../../keyspace/value.ts";
+import { editableBytes } from "../../values/string/string-bytes.ts";
+import { lengthOf, sliceOf, storedString } from "../../values/string/string-value.ts";
+import { stringBytesMax } from "../../values/value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";

@@ -4,7 +4,7 @@ import type { ValueBytes } from "../../base/value-bytes.ts";
 import { redis8Level } from "../../base/version.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { type StoredString, storedString } from "../../keyspace/string-value.ts";
+import { type StoredString, storedString } from "../../values/string/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";

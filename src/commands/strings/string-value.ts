@@ -3,9 +3,9 @@
 
 import { errors } from "../../resp/errors.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { editedValue } from "../../keyspace/string-bytes.ts";
-import type { StringBuffer, StringValue } from "../../keyspace/string-value.ts";
-import { isString } from "../../keyspace/value.ts";
+import { editedValue } from "../../values/string/string-bytes.ts";
+import type { StringBuffer, StringValue } from "../../values/string/string-value.ts";
+import { isString } from "../../values/value.ts";
 import type { DataContext } from "../context.ts";
 
 export type StringEntry = KeyEntry & { readonly value: StringValue };

@@ -8,7 +8,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { sessionsLevel } from "../../base/version.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { denialFor } from "../acl/permission.ts";

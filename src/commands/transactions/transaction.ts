@@ -2,7 +2,7 @@
 // and in memory only; what decides is in the log (`execute.ts`).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { RunnableCommand } from "../command.ts";
 import type { PlacedCommand } from "../context.ts";
 import { type InnerCall, transactionArgs } from "./execute.ts";

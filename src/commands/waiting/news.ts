@@ -4,7 +4,7 @@
 import { redis8Level } from "../../base/version.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
-import { type Value, valueType } from "../../keyspace/value.ts";
+import { type Value, valueType } from "../../values/value.ts";
 import type { Wait, Waiter } from "../../keyspace/waiters.ts";
 
 /** `value` is what one of the keys holds now, undefined when it is gone. O(log groups). */

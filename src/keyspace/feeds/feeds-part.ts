@@ -1,7 +1,13 @@
 // The change feeds in snapshots and digests: each definition with its cursor, then the held events.
 
-import { more, type PartReader, type PartSteps, type PartWriter } from "../collections/collection.ts";
-import { databaseCount, type Keyspace } from "../keyspace.ts";
+import {
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../values/collections/collection.ts";
+import { databaseCount } from "../database-count.ts";
+import type { Keyspace } from "../keyspace.ts";
 import { definitionText } from "./feed.ts";
 
 const { MAX_SAFE_INTEGER } = Number;

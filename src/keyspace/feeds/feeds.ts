@@ -7,20 +7,13 @@
 import { guaranteesLevel } from "../../base/version.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasSlot, slotCount } from "../../shard-state/slots.ts";
+import { type ChangeEvent, type ChangeSubscriber, isAutomatic } from "../change-events.ts";
 import type { KeyEntry } from "../key-entry.ts";
-import type { KeyChange } from "../keyspace-observer.ts";
 import type { Keyspace } from "../keyspace.ts";
-import { isAutomatic } from "../timeline.ts";
 import { type Feed, type KeyEvents, matchesKey, omittedEvent, parseDefinition } from "./feed.ts";
 import { isTaggedStreamKey, streamKeyIn } from "./stream-names.ts";
 
-/** As `KeyspaceObserver.keyChanged` gets it. */
-export interface NotedChange {
-  readonly change: KeyChange;
-  readonly dbIndex: number;
-  readonly key: string;
-  readonly event: string | undefined;
-}
+export type NotedChange = Readonly<Pick<ChangeEvent, "change" | "dbIndex" | "event" | "key">>;
 
 export interface NamedChange {
   readonly dbIndex: number;
@@ -31,7 +24,7 @@ export interface NamedChange {
 /** Beyond so many in one transaction, an event of another shard's key replaces an earlier one of the same name. It bounds a log entry. */
 const foreignEventsMax = 100_000;
 
-export class Feeds {
+export class Feeds implements ChangeSubscriber {
   /** In the order of their definition. */
   all: readonly Feed[] = [];
   /** Replicated; the events of keys whose slot is changing owners, by `database:key`. */
@@ -44,10 +37,6 @@ export class Feeds {
   named: NamedChange[] = [];
   /** Databases that the running command has flushed or swapped. */
   emptied: number[] = [];
-  /** Keys are copied between shards, which is no change. */
-  isMuted = false;
-  /** The keys of a slot migration are being stored. One that is removed meanwhile has expired on its way. */
-  isArriving = false;
   /** This shard is the home of a transaction, and has the keys of other shards. */
   isGathering = false;
   readonly #foreign = new Map<string, KeyEvents>();
@@ -116,7 +105,7 @@ export class Feeds {
     return this.all.flatMap((feed) => this.streamsOf(feed)).filter((entry) => this.isSpared(0, entry)).length;
   }
 
-  keyChanged(change: KeyChange, dbIndex: number, key: string, event: string | undefined): void {
+  keyChanged({ change, dbIndex, event, key, origin }: ChangeEvent): void {
     const owner = dbIndex === 0 ? this.ownerOf(key) : undefined;
     if (owner !== undefined) {
       if (change === "created") this.#streamKeys.get(owner.name)?.add(key);
@@ -127,12 +116,18 @@ export class Feeds {
     const slot = shard === null ? 0 : slotOfKey(pins, dbIndex, key);
     const standing = shard?.standingOf(slot) ?? "served";
     const noted = { change, dbIndex, key, event };
+    // A key that is copied between shards has not changed. One that is removed as it is accepted has expired on its way.
+    const isCopy = origin !== "command" && origin !== "cleanup";
     if (standing === "served") {
-      if (!this.isMuted || change === "expired") this.noted.push(noted);
-      else if (this.isArriving && change === "removed") this.noted.push({ ...noted, change: "expired" });
-    } else if (this.isGathering && !this.isMuted) this.noted.push(noted);
+      if (!isCopy || change === "expired") this.noted.push(noted);
+      else if (origin === "accept" && change === "removed") this.noted.push({ ...noted, change: "expired" });
+    } else if (this.isGathering && !isCopy) this.noted.push(noted);
     else if (standing === "fenced") this.#holdIfAutomatic(noted);
     else if (this.isStaging(slot)) this.#stagedKeyChanged(noted);
+  }
+
+  keyNoticed(notice: ChangeEvent): void {
+    if (notice.event !== "" && notice.event !== "new") this.keyChanged(notice);
   }
 
   databaseChanged(dbIndex: number): void {

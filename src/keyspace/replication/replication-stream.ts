@@ -4,8 +4,14 @@
 // One replication id names one history. After a change that the stream cannot describe, `Keyspace.replicationStream` is set to null.
 // The next PSYNC then starts a stream with a new id, and all Redis replicas need a full sync.
 
-import { more, type PartReader, type PartSteps, type PartWriter } from "../collections/collection.ts";
-import { databaseCount, type Keyspace } from "../keyspace.ts";
+import {
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../values/collections/collection.ts";
+import { databaseCount } from "../database-count.ts";
+import type { Keyspace } from "../keyspace.ts";
 import { Backlog } from "./backlog.ts";
 
 /** The Redis replicas of one node, as the stream sees them. */

@@ -1,8 +1,9 @@
 // Decodes a snapshot before it is archived: its checksums do not show a value that no version can load.
 
 import { callback, type Task } from "../../archive/task.ts";
-import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
-import { keyLoader } from "../../keyspace/snapshot.ts";
+import { stateParts } from "../../keyspace/snapshots/part-table.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
+import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { ArchiverOptions } from "./archiving-context.ts";
@@ -15,7 +16,7 @@ export function* decodingProblemOf(
   { disk }: Pick<ArchiverOptions, "disk">,
   path: string,
 ): Task<string | null> {
-  const loader = keyLoader(() => undefined);
+  const loader = keyLoader(() => undefined, stateParts);
   let reader: SnapshotReader | null = null;
   try {
     const opened = (reader = new SnapshotReader(disk, path));

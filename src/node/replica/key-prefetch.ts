@@ -2,7 +2,7 @@
 // them together. With 100,000 keys that takes two fifths off the time of a SET (test/bench/keyspace.ts).
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { lookAheadMax } from "../../keyspace/key-table.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 
 /** What is known of a command before it runs. */
 export interface PrefetchedCall {

@@ -2,9 +2,11 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
-import { SnapshotFormatError } from "../../keyspace/snapshot-chunk.ts";
-import { type DroppedValue, KeyspaceLoader } from "../../keyspace/snapshot.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
+import type { DroppedValue } from "../../keyspace/snapshots/snapshot-loader.ts";
+import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import {
@@ -28,7 +30,7 @@ export interface LoadedState {
 export class StateLoader {
   readonly #reader: SnapshotReader;
   readonly #keyspace = new Keyspace(databaseCount);
-  readonly #loader = new KeyspaceLoader(this.#keyspace);
+  readonly #loader = snapshotLoader(this.#keyspace);
   #result: LoadedState | null = null;
 
   /** Takes over the reader, and closes it at the end. With `mayDrop`, a value that cannot be decoded is no error. */

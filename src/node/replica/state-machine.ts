@@ -11,9 +11,10 @@ import { isLocked } from "../../commands/cross-shard/footprint.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import { isFutureWaiter } from "../../commands/waiting/waiter-ids.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
-import { lookAheadMax } from "../../keyspace/key-table.ts";
-import { databaseCount, Keyspace } from "../../keyspace/keyspace.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
 import { abandonedStaging } from "../../keyspace/staging-upkeep.ts";
 import { argsForTheRest } from "../../keyspace/waiters.ts";
 import {

@@ -59,7 +59,8 @@ export function digestOfSlots({ databases }: Keyspace, { slots }: Departure): st
   for (const database of databases) {
     if (database.size === 0) continue;
     for (const range of slots)
-      for (const { key, version } of database.entriesInSlots(range)) digest.add(database.index, key, version);
+      for (const { key, version } of database.bySlot().entriesIn(range))
+        digest.add(database.index, key, version);
   }
   return digest.text;
 }

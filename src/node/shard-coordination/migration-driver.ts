@@ -2,9 +2,9 @@
 // essential state is in the logs; this class only caches it.
 
 import { assert } from "../../base/assert.ts";
-import { acceptArgsWithFeeds } from "../../commands/feeds/migration.ts";
+import { migratingFeeds } from "../../commands/feeds/migration.ts";
+import { encodeAccept } from "../../commands/shard-entries/accept-codec.ts";
 import {
-  digestWithPins,
   moveCommand,
   parseStatus,
   type SourceWord,
@@ -161,7 +161,7 @@ export class MigrationDriver {
       return this.#options.after(retryMs, this.#next);
     const args = this.#argsOf(word, shard, departure);
     if (args === null) return this.#options.after(0, this.#next);
-    const accept = word === "piece" ? this.#acceptWithPiece(shard, departure) : null;
+    const accept = word === "piece" ? this.#acceptWithPiece(departure) : null;
     let open = accept === null ? 1 : 2;
     const heard = (answer: string | null): void => {
       this.#hear(answer);
@@ -188,14 +188,26 @@ export class MigrationDriver {
    * Clients wait while the slots are fenced, so the target is asked to accept them together with the last piece. Should that come later it
    * has none to accept yet. Another piece in its place it would have to refuse.
    */
-  #acceptWithPiece(shard: Shard, departure: Departure): readonly string[] | null {
+  #acceptWithPiece(departure: Departure): readonly string[] | null {
     if (this.#stepwise !== null) return null;
     const pieceCount = this.#told?.pieceCount ?? 0;
     const isLast = departure.stage === "fenced" && leftToCopy(departure, this.#progress) === "nothing";
     if (!isLast || pieceCount <= this.#doubtfulCount || this.#options.keyspace().isBehind) return null;
     if (this.#options.lacksDefinitions?.(departure) === true) return null;
-    const [, ...rest] = this.#argsOf("accept", shard, departure) ?? [];
-    return [String(pieceCount + 1), ...rest];
+    return this.#acceptArgs(departure, pieceCount + 1);
+  }
+
+  #acceptArgs(departure: Departure, pieceCount: number): readonly string[] {
+    const keyspace = this.#options.keyspace();
+    const { clockMs, pins } = keyspace;
+    const digest = this.#stepwise?.digest ?? digestOfSlots(keyspace, departure);
+    return encodeAccept({
+      pieceCount,
+      digest,
+      clockMs,
+      pins,
+      feeds: migratingFeeds(keyspace, departure.slots),
+    });
   }
 
   /** What follows the move's id; null when there is more to do here first. */
@@ -215,11 +227,7 @@ export class MigrationDriver {
       case "piece":
         return this.#pieceArgs(keyspace, departure);
       case "accept":
-        return acceptArgsWithFeeds(keyspace, slots, [
-          String(this.#told?.pieceCount),
-          digestWithPins(this.#stepwise?.digest ?? digestOfSlots(keyspace, departure), keyspace.pins),
-          String(keyspace.clockMs),
-        ]);
+        return this.#acceptArgs(departure, this.#told?.pieceCount ?? -1);
     }
   }
 

@@ -52,7 +52,7 @@ export function isLarge(
   let bytes = 0;
   for (const database of databases)
     for (const range of database.size === 0 ? [] : slots)
-      for (const { recordBytes } of database.entriesInSlots(range)) {
+      for (const { recordBytes } of database.bySlot().entriesIn(range)) {
         bytes += recordBytes;
         if (++count > limits.keysMax || bytes > limits.bytesMax || recordBytes > limits.largeKeyBytes)
           return true;

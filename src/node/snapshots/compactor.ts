@@ -25,7 +25,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
-import { MomentLostError } from "../../keyspace/frozen-keys.ts";
+import { MomentLostError } from "../../keyspace/snapshots/frozen-keys.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";

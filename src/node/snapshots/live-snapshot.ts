@@ -3,8 +3,8 @@
 // changed meanwhile.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { MomentLostError } from "../../keyspace/frozen-keys.ts";
-import { keyspaceChunks } from "../../keyspace/snapshot.ts";
+import { MomentLostError } from "../../keyspace/snapshots/frozen-keys.ts";
+import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import { type SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
 import type { ReplayedState, SnapshotTask } from "./snapshot-maker.ts";

@@ -4,7 +4,7 @@
 
 import type { CommandTable } from "../../commands/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { keyspaceChunks } from "../../keyspace/snapshot.ts";
+import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
 import { emptyMembership, type LogIndex, type Membership, type MembershipRecord } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";

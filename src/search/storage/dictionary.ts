@@ -1,7 +1,7 @@
 // Gives byte strings dense ids from 1 on, and uses the ids of removed ones again. The hash table grows by one bucket at a time (linear
 // hashing), so no operation takes long, and nothing is on the heap.
 
-import { hashOf } from "../../keyspace/collections/string-hash.ts";
+import { hashOf } from "../../values/collections/string-hash.ts";
 import { IntColumn } from "./columns.ts";
 import { TextColumn } from "./text-column.ts";
 

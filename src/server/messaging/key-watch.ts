@@ -1,7 +1,8 @@
 // What happens to keys, told to those of this node's clients who want to know: as keyspace notifications, and to those who
 // cache what they read. It listens only while there is someone, so that others pay nothing.
 
-import type { ChangingCommand, KeyChange, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
+import { type ChangeEvent, isVisibleToClients } from "../../keyspace/change-events.ts";
+import type { ChangingCommand, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { ChangeBuffer } from "./change-buffer.ts";
 import { eventsOf } from "../../commands/key-events.ts";
@@ -52,13 +53,19 @@ export class KeyWatch implements KeyspaceObserver {
     this.#options.tracking.allChanged();
   }
 
-  keyChanged(change: KeyChange, dbIndex: number, key: string, event?: string): void {
+  keyChanged(changed: ChangeEvent): void {
+    if (!isVisibleToClients(changed)) return;
+    const { change, dbIndex, event, key } = changed;
     // Between commands keys expire, which is nobody's doing.
     this.#options.tracking.keyChanged(key, change === "expired" ? null : this.#author);
     if (this.#options.buffer.isRead) this.#options.buffer.add([key]);
     eventsOf(change, event, this.#command, (eventClass, name) =>
       this.#notify(eventClass, name, dbIndex, key),
     );
+  }
+
+  keyNoticed(notice: ChangeEvent): void {
+    this.keyChanged(notice);
   }
 
   databaseChanged(): void {

@@ -65,8 +65,10 @@ export class Messaging {
         if (keyspace?.shard == null || this.shardChanges.keyReaders.hearsAll) return false;
         const { table } = keyspace.shard;
         // Tracking knows keys by name alone, so the key may be in any pinned database.
-        const isElsewhere = ({ pinnedSlot }: Database): boolean =>
-          pinnedSlot !== null && !table.isOwn(pinnedSlot);
+        const isElsewhere = (database: Database): boolean => {
+          const { pinnedSlot } = database.bySlot();
+          return pinnedSlot !== null && !table.isOwn(pinnedSlot);
+        };
         return (
           !table.isOwn(keySlot(key)) || (keyspace.pins.mask !== 0 && keyspace.databases.some(isElsewhere))
         );

@@ -5,7 +5,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { ValueType } from "../../keyspace/value.ts";
+import type { ValueType } from "../../values/value.ts";
 
 export interface FoundKey {
   readonly key: string;
@@ -67,7 +67,7 @@ export class LargestKeys {
 
   /** False at the end of a round. */
   #step(keyspace: Keyspace): boolean {
-    const { cursor, entries } = keyspace.db(this.#dbIndex).scan(this.#cursor, stepKeys);
+    const { cursor, entries } = keyspace.db(this.#dbIndex).listing.scan(this.#cursor, stepKeys);
     for (const entry of entries) this.#consider(foundAt(this.#dbIndex, entry));
     this.#walkedKeys += entries.length;
     this.#cursor = cursor;

@@ -4,7 +4,6 @@
 
 import { Heap, type HeapItem } from "../../base/heap.ts";
 import { LargeMap } from "../../base/large-map.ts";
-import type { KeyEntry } from "../../keyspace/key-entry.ts";
 
 /** What an entry of a map takes beside its key. */
 const deletedEntryBytes = 64;
@@ -29,7 +28,7 @@ export class FieldDeadlines implements HeapItem {
   /** The earliest deadline when it was put there. */
   rankMs = Infinity;
   /** The key of the hash; null while that has none. */
-  entry: KeyEntry | null = null;
+  entry: { readonly sequence: number } | null = null;
   readonly #byField = new LargeMap<string, FieldDeadline>();
   /**
    * Fields that are `none` in `#byField`, or were. The runtime's map keeps a deleted entry in its chain until it is rebuilt: deleting and

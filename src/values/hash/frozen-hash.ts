@@ -1,7 +1,7 @@
 // A large hash as it was at one moment, written as `HashValue.write` would have written it then, while it changes.
 
-import type { PartWriter } from "../../keyspace/collections/collection.ts";
-import type { FrozenTable } from "../../keyspace/collections/frozen-table.ts";
+import type { PartWriter } from "../collections/collection.ts";
+import type { FrozenTable } from "../collections/frozen-table.ts";
 import type { FieldDeadlines } from "./field-deadlines.ts";
 
 /** Made by `HashValue.freeze`. */

@@ -11,9 +11,9 @@ import {
   type PartReader,
   type PartSteps,
   type PartWriter,
-} from "../../keyspace/collections/collection.ts";
-import { fieldExpiriesBytes, fieldExpiryBytes } from "../../keyspace/collections/data-size.ts";
-import { type TextOutput, textAt, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
+} from "../collections/collection.ts";
+import { fieldExpiriesBytes, fieldExpiryBytes } from "../collections/data-size.ts";
+import { type TextOutput, textAt, writeTextAt } from "../collections/listpack-entry.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
 import { FrozenHash } from "./frozen-hash.ts";
 import {
@@ -31,9 +31,9 @@ import {
   nextEntry,
   removeEntries,
   replaceEntry,
-} from "../../keyspace/collections/listpack.ts";
-import { readPack, writePack } from "../../keyspace/collections/pack-parts.ts";
-import { StringTable } from "../../keyspace/collections/string-table.ts";
+} from "../collections/listpack.ts";
+import { readPack, writePack } from "../collections/pack-parts.ts";
+import { StringTable } from "../collections/string-table.ts";
 
 /** Redis' hash-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const packedFieldsMax = 512;

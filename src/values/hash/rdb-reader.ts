@@ -3,12 +3,12 @@
 import { orderedValuesLevel } from "../../base/version.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "./hash-value.ts";
-import { listpackTexts } from "../../rdb/packed/listpack.ts";
-import { ziplistTexts } from "../../rdb/packed/ziplist.ts";
-import { zipmapTexts } from "../../rdb/packed/zipmap.ts";
-import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
-import { readBytes, readLength, readString } from "../../rdb/strings.ts";
-import type { PackedTexts, ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
+import { listpackTexts } from "../rdb/packed/listpack.ts";
+import { ziplistTexts } from "../rdb/packed/ziplist.ts";
+import { zipmapTexts } from "../rdb/packed/zipmap.ts";
+import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
+import { readBytes, readLength, readString } from "../rdb/strings.ts";
+import type { PackedTexts, ValueFormat, ValueFormats } from "../rdb/value-format.ts";
 
 export const hashFormats: ValueFormats = {
   4: readFields,

@@ -2,7 +2,7 @@
 
 import { uint64Max } from "../../base/numbers/uint64.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { addPair, type RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 import { HashValue } from "./hash-value.ts";

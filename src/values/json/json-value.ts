@@ -9,7 +9,7 @@ import {
   type PartReader,
   type PartSteps,
   type PartWriter,
-} from "../../keyspace/collections/collection.ts";
+} from "../collections/collection.ts";
 import { decodeCbor, encodeCbor } from "./cbor.ts";
 import { formatJson, jsonPieces } from "./format.ts";
 import { copyOf, type Json, JsonError } from "./json.ts";

@@ -7,7 +7,7 @@ import {
   type TextOutput,
   textAt,
   writeTextAt,
-} from "../../keyspace/collections/listpack-entry.ts";
+} from "../collections/listpack-entry.ts";
 import {
   bytesOfEntry,
   bytesOfPack,
@@ -23,7 +23,7 @@ import {
   nextEntry,
   previousEntry,
   removeEntries,
-} from "../../keyspace/collections/listpack.ts";
+} from "../collections/listpack.ts";
 
 /** Redis' list-max-listpack-size -2: the same on all nodes, whatever their configuration. */
 export const nodeBytesMax = 8192;

@@ -8,8 +8,8 @@ import {
   type PartReader,
   type PartSteps,
   type PartWriter,
-} from "../../keyspace/collections/collection.ts";
-import { nodeBytes } from "../../keyspace/collections/data-size.ts";
+} from "../collections/collection.ts";
+import { nodeBytes } from "../collections/data-size.ts";
 import {
   distancesTo,
   elementBytesOf,
@@ -26,7 +26,7 @@ import {
   packFrameBytes,
   writeElements,
 } from "./list-nodes.ts";
-import { soughtText, textAt, type TextOutput } from "../../keyspace/collections/listpack-entry.ts";
+import { soughtText, textAt, type TextOutput } from "../collections/listpack-entry.ts";
 import {
   bytesOfPack,
   checkedListpack,
@@ -40,7 +40,7 @@ import {
   previousEntry,
   removeEntries,
   replaceEntry,
-} from "../../keyspace/collections/listpack.ts";
+} from "../collections/listpack.ts";
 
 export class ListValue implements Collection {
   readonly type = "list";

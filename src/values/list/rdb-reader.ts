@@ -1,11 +1,11 @@
 // Lists.
 
 import { ListValue } from "./list-value.ts";
-import { listpackTexts } from "../../rdb/packed/listpack.ts";
-import { ziplistTexts } from "../../rdb/packed/ziplist.ts";
-import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
-import { readBytes, readLength, readString } from "../../rdb/strings.ts";
-import type { PackedTexts, ValueFormats } from "../../rdb/values/value-format.ts";
+import { listpackTexts } from "../rdb/packed/listpack.ts";
+import { ziplistTexts } from "../rdb/packed/ziplist.ts";
+import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
+import { readBytes, readLength, readString } from "../rdb/strings.ts";
+import type { PackedTexts, ValueFormats } from "../rdb/value-format.ts";
 
 export const listFormats: ValueFormats = {
   1: readElements,

@@ -1,7 +1,7 @@
 // The list type's row in the table of value types.
 
 import { collectionsLevel } from "../../base/version.ts";
-import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import type { RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 import { ListValue } from "./list-value.ts";

@@ -1,11 +1,11 @@
 // Sets.
 
 import { SetValue } from "./set-value.ts";
-import { intsetTexts } from "../../rdb/packed/intset.ts";
-import { listpackTexts } from "../../rdb/packed/listpack.ts";
-import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
-import { readBytes, readLength, readString } from "../../rdb/strings.ts";
-import type { PackedTexts, ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
+import { intsetTexts } from "../rdb/packed/intset.ts";
+import { listpackTexts } from "../rdb/packed/listpack.ts";
+import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
+import { readBytes, readLength, readString } from "../rdb/strings.ts";
+import type { PackedTexts, ValueFormat, ValueFormats } from "../rdb/value-format.ts";
 
 export const setFormats: ValueFormats = {
   2: readMembers,

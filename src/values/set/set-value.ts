@@ -12,9 +12,9 @@ import {
   type PartReader,
   type PartSteps,
   type PartWriter,
-} from "../../keyspace/collections/collection.ts";
+} from "../collections/collection.ts";
 import { integerRowBytes, type Integers } from "./integer-row.ts";
-import { textAt, type TextOutput, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
+import { textAt, type TextOutput, writeTextAt } from "../collections/listpack-entry.ts";
 import {
   bytesOfPack,
   copyOfPack,
@@ -29,9 +29,9 @@ import {
   type Listpack,
   nextEntry,
   removeEntries,
-} from "../../keyspace/collections/listpack.ts";
-import { readPack, writePack } from "../../keyspace/collections/pack-parts.ts";
-import { StringTable } from "../../keyspace/collections/string-table.ts";
+} from "../collections/listpack.ts";
+import { readPack, writePack } from "../collections/pack-parts.ts";
+import { StringTable } from "../collections/string-table.ts";
 
 /** Redis' set-max-intset-entries, set-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const integersMax = 512;

@@ -2,11 +2,11 @@
 
 import { redis8Level } from "../../base/version.ts";
 import { SortedSetValue } from "./sorted-set-value.ts";
-import { listpackTexts } from "../../rdb/packed/listpack.ts";
-import { ziplistTexts } from "../../rdb/packed/ziplist.ts";
-import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
-import { readBytes, readLength, readString } from "../../rdb/strings.ts";
-import type { PackedTexts, ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
+import { listpackTexts } from "../rdb/packed/listpack.ts";
+import { ziplistTexts } from "../rdb/packed/ziplist.ts";
+import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
+import { readBytes, readLength, readString } from "../rdb/strings.ts";
+import type { PackedTexts, ValueFormat, ValueFormats } from "../rdb/value-format.ts";
 
 export const sortedSetFormats: ValueFormats = {
   3: readTextScores,

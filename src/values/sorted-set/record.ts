@@ -2,7 +2,7 @@
 
 import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
 import { collectionsLevel } from "../../base/version.ts";
-import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { addPair, type RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 import { SortedSetValue } from "./sorted-set-value.ts";

@@ -14,8 +14,8 @@
 // The order depends on the members alone, never on the shape of the tree: replicas may have other shapes.
 
 import { assert } from "../../base/assert.ts";
-import type { TextOutput } from "../../keyspace/collections/listpack-entry.ts";
-import type { TextBlocks } from "../../keyspace/collections/text-blocks.ts";
+import type { TextOutput } from "../collections/listpack-entry.ts";
+import type { TextBlocks } from "../collections/text-blocks.ts";
 
 const branchLengthMax = 64;
 /** The arrays of a leaf just fill the cells that the runtime has for them: 92 bytes a member, with leaves of 100 or 124 95. */

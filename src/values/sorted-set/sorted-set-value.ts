@@ -14,9 +14,9 @@ import {
   type PartReader,
   type PartSteps,
   type PartWriter,
-} from "../../keyspace/collections/collection.ts";
-import { treeBytes, treeElementBytes } from "../../keyspace/collections/data-size.ts";
-import { numberAt, textAt, type TextOutput, writeTextAt } from "../../keyspace/collections/listpack-entry.ts";
+} from "../collections/collection.ts";
+import { treeBytes, treeElementBytes } from "../collections/data-size.ts";
+import { numberAt, textAt, type TextOutput, writeTextAt } from "../collections/listpack-entry.ts";
 import {
   bytesOfPack,
   copyOfPack,
@@ -32,10 +32,10 @@ import {
   nextEntry,
   previousEntry,
   removeEntries,
-} from "../../keyspace/collections/listpack.ts";
-import { readPack, writePack } from "../../keyspace/collections/pack-parts.ts";
+} from "../collections/listpack.ts";
+import { readPack, writePack } from "../collections/pack-parts.ts";
 import { type ScoredPlace, ScoreTree } from "./score-tree.ts";
-import { StringTable } from "../../keyspace/collections/string-table.ts";
+import { StringTable } from "../collections/string-table.ts";
 
 /** Redis' zset-max-listpack-entries and -value: the same on all nodes, whatever their configuration. */
 const packedMembersMax = 128;

@@ -23,10 +23,10 @@ import { StreamBuilder } from "./stream-builder.ts";
 import type { StreamId } from "./stream-id.ts";
 import type { StreamNode } from "./stream-node.ts";
 import type { StreamValue } from "./stream-value.ts";
-import type { RdbInput, Steps } from "../../rdb/rdb-input.ts";
-import { readBytes, readLength, readString, readUint64 } from "../../rdb/strings.ts";
+import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
+import { readBytes, readLength, readString, readUint64 } from "../rdb/strings.ts";
 import { legacyNodes, orderedNodes } from "./stream-order.ts";
-import type { ValueFormat, ValueFormats } from "../../rdb/values/value-format.ts";
+import type { ValueFormat, ValueFormats } from "../rdb/value-format.ts";
 
 type Version = 1 | 2 | 3 | 4 | 5;
 

@@ -6,7 +6,7 @@ import type { StreamGroup } from "./stream-group.ts";
 import type { StreamId } from "./stream-id.ts";
 import { StreamIdempotency } from "./stream-idempotency.ts";
 import type { StreamValue } from "./stream-value.ts";
-import type { Chunks, RdbOutput } from "../../rdb/rdb-output.ts";
+import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 
 export type StreamForm = 19 | 26 | 27;
 

@@ -1,7 +1,7 @@
 // The stream type's row in the table of value types.
 
 import { collectionsLevel } from "../../base/version.ts";
-import type { ValueFormats } from "../../rdb/values/value-format.ts";
+import type { ValueFormats } from "../rdb/value-format.ts";
 import type { RedisDigest } from "../redis-digest.ts";
 import type { RdbSource, TypeRecord } from "../value-type.ts";
 import { redisStreamFormats, streamFileFormats, streamFormats } from "./rdb-reader.ts";

@@ -15,7 +15,7 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import { type Uint64, uint64FromHalves } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
-import { more, type PartReader, type PartSteps } from "../../keyspace/collections/collection.ts";
+import { more, type PartReader, type PartSteps } from "../collections/collection.ts";
 import { OrderedItems } from "./ordered-items.ts";
 import { PendingEntry, StreamConsumer, StreamGroup } from "./stream-group.ts";
 import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";
@@ -23,7 +23,7 @@ import { StreamIdempotency } from "./stream-idempotency.ts";
 import { StreamNode } from "./stream-node.ts";
 import { isIdempotencyWindow } from "./stream-settings.ts";
 import { StreamValue } from "./stream-value.ts";
-import type { RawValue } from "../../keyspace/collections/raw-value.ts";
+import type { RawValue } from "../collections/raw-value.ts";
 
 /** What stands behind the nodes. Files of Redis before 7.0 do not have the last two. */
 export interface StreamCounters {

@@ -2,7 +2,7 @@
 
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
-import { pendingEntryBytes, streamReaderBytes } from "../../keyspace/collections/data-size.ts";
+import { pendingEntryBytes, streamReaderBytes } from "../collections/data-size.ts";
 import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { compareIds, maxStreamId, type StreamId } from "./stream-id.ts";
 

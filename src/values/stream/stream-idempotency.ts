@@ -4,11 +4,7 @@
 // calls of XADD on the stream, each of which frees more records than it can add.
 
 import { addToUint64, type Uint64 } from "../../base/numbers/uint64.ts";
-import {
-  idempotencyBytes,
-  idempotencyRecordBytes,
-  streamProducerBytes,
-} from "../../keyspace/collections/data-size.ts";
+import { idempotencyBytes, idempotencyRecordBytes, streamProducerBytes } from "../collections/data-size.ts";
 import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { compareNames, type Named } from "./stream-group.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";

@@ -9,14 +9,8 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { addToUint64, differenceOf, type Uint64 } from "../../base/numbers/uint64.ts";
-import {
-  integerAt,
-  isInteger,
-  isText,
-  isThisInteger,
-  textAt,
-} from "../../keyspace/collections/listpack-entry.ts";
-import { nodeBytes } from "../../keyspace/collections/data-size.ts";
+import { integerAt, isInteger, isText, isThisInteger, textAt } from "../collections/listpack-entry.ts";
+import { nodeBytes } from "../collections/data-size.ts";
 import {
   appendEntries,
   bytesOfPack,
@@ -32,10 +26,10 @@ import {
   nextEntry,
   previousEntry,
   replaceEntry,
-} from "../../keyspace/collections/listpack.ts";
+} from "../collections/listpack.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
 import type { StreamSettings } from "./stream-settings.ts";
-import type { Visits } from "../../keyspace/collections/visits.ts";
+import type { Visits } from "../collections/visits.ts";
 
 const isDeletedFlag = 1;
 const hasSameFieldsFlag = 2;

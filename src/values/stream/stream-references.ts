@@ -4,7 +4,7 @@
 import { Heap } from "../../base/heap.ts";
 import type { PendingEntry, StreamGroup } from "./stream-group.ts";
 import { compareIds, idAfter, maxStreamId, type StreamId } from "./stream-id.ts";
-import type { Visits } from "../../keyspace/collections/visits.ts";
+import type { Visits } from "../collections/visits.ts";
 
 /** What deleting an entry does about references: nothing, delete them too, or keep the entry while there are any. */
 export type ReferencePolicy = "keepref" | "delref" | "acked";

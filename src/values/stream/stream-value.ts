@@ -4,8 +4,8 @@
 import { assert } from "../../base/assert.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { addToUint64, lowerHalfOf, type Uint64, upperHalfOf } from "../../base/numbers/uint64.ts";
-import type { Collection, PartWriter } from "../../keyspace/collections/collection.ts";
-import { streamBytes } from "../../keyspace/collections/data-size.ts";
+import type { Collection, PartWriter } from "../collections/collection.ts";
+import { streamBytes } from "../collections/data-size.ts";
 import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { emptyRadixTreeSize, radixNodesFor } from "./radix-tree-size.ts";
 import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./stream-group.ts";
@@ -14,7 +14,7 @@ import type { StreamIdempotency } from "./stream-idempotency.ts";
 import { type EntryPlace, StreamNode } from "./stream-node.ts";
 import { type ReferencePolicy, ReferenceWalk, type StreamRemovals } from "./stream-references.ts";
 import { defaultStreamSettings, type StreamSettings } from "./stream-settings.ts";
-import type { Visits } from "../../keyspace/collections/visits.ts";
+import type { Visits } from "../collections/visits.ts";
 
 /** As in Redis. A node, which may be one entry, is a single text in snapshots. */
 export const entryBytesMax = 0x4000_0000;

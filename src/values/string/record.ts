@@ -1,7 +1,7 @@
 // The string type's row in the table of value types. Strings have no class: the keyspace stores them as text, numbers or buffers.
 
-import { type StringValue, stringOf } from "../../keyspace/string-value.ts";
-import { readStoredString } from "../../rdb/strings.ts";
+import { type StringValue, stringOf } from "./string-value.ts";
+import { readStoredString } from "../rdb/strings.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 
 /** The snapshot code reads and writes these itself, to avoid a generator for each string. */

@@ -27,7 +27,7 @@ function afterCommands(commands: readonly (readonly string[])[]): Outcome {
 
 function content({ keyspace, history }: Outcome, dbIndex = 0): unknown {
   expect([...history.missing]).toEqual([]);
-  const entries = [...keyspace.db(dbIndex).entries()];
+  const entries = [...keyspace.db(dbIndex).listing.entries()];
   return entries.map(({ key, value, expireAtMs }) => [key, contentOf(value), expireAtMs]);
 }
 

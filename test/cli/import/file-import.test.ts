@@ -7,7 +7,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { importFile } from "../../../src/cli/import/file-import.ts";
 import { Progress } from "../../../src/cli/progress.ts";
 import type { Imported } from "../../../src/cli/import/rdb-import.ts";
-import { RdbError } from "../../../src/rdb/rdb-error.ts";
+import { RdbError } from "../../../src/values/rdb/rdb-error.ts";
 import { contentOf } from "../../support/value-content.ts";
 import { logged, rdbFile, string } from "../../rdb/rdb-bytes.ts";
 import { values } from "../../rdb/values.ts";
@@ -46,7 +46,7 @@ function errorOf(path: string): RdbError {
 }
 
 function keysIn({ keyspace }: Imported): unknown {
-  return [...keyspace.db(0).entries()].map(({ key, value }) => [key, contentOf(value)]);
+  return [...keyspace.db(0).listing.entries()].map(({ key, value }) => [key, contentOf(value)]);
 }
 
 const key = (name: string): string => `\x00${string(name)}${string("v")}`;
@@ -167,7 +167,7 @@ describe("importFile() leaves out what is damaged in an RDB file", () => {
     expect(error.message).toContain(`${path} at offset `);
     expect(error.message).toContain(`reading the value of key '${name}'`);
     const { keyspace, losses } = read(path, true);
-    const kept = [...keyspace.db(0).entries()].map((entry) => entry.key);
+    const kept = [...keyspace.db(0).listing.entries()].map((entry) => entry.key);
     expect(kept).toEqual(names.filter((other) => other !== name));
     expect(losses).toEqual([expect.stringContaining(`key '${name}'`)]);
   });
@@ -208,7 +208,7 @@ test(`importFile() keeps what is whole, whatever bytes have changed (SEED=${seed
     if (round % 3 === 0) bytes.fill(0, from, from + random.below(200));
     else for (let at = from; at < from + 1 + (round % 2); at++) bytes[at] = random.below(256);
     const { keyspace } = read(file(bytes), true);
-    const kept = [...keyspace.db(0).entries()].filter(({ key: name }) => /^key:\d+$/.test(name));
+    const kept = [...keyspace.db(0).listing.entries()].filter(({ key: name }) => /^key:\d+$/.test(name));
     lost.push(records.length - kept.length);
   }
   expect(Math.max(...lost)).toBeLessThan(20);

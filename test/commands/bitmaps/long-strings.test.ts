@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { digestOf } from "../../../src/keyspace/digest.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
-import { StringBuffer } from "../../../src/keyspace/string-value.ts";
-import { stringBytesMax } from "../../../src/keyspace/value.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { StringBuffer } from "../../../src/values/string/string-value.ts";
+import { stringBytesMax } from "../../../src/values/value.ts";
 import { CommandHarness } from "../harness.ts";
 import { expectTimeBelow } from "../../support/time-limits.ts";
 
@@ -51,10 +51,10 @@ describe("a string that is changed in place", () => {
   test("is of the same state after a snapshot", () => {
     const { keyspace } = harnessWithBothForms();
     const loaded = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(loaded);
+    const loader = snapshotLoader(loaded);
     for (const chunk of keyspaceChunks(keyspace)) loader.load(chunk);
     loader.finish();
-    expect(digestOf(loaded)).toBe(digestOf(keyspace));
+    expect(stateDigest(loaded)).toBe(stateDigest(keyspace));
   });
 
   test("is copied by COPY and moved by RENAME", () => {

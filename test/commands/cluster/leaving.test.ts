@@ -1,7 +1,8 @@
 // How nodes leave and change their shard. The whole, by redis-cli, is in test/integration/cluster/redis-cli.test.ts.
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { shardErrors } from "../../../src/resp/shard-errors.ts";
 import { Shard } from "../../../src/shard-state/shard.ts";
 import { viewOf } from "../../server/fake-cluster.ts";

@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { serveTests } from "../serving-each.ts";
 
 const { ask, serving } = serveTests();

@@ -1,6 +1,6 @@
 // The data on which commands are measured. A case gets the keys that its arguments name; `<name>` in a case stands for generated arguments.
 
-import { Crc64 } from "../../../src/rdb/crc64.ts";
+import { Crc64 } from "../../../src/values/rdb/crc64.ts";
 import { startMs } from "../harness.ts";
 
 /** Multiplies the sizes of all large values. */

@@ -5,10 +5,11 @@ import { CommandHost } from "../../../src/commands/scripting/command-host.ts";
 import { compiledScript, engines } from "../../../src/commands/scripting/programs.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
-import { StringBuffer } from "../../../src/keyspace/string-value.ts";
-import { copyOf } from "../../../src/keyspace/value.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { StringBuffer } from "../../../src/values/string/string-value.ts";
+import { copyOf } from "../../../src/values/value.ts";
 import { wideLimits } from "../../../src/script/limits.ts";
 import { sha1Hex } from "../../../src/script/script-engine.ts";
 import { ValueWriter } from "../../../src/script/value-writer.ts";
@@ -131,7 +132,7 @@ function fill({ keyspace }, make) {
   const template = templateOf(make).keyspace;
   for (const [name, text] of template.definitions.entries("user"))
     keyspace.definitions.set("user", name, text);
-  for (const { key, value, expireAtMs, rawEncoded } of template.db(0).entries()) {
+  for (const { key, value, expireAtMs, rawEncoded } of template.db(0).listing.entries()) {
     const copy = keyspace
       .db(0)
       .set(key, value instanceof StringBuffer ? new StringBuffer(value.text) : copyOf(value));
@@ -151,7 +152,7 @@ export function endlessLoop(commands) {
 /** A replica that has loaded a snapshot of `replica`. */
 export function reloaded(replica) {
   const other = new Replica(new Keyspace(databaseCount), replica);
-  const loader = new KeyspaceLoader(other.keyspace);
+  const loader = snapshotLoader(other.keyspace);
   for (const chunk of keyspaceChunks(replica.keyspace)) loader.load(chunk);
   loader.finish();
   return other;

@@ -5,7 +5,7 @@
 import { fullGC, heapSize } from "bun:jsc";
 import { flatCopyOf } from "../../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import type { ValueType } from "../../../src/keyspace/value.ts";
+import type { ValueType } from "../../../src/values/value.ts";
 import { valueTypeNames } from "../../../src/values/table.ts";
 import { InProcessTarget } from "../../differential/targets/in-process-target.ts";
 import { range } from "./stored.ts";

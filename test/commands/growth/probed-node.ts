@@ -1,7 +1,7 @@
 // A whole node under virtual time, on which one probe runs after the other. A call takes the path of a client's: the request parser, the
 // router, the log, the handler and the reply encoder.
 
-import { copyOf } from "../../../src/keyspace/value.ts";
+import { copyOf } from "../../../src/values/value.ts";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { plain } from "../../server/test-client.ts";

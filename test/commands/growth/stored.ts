@@ -1,7 +1,7 @@
 // The stored data that a command is measured on, and the dimensions along which they grow. Each dimension gives the commands that make
 // data of size `n`. The first dimension of a kind is its most usual one.
 
-import type { ValueType } from "../../../src/keyspace/value.ts";
+import type { ValueType } from "../../../src/values/value.ts";
 
 export const range = (length, make) => Array.from({ length }, (_, at) => make(at));
 /** A text of size `n`. It is longer than any element of a packed collection, whose searches are linear up to a constant size. */

@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, test } from "bun:test";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { CommandHarness, startMs } from "../harness.ts";
 
 let h: CommandHarness;
@@ -103,10 +103,10 @@ test("thousands of fields that are due at once are gone for the next command, th
   h.runArgs(["HSET", "other", ...fields.flatMap((field) => [field, "1"])]);
   for (const key of ["big", "other"]) h.runArgs(["HPEXPIRE", key, "5", "FIELDS", "5000", ...fields]);
   const copy = new Keyspace(16);
-  const loader = new KeyspaceLoader(copy);
+  const loader = snapshotLoader(copy);
   for (const chunk of keyspaceChunks(h.keyspace)) loader.load(chunk);
   loader.finish();
-  expect([copy.digest(), copy.nextDeadlineMs]).toEqual([h.keyspace.digest(), startMs + 5]);
+  expect([stateDigest(copy), copy.nextDeadlineMs]).toEqual([stateDigest(h.keyspace), startMs + 5]);
   h.nowMs += 5;
   h.keyspace.beginEntry(h.nowMs);
   expect([h.keyspace.isBehind, h.keyspace.isExpiredAt(0, "big", h.nowMs)]).toEqual([true, true]);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { AccessFrequency } from "../../../src/keyspace/access-frequency.ts";
-import { storedString } from "../../../src/keyspace/string-value.ts";
+import { storedString } from "../../../src/values/string/string-value.ts";
 import { harnessWith } from "../harness.ts";
 
 describe("OBJECT", () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { harnessWith } from "../harness.ts";
 
 describe("RENAME", () => {
@@ -24,9 +25,9 @@ describe("RENAME", () => {
 
   test("to its own name changes nothing, but the key must be there", () => {
     const h = harnessWith("a");
-    const before = h.keyspace.digest();
+    const before = stateDigest(h.keyspace);
     expect(h.run("RENAME a a")).toBe("OK");
-    expect(h.keyspace.digest()).toBe(before);
+    expect(stateDigest(h.keyspace)).toBe(before);
     expect(h.run("RENAME absent absent")).toBe("(error) ERR no such key");
     expect(h.run("RENAME absent b")).toBe("(error) ERR no such key");
   });
@@ -35,10 +36,10 @@ describe("RENAME", () => {
 describe("RENAMENX", () => {
   test("leaves everything when the name is taken, be it by the key itself", () => {
     const h = harnessWith("a", "b");
-    const before = h.keyspace.digest();
+    const before = stateDigest(h.keyspace);
     expect(h.run("RENAMENX a b")).toBe("(integer) 0");
     expect(h.run("RENAMENX a a")).toBe("(integer) 0");
-    expect(h.keyspace.digest()).toBe(before);
+    expect(stateDigest(h.keyspace)).toBe(before);
     expect(h.run("RENAMENX a c")).toBe("(integer) 1");
     expect(h.run("KEYS *")).toBe('1) "b"\n2) "c"');
     expect(h.run("RENAMENX absent x")).toBe("(error) ERR no such key");
@@ -80,7 +81,7 @@ describe("COPY", () => {
     const h = harnessWith("a");
     expect(h.run("COPY a a DB 2")).toBe("(integer) 1");
     expect(h.run("COPY a b DB 2 REPLACE")).toBe("(integer) 1");
-    expect([...h.keyspace.db(2).entries()].map((entry) => entry.key)).toEqual(["a", "b"]);
+    expect([...h.keyspace.db(2).listing.entries()].map((entry) => entry.key)).toEqual(["a", "b"]);
     expect(h.run("COPY absent x DB 2")).toBe("(integer) 0");
   });
 

@@ -6,7 +6,9 @@ import { nobody } from "../../../src/commands/call.ts";
 import { Execution } from "../../../src/commands/execution.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { Waiter } from "../../../src/keyspace/waiters.ts";
 import { dumpOf } from "../../../src/rdb/dump.ts";
 import { KeyspaceImport } from "../../../src/rdb/keyspace-import.ts";
@@ -26,7 +28,7 @@ function harnessAfter(level, lines) {
 
 function expectLoadable({ keyspace }) {
   const copy = reloaded(keyspace);
-  expect([copy.digest(), copy.dataBytes]).toEqual([keyspace.digest(), keyspace.dataBytes]);
+  expect([stateDigest(copy), copy.dataBytes]).toEqual([stateDigest(keyspace), keyspace.dataBytes]);
 }
 
 function payloadOf(content) {

@@ -11,17 +11,19 @@ import { Execution } from "../../../src/commands/execution.ts";
 import { ArrivedKeys, pieceWith } from "../../../src/commands/shard-entries/key-copies.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { SortedSetValue } from "../../../src/values/sorted-set/sorted-set-value.ts";
 import { compareIds, idText } from "../../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../../src/values/stream/stream-value.ts";
 import { sizeOfKey } from "../../../src/keyspace/key-memory.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { isString } from "../../../src/keyspace/value.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { isString } from "../../../src/values/value.ts";
 import { dumpOf, isIntact, restoredValue } from "../../../src/rdb/dump.ts";
 import { KeyspaceImport } from "../../../src/rdb/keyspace-import.ts";
 import { writeRdb } from "../../../src/rdb/rdb-writer.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
-import { partsOf } from "../../keyspace/collections/parts.ts";
+import { partsOf } from "../../values/collections/parts.ts";
 import { recount, recountKey } from "../../keyspace/recount.ts";
 import { reloaded } from "../../keyspace/reloaded.ts";
 import { startMs } from "../harness.ts";
@@ -78,7 +80,7 @@ function runHistory(group, seed, levelAt) {
       expect(restarted.keyspace.dataBytes).toBe(steady.keyspace.dataBytes);
       if (random.below(commandsPerCheck) > 0 && index < count) continue;
       restarted.restart();
-      expect(restarted.keyspace.digest()).toBe(steady.keyspace.digest());
+      expect(stateDigest(restarted.keyspace)).toBe(stateDigest(steady.keyspace));
       const bytes = recount(steady.keyspace);
       expect([steady.keyspace.dataBytes, restarted.keyspace.dataBytes]).toEqual([bytes, bytes]);
       checkValues(steady.keyspace, levelAt(1) < featureLevel);
@@ -93,7 +95,7 @@ function runHistory(group, seed, levelAt) {
 function checkValues(keyspace, hasOldValues) {
   let isExportable = true;
   for (const database of keyspace.databases) {
-    for (const entry of database.entries()) {
+    for (const entry of database.listing.entries()) {
       expect(sizeOfKey(entry)).toBe(recountKey(entry));
       checkMigration(keyspace, database.index, entry);
       const { value } = entry;
@@ -136,7 +138,11 @@ function checkRestore({ key, value }) {
 
 const contents = ({ databases }) =>
   databases.map((database) =>
-    Array.from(database.entries(), ({ key, value, expireAtMs }) => [key, contentOf(value), expireAtMs > 0]),
+    Array.from(database.listing.entries(), ({ key, value, expireAtMs }) => [
+      key,
+      contentOf(value),
+      expireAtMs > 0,
+    ]),
   );
 
 function checkExport(keyspace) {
@@ -145,7 +151,7 @@ function checkExport(keyspace) {
   for (const chunk of writeRdb(keyspace, { nowMs: 0, usedMemoryBytes: 0 })) running.push(chunk);
   running.finish();
   expect(contents(target)).toEqual(contents(keyspace));
-  expect(reloaded(target).digest()).toBe(target.digest());
+  expect(stateDigest(reloaded(target))).toBe(stateDigest(target));
 }
 
 /** The same for equal values in whatever encoding. */

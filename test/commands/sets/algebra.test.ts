@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { commonMembers, differenceOf, intersectionOf, unionOf } from "../../../src/commands/sets/algebra.ts";
 import { SetValue } from "../../../src/values/set/set-value.ts";
-import { commonText } from "../../keyspace/collections/texts.ts";
+import { commonText } from "../../values/collections/texts.ts";
 import { sized } from "../../support/long-tests.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);

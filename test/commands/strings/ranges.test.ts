@@ -1,6 +1,6 @@
 import { heapStats } from "bun:jsc";
 import { beforeEach, describe, expect, test } from "bun:test";
-import { stringBytesMax } from "../../../src/keyspace/value.ts";
+import { stringBytesMax } from "../../../src/values/value.ts";
 import { CommandHarness } from "../harness.ts";
 import type { RecordedReply } from "../reply-recorder.ts";
 

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { transactionArgs } from "../../../src/commands/transactions/execute.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { reloaded } from "../../keyspace/reloaded.ts";
 import { markOf, mayHaveChanged } from "../../../src/keyspace/key-marks.ts";
 import { CommandHarness } from "../harness.ts";
@@ -83,7 +84,7 @@ test("under heavy churn, changes are never missed, others rarely count, and a sn
   churn("late", 200_000);
   expect(changedCount(keyspace, "early")).toBe(2000);
   const copy = reloaded(keyspace);
-  expect(copy.digest()).toBe(keyspace.digest());
+  expect(stateDigest(copy)).toBe(stateDigest(keyspace));
   expect(changedCount(copy, "never")).toBe(changedCount(keyspace, "never"));
 });
 

@@ -6,9 +6,10 @@ import { Execution } from "../../../src/commands/execution.ts";
 import { type ExecutionEvents, noEvents } from "../../../src/commands/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../../src/keyspace/waiters.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 
@@ -54,10 +55,10 @@ class Node {
   /** As a node that has just loaded a snapshot of this one. */
   reload(): void {
     const keyspace = new Keyspace(databaseCount);
-    const loader = new KeyspaceLoader(keyspace);
+    const loader = snapshotLoader(keyspace);
     for (const chunk of keyspaceChunks(this.keyspace)) loader.load(chunk);
     loader.finish();
-    expect(keyspace.digest()).toBe(this.keyspace.digest());
+    expect(stateDigest(keyspace)).toBe(stateDigest(this.keyspace));
     this.keyspace = keyspace;
     this.#execution = new Execution(keyspace, table, this.#events());
   }
@@ -165,7 +166,7 @@ describe("commands that wait", () => {
       expect(each.ends).toHaveLength(3);
     }
     expect(node.ends).toEqual(twin.ends);
-    expect(node.keyspace.digest()).toBe(twin.keyspace.digest());
+    expect(stateDigest(node.keyspace)).toBe(stateDigest(twin.keyspace));
   });
 
   test("change nothing for others when they are reads of one node", () => {
@@ -182,7 +183,7 @@ describe("commands that wait", () => {
       each.run(["XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "SPOP set 4", "BLPOP l 0"]);
       each.run("XADD s 2-2 f v");
     }
-    expect(node.keyspace.digest()).toBe(twin.keyspace.digest());
+    expect(stateDigest(node.keyspace)).toBe(stateDigest(twin.keyspace));
     expect(node.ends.toSorted()).toEqual([expect.stringContaining("XREAD BLOCK"), ...twin.ends]);
   });
 

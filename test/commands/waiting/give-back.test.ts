@@ -6,7 +6,8 @@ import { Execution } from "../../../src/commands/execution.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 
 const table = new CommandTable(allCommands);

@@ -7,8 +7,9 @@ import { isFutureWaiter } from "../../../src/commands/waiting/waiter-ids.ts";
 import { noEvents } from "../../../src/commands/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { keyspaceChunks, KeyspaceLoader } from "../../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
 
 const table = new CommandTable(allCommands);
@@ -37,7 +38,7 @@ function replica(keyspace = new Keyspace(databaseCount)) {
 
 function reloaded(keyspace) {
   const copy = new Keyspace(databaseCount);
-  const loader = new KeyspaceLoader(copy);
+  const loader = snapshotLoader(copy);
   for (const chunk of keyspaceChunks(keyspace)) loader.load(chunk);
   loader.finish();
   return copy;
@@ -58,7 +59,7 @@ test.each(highIndexes)(
       expect([node.answerTo(a), node.answerTo(b)]).toEqual(['1) "qa"\n2) "x"', '1) "qb"\n2) "y"']);
       expect(node.run("BLPOP qc 0")).toBe(b + 1);
     }
-    expect(second.keyspace.digest()).toBe(first.keyspace.digest());
+    expect(stateDigest(second.keyspace)).toBe(stateDigest(first.keyspace));
   },
 );
 

@@ -6,7 +6,7 @@ import { restoredValue } from "../../../src/rdb/dump.ts";
 import { librarySources } from "../../../src/rdb/function-payload.ts";
 import { HashValue } from "../../../src/values/hash/hash-value.ts";
 import { StreamValue } from "../../../src/values/stream/stream-value.ts";
-import type { Value } from "../../../src/keyspace/value.ts";
+import type { Value } from "../../../src/values/value.ts";
 import { contentOf, type ValueContent } from "../../support/value-content.ts";
 import { errors } from "../../../src/resp/errors.ts";
 import type { Args } from "../targets/target.ts";

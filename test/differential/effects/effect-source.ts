@@ -5,7 +5,8 @@ import type { Effect } from "../../../src/commands/effects/effect.ts";
 import { nobody } from "../../../src/commands/call.ts";
 import { Execution } from "../../../src/commands/execution.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 import type { Args } from "../targets/target.ts";
 

@@ -83,7 +83,7 @@ export class Workload {
 
   #callOnExistingKey(): Args {
     const random = this.#random;
-    const entry = this.#keyspace.db(this.#dbIndex).randomEntry(random);
+    const entry = this.#keyspace.db(this.#dbIndex).listing.randomEntry(random);
     if (entry === undefined) return ["SET", "k", "v"];
     const { key, value } = entry;
     const soonMs = String(1 + random.below(60));
@@ -100,7 +100,7 @@ export class Workload {
 
   #internalCall(): Args {
     const random = this.#random;
-    const key = this.#keyspace.db(this.#dbIndex).randomEntry(random)?.key ?? "k";
+    const key = this.#keyspace.db(this.#dbIndex).listing.randomEntry(random)?.key ?? "k";
     return pick(random, [
       evictionOf(this.#keyspace.revision, [key]),
       giveBackArgs(["BLMPOP", "0", "1", key, "LEFT"], [key, "a", "b"]),

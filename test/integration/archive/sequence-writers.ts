@@ -72,5 +72,5 @@ export function keysIn(directory) {
     new SnapshotReader(new ReadOnlyDisk(), join(folder, readdirSync(folder)[0])),
   );
   while (loader.step());
-  return [...loader.result.keyspace.db(0).storedEntries()].map(({ key }) => key);
+  return [...loader.result.keyspace.db(0).listing.storedEntries()].map(({ key }) => key);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { databaseCount } from "../../../src/keyspace/keyspace.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Definitions } from "../../../src/keyspace/definitions.ts";
 import { Users } from "../../../src/commands/acl/users.ts";
 import { ProxyTarget } from "../../../src/node/followers/proxy-target.ts";

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../../src/node/requests/batch.ts";
 import { BlockedRequests } from "../../../src/node/requests/blocked-requests.ts";
 import { EntryRunner } from "../../../src/node/replica/entry-runner.ts";
@@ -53,10 +54,10 @@ test("an entry that takes long is applied in pieces, with the same state in the 
     }
     expect([machine.isWithinEntry, machine.appliedIndex]).toEqual([false, 1]);
     expect(pieces).toBeGreaterThan(10);
-    return machine.keyspace.digest();
+    return stateDigest(machine.keyspace);
   });
   const whole = new StateMachine(commands);
   whole.beginEntry(head);
   whole.runBody(body);
-  expect(digests).toEqual([whole.keyspace.digest(), whole.keyspace.digest()]);
+  expect(digests).toEqual([stateDigest(whole.keyspace), stateDigest(whole.keyspace)]);
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { type Call, nobody } from "../../../src/commands/call.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../../src/node/requests/batch.ts";
 import { type EntryHead, StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
@@ -64,7 +65,7 @@ describe("StateMachine", () => {
       for (const line of entry) runOnLeader(leader, line);
       follower.beginEntry(entryHead(index, stampMs));
       runOnFollower(follower, entry);
-      expect([index, leader.keyspace.digest()]).toEqual([index, follower.keyspace.digest()]);
+      expect([index, stateDigest(leader.keyspace)]).toEqual([index, stateDigest(follower.keyspace)]);
     }
     expect(leader.keyspace.counters.expired).toBeGreaterThan(0);
   });
@@ -80,7 +81,7 @@ describe("StateMachine", () => {
       for (const machine of [leader, follower]) machine.beginEntry(entryHead(at + 1, startMs + at * 10));
       for (const line of entry) runOnLeader(leader, line);
       runOnFollower(follower, entry);
-      expect(leader.keyspace.digest()).toBe(follower.keyspace.digest());
+      expect(stateDigest(leader.keyspace)).toBe(stateDigest(follower.keyspace));
     }
     expect(leader.keyspace.counters.expired).toBe(1100);
   });

@@ -6,8 +6,7 @@ import { argumentsOf, takeArguments, valueBytesMax, valueBytesMin } from "../../
 import { nobody } from "../../../src/commands/call.ts";
 import { limitsArgs } from "../../../src/commands/server/limits.ts";
 import { featureLevel } from "../../../src/base/version.ts";
-import { digestOf } from "../../../src/keyspace/digest.ts";
-import { keyspaceChunks } from "../../../src/keyspace/snapshot.ts";
+import { keyspaceChunks, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { BatchBuilder } from "../../../src/node/requests/batch.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
@@ -101,7 +100,7 @@ test(`the log's bytes give the state that strings give, also during a snapshot (
     const first = chunks.next().value;
     apply(randomCommands(random, 8));
     expect(first.length + sizeOf(chunks)).toBe(before);
-    expect(digestOf(keyspaces[1])).toBe(digestOf(keyspaces[0]));
+    expect(stateDigest(keyspaces[1])).toBe(stateDigest(keyspaces[0]));
     expect(keyspaces[1].dataBytes).toBe(keyspaces[0].dataBytes);
   }
 });

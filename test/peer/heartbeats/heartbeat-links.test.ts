@@ -1,7 +1,7 @@
 // The links that the heartbeat thread has for itself beside encrypted ones: a real thread, and somebody who takes its links by TLS.
 
 import { afterAll, expect, test } from "bun:test";
-import { systemClock } from "../../../src/node/system-clock.ts";
+import { systemClock } from "../../../src/platform/system-clock.ts";
 import { FrameParser, frameType, encodeFrame } from "../../../src/peer/frame.ts";
 import { HeartbeatThread, type WantedLink } from "../../../src/peer/heartbeats/heartbeat-thread.ts";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../../../src/tls/authority.ts";

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { systemClock } from "../../../src/node/system-clock.ts";
+import { systemClock } from "../../../src/platform/system-clock.ts";
 import { SocketConnection } from "../../../src/peer/sockets/bun-network.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { HeartbeatThread } from "../../../src/peer/heartbeats/heartbeat-thread.ts";

@@ -2,7 +2,7 @@
 
 import { afterEach, describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { systemClock } from "../../../src/node/system-clock.ts";
+import { systemClock } from "../../../src/platform/system-clock.ts";
 import { BunNetwork } from "../../../src/peer/sockets/bun-network.ts";
 import type { Connection, ConnectionHandlers, DialHandlers } from "../../../src/peer/connection.ts";
 import { type Addresses, HostNames } from "../../../src/peer/sockets/host-names.ts";

@@ -5,6 +5,7 @@ import { ArchiveError } from "../../../src/archive/archive-error.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { snapshotLevel } from "../../../src/base/version.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { clustersOf, keysInSlot, restoredCut, restoredState, verifyAll } from "./restores.ts";
 import { VirtualStore } from "./virtual-store.ts";
 
@@ -137,9 +138,9 @@ export class ArchiveTrial {
       throw new Error(`archive: a restore to ${target.atMs} ends at entry ${point.index}, not ${index}`);
     let digest = "";
     this.#world.invariants.referenceOf(history.shardId).replay((machine) => {
-      if (machine.appliedIndex === index) digest = machine.keyspace.digest();
+      if (machine.appliedIndex === index) digest = stateDigest(machine.keyspace);
     }, index);
-    if (keyspace.digest() !== digest)
+    if (stateDigest(keyspace) !== digest)
       throw new Error(`archive: the restored state at entry ${index} differs from the log's`);
   }
 

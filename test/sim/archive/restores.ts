@@ -76,7 +76,7 @@ export function restoredCut(histories, target, mode = "whole") {
 /** Names, values and expiry times, as text. */
 export function keysInSlot(keyspace, slot) {
   const lines = keyspace.databases.flatMap((database) =>
-    [...database.storedEntries()]
+    [...database.listing.storedEntries()]
       .filter(({ key }) => keySlot(key) === slot)
       .map((entry) => `${database.index} ${entry.key} ${entry.expireAtMs} ${digestOfValue(entry)}`),
   );

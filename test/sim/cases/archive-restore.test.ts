@@ -6,6 +6,7 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import { PointInTime } from "../../../src/cli/archive/point-in-time.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { Progress } from "../../../src/cli/progress.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { archivingWorld } from "../archive/archiving-world.ts";
 import { restoredState, verifyAll } from "../archive/restores.ts";
@@ -21,11 +22,11 @@ function worldWithSnapshots(): ReturnType<typeof archivingWorld> {
 
 test("a restore says that the newest snapshot is unreadable, and uses an older one", () => {
   const { store, history } = worldWithSnapshots();
-  const digest = restoredState(history(), newestState).keyspace.digest();
+  const digest = stateDigest(restoredState(history(), newestState).keyspace);
   const part = [...store.objects.keys()].findLast((key) => key.includes("/parts/"))!;
   store.objects.delete(part);
   const warnings: string[] = [];
-  expect(restoredState(history(), newestState, warnings).keyspace.digest()).toBe(digest);
+  expect(stateDigest(restoredState(history(), newestState, warnings).keyspace)).toBe(digest);
   expect(warnings).toEqual([expect.stringContaining(`${part} is missing; using an older snapshot`)]);
 });
 

@@ -141,12 +141,17 @@ test.each([
     const talk = world.connect("an1", "SET {g}k old");
     const keyspace = world.keyspaceOf("an1");
     const database = keyspace.db(0);
-    const seen = database.seen.bind(database);
+    const bySlot = database.bySlot.bind(database);
     let left = missCount;
-    database.seen = (sight) =>
-      !keyspace.shard.table.isOwn(keySlot("g")) && left-- > 0 ? undefined : seen(sight);
+    database.bySlot = (pins) => {
+      const index = bySlot(pins);
+      const entryOf = index.entryOf.bind(index);
+      index.entryOf = (handle) =>
+        !keyspace.shard.table.isOwn(keySlot("g")) && left-- > 0 ? undefined : entryOf(handle);
+      return index;
+    };
     world.migrate("g", 1);
-    database.seen = seen;
+    database.bySlot = bySlot;
     expect(database.peek("{g}k") !== undefined).toBe(isLeft);
     expect(talk.ask("DEL {g}k")).toEqual(["1"]);
     world.migrate("g", 0);

@@ -5,6 +5,7 @@
 // A digest costs as much as there is data, so with more data fewer places are compared: O(1) an entry, amortised.
 
 import type { CommandTable } from "../../../src/commands/table.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { forEachCommand } from "../../../src/node/requests/batch.ts";
 import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
 import { planForSkips, type Skip } from "../../../src/node/replica/skipped-commands.ts";
@@ -91,7 +92,7 @@ export class ReferenceState {
     const known = this.#digests.get(index);
     if (known === undefined) return;
     this.comparisons++;
-    if (machine.keyspace.digest() === known) return;
+    if (stateDigest(machine.keyspace) === known) return;
     throw new Violation(8, `${where} has another state after entry ${index} than the log gives`);
   }
 
@@ -105,7 +106,7 @@ export class ReferenceState {
     if (!this.#digests.has(this.machine.appliedIndex)) this.#noteDigest();
     while (!this.#digests.has(machine.appliedIndex)) this.#applyNext(machine);
     this.snapshots++;
-    if (machine.keyspace.digest() === this.#digests.get(machine.appliedIndex)) return;
+    if (stateDigest(machine.keyspace) === this.#digests.get(machine.appliedIndex)) return;
     throw new Violation(
       9,
       `${where} has a snapshot at entry ${index} with another state than the log gives there`,
@@ -201,7 +202,7 @@ export class ReferenceState {
   }
 
   #noteDigest(): void {
-    this.#digests.set(this.machine.appliedIndex, this.machine.keyspace.digest());
+    this.#digests.set(this.machine.appliedIndex, stateDigest(this.machine.keyspace));
   }
 }
 

@@ -3,7 +3,7 @@
 
 import { expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
-import { keyspaceChunks } from "../../../src/keyspace/snapshot.ts";
+import { keyspaceChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
 import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot-file.ts";
 import type { Settings } from "../world/virtual-process.ts";
@@ -58,7 +58,7 @@ test("snapshots and what follows them are compared with the log, on whoever make
 test("9: a snapshot without a key's deadline", () => {
   const withoutDeadlines = (state: LoadedState): LoadedState => {
     const database = state.keyspace.db(0);
-    for (const entry of database.entries()) database.clearExpiry(entry);
+    for (const entry of database.listing.entries()) database.clearExpiry(entry);
     return state;
   };
   expect(brokenByForging(withoutDeadlines)).toBe(9);

@@ -15,6 +15,7 @@
 
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
 import type { ClusterMember } from "../../../src/node/cluster-member.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
@@ -202,7 +203,7 @@ export class WorldInvariants implements StepObserver {
       replayed.beginEntry(entry, planForSkips(member.replica.guard.skips, index));
       if (entry.kind === "command") replayed.runBody(log.body(index));
     }
-    if (replayed.keyspace.digest() === stateMachine.keyspace.digest()) return;
+    if (stateDigest(replayed.keyspace) === stateDigest(stateMachine.keyspace)) return;
     if (snapshot === null)
       throw new Violation(8, `${name} has another state than a replay of its own log gives`);
     throw new Violation(

@@ -454,17 +454,17 @@ const snapshots: readonly Mutant[] = [
     summary: "a snapshot has keys as they are when it comes to them",
     edits: [
       {
-        file: "keyspace/frozen-keys.ts",
+        file: "keyspace/snapshots/frozen-keys.ts",
         find: "if (!isRead && version <= revision)",
         replace: "if (!isRead)",
       },
       {
-        file: "keyspace/frozen-keys.ts",
+        file: "keyspace/snapshots/frozen-keys.ts",
         find: "    if (!this.#isOwed(entry)) return;\n",
         replace: "    if (entry.sequence > 0) return;\n",
       },
       {
-        file: "keyspace/frozen-keys.ts",
+        file: "keyspace/snapshots/frozen-keys.ts",
         find: "    if (this.#isOwed(entry)) this.#moment.lose(",
         replace: "    if (entry.sequence < 0) this.#moment.lose(",
       },
@@ -546,7 +546,7 @@ const snapshots: readonly Mutant[] = [
     summary: "keys that come out of a snapshot never expire",
     edits: [
       {
-        file: "keyspace/snapshot.ts",
+        file: "keyspace/snapshots/snapshot-loader.ts",
         find: "value: 0, expireAtMs, version,",
         replace: "value: 0, expireAtMs: 0 * expireAtMs, version,",
       },
@@ -557,7 +557,7 @@ const snapshots: readonly Mutant[] = [
     summary: "keys that come out of a snapshot are taken for unchanged since long ago",
     edits: [
       {
-        file: "keyspace/snapshot.ts",
+        file: "keyspace/snapshots/snapshot-loader.ts",
         find: "value: 0, expireAtMs, version, sequence, rawEncoded };",
         replace: "value: 0, expireAtMs, version: 1, sequence, rawEncoded };",
       },

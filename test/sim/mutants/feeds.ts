@@ -21,9 +21,9 @@ export const feeds: readonly Mutant[] = [
     histories: "crossShard",
     edits: [
       {
-        file: "commands/cross-shard/travelling-values.ts",
-        find: "keyspace.feeds.isMuted = true;",
-        replace: "",
+        file: "keyspace/feeds/feeds.ts",
+        find: 'origin !== "command" && origin !== "cleanup";',
+        replace: "false;",
       },
     ],
   },

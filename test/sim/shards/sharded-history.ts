@@ -335,7 +335,7 @@ class ShardedHistory {
   #checkKeys(): void {
     for (const [id, { keyspace }] of this.#whole.invariants.committedStates)
       for (const database of keyspace.databases)
-        for (const { key } of database.storedEntries())
+        for (const { key } of database.listing.storedEntries())
           if (keyspace.shard?.standingOf(slotOfKey(keyspace.pins, database.index, key)) !== "served")
             throw new Error(`key ${key} is left in ${id}, which does not own its slot`);
   }

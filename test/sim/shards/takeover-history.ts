@@ -11,9 +11,10 @@ import {
   RejoinError,
   takeOver,
 } from "../../../src/cli/backup/rejoin-steps.ts";
-import { databaseCount, Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { shardIn } from "../../../src/keyspace/shard-in-snapshot.ts";
-import { keyspaceChunks } from "../../../src/keyspace/snapshot.ts";
+import { databaseCount } from "../../../src/keyspace/database-count.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { shardIn } from "../../../src/keyspace/snapshots/shard-in-snapshot.ts";
+import { keyspaceChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { addressParts } from "../../../src/shard-state/remote-shard.ts";
 import type { Shard } from "../../../src/shard-state/shard.ts";
 import { slotCount } from "../../../src/shard-state/slots.ts";

@@ -1,7 +1,7 @@
 // The console of a server in this process, and a page that asks it.
 
 import { silentLogger } from "../../../src/base/logger.ts";
-import { systemClock } from "../../../src/node/system-clock.ts";
+import { systemClock } from "../../../src/platform/system-clock.ts";
 import type { Network } from "../../../src/peer/connection.ts";
 import { ListenError } from "../../../src/server/bound-addresses.ts";
 import { InnerNetwork } from "../../../src/server/client/inner-network.ts";

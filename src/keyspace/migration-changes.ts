@@ -1,0 +1,27 @@
+// Records the changes to keys whose slots are migrating to another shard, so that they are sent again.
+
+import type { ChangeEvent, ChangeSubscriber } from "./change-events.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** Subscribed while the keyspace is one of several shards. */
+export class MigrationChanges implements ChangeSubscriber {
+  /** By the id of an outgoing stepwise migration that this node drives; each hears of its own keys. No replicated state may depend on them. */
+  readonly watchers = new Map<string, ChangeSubscriber>();
+  readonly #timeline: Timeline;
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline;
+  }
+
+  keyChanged(event: ChangeEvent): void {
+    const { pins, revision, shard } = this.#timeline;
+    const departure = shard?.keyChanged(event.dbIndex, event.key, revision, pins);
+    if (departure !== undefined) this.watchers.get(departure.id)?.keyChanged(event);
+  }
+
+  databaseChanged(dbIndex: number): void {
+    const { revision, shard } = this.#timeline;
+    shard?.databaseEmptied(dbIndex, revision);
+    for (const watcher of this.watchers.values()) watcher.databaseChanged(dbIndex);
+  }
+}

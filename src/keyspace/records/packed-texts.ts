@@ -1,0 +1,68 @@
+// String values that are too long for a block, each in a buffer outside the JavaScript heap. Its memory is freed as soon as the value is
+// replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than a command.
+
+import { giveBack } from "../../base/give-back.ts";
+import { ValueBytes } from "../../base/value-bytes.ts";
+import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import { Objects } from "./objects.ts";
+
+/** The long strings of one database, by number. */
+export class PackedTexts {
+  readonly #buffers = new Objects<Buffer>((bytes) => bytes.length);
+
+  /** The sum of their lengths. */
+  get totalBytes(): number {
+    return this.#buffers.dataBytes;
+  }
+
+  /** Copies `text`, and returns its number. */
+  add(text: string | ValueBytes): number {
+    const bytes = Buffer.allocUnsafeSlow(text.length);
+    fill(bytes, text);
+    const at = this.#buffers.add(bytes);
+    this.#buffers.measure();
+    return at;
+  }
+
+  /** Overwrites a text with another of the same length. Returns false, and changes nothing, if the lengths differ. */
+  overwrite(at: number, text: string | ValueBytes): boolean {
+    const bytes = this.#buffers.get(at);
+    if (bytes.length !== text.length) return false;
+    fill(bytes, text);
+    return true;
+  }
+
+  lengthOf(at: number): number {
+    return this.#buffers.get(at).length;
+  }
+
+  /** A new string each time. O(n). */
+  textOf(at: number): string {
+    return this.#buffers.get(at).latin1Slice();
+  }
+
+  /** Valid until the text changes. */
+  bytesOf(at: number): ValueBytes {
+    const bytes = this.#buffers.get(at);
+    return new ValueBytes(bytes, 0, bytes.length, 0);
+  }
+
+  write(at: number, output: TextOutput): void {
+    const bytes = this.#buffers.get(at);
+    output.bulkSlice(bytes, 0, bytes.length);
+  }
+
+  delete(at: number): void {
+    giveBack(this.#buffers.delete(at));
+  }
+
+  /** See `Objects.discard`. */
+  discard(): boolean {
+    return this.#buffers.discard(giveBack);
+  }
+}
+
+function fill(bytes: Buffer, text: string | ValueBytes): void {
+  if (typeof text === "string") bytes.latin1Write(text, 0, text.length);
+  else text.copyTo(bytes, 0);
+}

@@ -1,0 +1,85 @@
+// The digest by which nodes compare their state at the same position of the log. It covers all that a client could ever
+// observe: clock, revision, and per database the order, names, values, encodings, deadlines and versions of its keys and
+// the next sequence. It leaves out what is a node's own (access times).
+//
+// The bytes hashed name every length before its text, so that two different states never spell the same bytes:
+//   "vlot keyspace 1 " clock " " revision " " databases "\n"
+//   per database: "db " index " " lastSequence " " size "\n"
+//   per key: sequence " " version " " deadline " " encoding " " keyLength " " valueLength " " key value "\n"
+//   then each part of the state beside the keys that is present (part-table.ts): kind " " content
+//   with a collection for value, valueLength is "-", and the value is what it writes: number " " and length ":" text
+
+import type { PartWriter } from "../../values/collections/collection.ts";
+import type { StoredKey } from "../key-entry.ts";
+import type { Keyspace } from "../keyspace.ts";
+import { stringOf } from "../../values/string/string-value.ts";
+import { encodingOf, isString, valueType } from "../../values/value.ts";
+import { presentParts, type StatePart } from "./state-part.ts";
+
+/** 40 hex digits, as DEBUG DIGEST of Redis. */
+export function digestOfState(keyspace: Keyspace, parts: readonly StatePart[]): string {
+  const writer = new DigestWriter();
+  writer.raw(`vlot keyspace 1 ${keyspace.clockMs} ${keyspace.revision} ${keyspace.databases.length}\n`);
+  for (const database of keyspace.databases) {
+    writer.raw(`db ${database.index} ${database.lastSequence} ${database.size}\n`);
+    for (const entry of database.listing.storedEntries()) addEntry(writer, entry);
+  }
+  for (const part of presentParts(keyspace, parts)) {
+    writer.raw(`${part.kind} `);
+    if (part.digest !== undefined) part.digest(keyspace, writer, parts);
+    else for (const _ of part.write(keyspace, writer, parts));
+  }
+  return writer.end();
+}
+
+function addEntry(writer: DigestWriter, entry: StoredKey): void {
+  const { value, rawEncoded } = entry;
+  const kind = `${valueType(value)}-${encodingOf({ value, rawEncoded })}`;
+  const head = `${entry.sequence} ${entry.version} ${entry.expireAtMs} ${kind} ${entry.key.length}`;
+  if (isString(value)) {
+    const text = stringOf(value);
+    return writer.raw(`${head} ${text.length} ${entry.key}${text}\n`);
+  }
+  writer.raw(`${head} - ${entry.key}`);
+  for (const _ of value.write(writer));
+  writer.raw("\n");
+}
+
+const pieceLength = 16 * 1024;
+
+/** Gathers texts, as a call of the hasher costs as much as hashing hundreds of bytes. */
+class DigestWriter implements PartWriter {
+  readonly #hasher = new Bun.CryptoHasher("sha1");
+  #piece = "";
+
+  raw(text: string): void {
+    this.#piece += text;
+    if (this.#piece.length >= pieceLength) this.#flush();
+  }
+
+  number(value: number): void {
+    this.raw(`${Object.is(value, -0) ? "-0" : value} `);
+  }
+
+  text(text: string): void {
+    this.raw(`${text.length}:${text}`);
+  }
+
+  bulk(text: string): void {
+    this.text(text);
+  }
+
+  bulkSlice(bytes: Buffer, from: number, to: number): void {
+    this.text(bytes.latin1Slice(from, to));
+  }
+
+  end(): string {
+    this.#flush();
+    return this.#hasher.digest("hex");
+  }
+
+  #flush(): void {
+    this.#hasher.update(this.#piece, "latin1");
+    this.#piece = "";
+  }
+}

@@ -1,0 +1,206 @@
+// The replicated state beside the keys, one row for each part. Snapshots and digests cover the parts in this order, each only
+// when it is present, so that a build that does not know a part can read every state that lacks it.
+
+import {
+  countedWaitersLevel,
+  crossShardLevel,
+  documentsLevel,
+  effectsLevel,
+  guaranteesLevel,
+  redis8Level,
+  replicatedLimitsLevel,
+  sessionsLevel,
+  shardsLevel,
+  sharedDefinitionsLevel,
+  sharedSettingsLevel,
+} from "../../base/version.ts";
+import { areSameStreamSettings, defaultStreamSettings } from "../../values/stream/stream-settings.ts";
+import { databaseCount } from "../database-count.ts";
+import { searchKinds } from "../definitions.ts";
+import { readFeeds, writeFeeds } from "../feeds/feeds-part.ts";
+import { areSameLimits, defaultLimits } from "../limits.ts";
+import { readLastMessages, writeLastMessages } from "./messages-part.ts";
+import { readPins, writePins } from "./pins-part.ts";
+import { RemovedKeys } from "../removed-keys.ts";
+import { readStreamPosition, writeStreamPosition } from "../replication/replication-stream.ts";
+import { readShard, writeShard } from "./shard-part.ts";
+import {
+  readDefinitions,
+  readEditions,
+  readFollowing,
+  readLimits,
+  readRefusedScripts,
+  readSettings,
+  readWaiterCount,
+  readWaiters,
+  writeDefinitions,
+  writeEditions,
+  writeFollowing,
+  writeLimits,
+  writeRefusedScripts,
+  writeSettings,
+  writeWaiterCount,
+  writeWaiters,
+} from "./shared-parts.ts";
+import { digestStagings, readStagings, writeStagings } from "./staging-part.ts";
+import type { StatePart } from "./state-part.ts";
+import {
+  claimingWaiters,
+  readClaims,
+  readStreamSettings,
+  writeClaims,
+  writeStreamSettings,
+} from "./stream-parts.ts";
+import { hasTransactions, readTransactions, writeTransactions } from "./transactions-part.ts";
+
+export const stateParts: readonly StatePart[] = [
+  {
+    kind: "definitions",
+    level: sessionsLevel,
+    isPresent: ({ definitions }) => !definitions.isEmpty,
+    write: (keyspace, writer) => writeDefinitions(keyspace, writer),
+    read: (reader, keyspace) => readDefinitions(reader, keyspace),
+  },
+  // Before `editions`, which would take the loading of a definition for a change.
+  {
+    kind: "feeds",
+    level: effectsLevel,
+    isPresent: ({ feeds }) => feeds.all.length > 0,
+    write: writeFeeds,
+    read: readFeeds,
+  },
+  {
+    kind: "indexes",
+    level: documentsLevel,
+    isPresent: ({ definitions }) => searchKinds.some((kind) => definitions.count(kind) > 0),
+    write: (keyspace, writer) => writeDefinitions(keyspace, writer, searchKinds),
+    read: (reader, keyspace) => readDefinitions(reader, keyspace, searchKinds),
+  },
+  {
+    kind: "settings",
+    level: sharedSettingsLevel,
+    isPresent: ({ settings }) => settings.size > 0,
+    write: writeSettings,
+    read: readSettings,
+  },
+  {
+    kind: "waiters",
+    level: sessionsLevel,
+    isPresent: ({ waiters }) => waiters.shared().next().done !== true,
+    write: writeWaiters,
+    read: readWaiters,
+  },
+  {
+    kind: "claims",
+    level: redis8Level,
+    isPresent: (keyspace) => claimingWaiters(keyspace).length > 0,
+    write: writeClaims,
+    read: readClaims,
+  },
+  {
+    kind: "stream-settings",
+    level: redis8Level,
+    isPresent: ({ streamSettings }) => !areSameStreamSettings(streamSettings, defaultStreamSettings),
+    write: writeStreamSettings,
+    read: readStreamSettings,
+  },
+  {
+    kind: "following",
+    level: sharedSettingsLevel,
+    isPresent: ({ following }) => following !== null,
+    write: writeFollowing,
+    read: readFollowing,
+  },
+  {
+    kind: "shard",
+    level: shardsLevel,
+    isPresent: ({ shard }) => shard !== null,
+    write: writeShard,
+    read: readShard,
+  },
+  {
+    kind: "editions",
+    level: sharedDefinitionsLevel,
+    isPresent: ({ editions }) => editions !== null,
+    write: writeEditions,
+    read: readEditions,
+  },
+  {
+    kind: "limits",
+    level: replicatedLimitsLevel,
+    isPresent: ({ limits }) => !areSameLimits(limits, defaultLimits),
+    write: writeLimits,
+    read: readLimits,
+  },
+  {
+    kind: "waiter-count",
+    level: countedWaitersLevel,
+    isPresent: ({ waiters }) => waiters.issuedCount > 0,
+    write: writeWaiterCount,
+    read: readWaiterCount,
+  },
+  {
+    kind: "refused-scripts",
+    level: replicatedLimitsLevel,
+    isPresent: ({ refusedScripts }) => refusedScripts.size > 0,
+    write: writeRefusedScripts,
+    read: readRefusedScripts,
+  },
+  {
+    kind: "subscribers",
+    level: redis8Level,
+    isPresent: ({ subscribers }) => !subscribers.isEmpty,
+    write: ({ subscribers }, writer) => subscribers.write(writer),
+    read: (reader, { subscribers }) => subscribers.read(reader),
+  },
+  {
+    kind: "replication-stream",
+    level: effectsLevel,
+    isDispensable: () => true,
+    isPresent: ({ replicationStream }) => replicationStream !== null,
+    write: writeStreamPosition,
+    read: readStreamPosition,
+  },
+  {
+    kind: "transactions",
+    level: crossShardLevel,
+    isPresent: hasTransactions,
+    write: writeTransactions,
+    read: readTransactions,
+  },
+  {
+    kind: "pins",
+    level: crossShardLevel,
+    // Only other shards need to know that the last pin was removed.
+    isDispensable: ({ pins, editions }) => pins.mask === 0 && editions === null,
+    isPresent: ({ pins }) => pins.epoch > 0,
+    write: writePins,
+    read: readPins,
+  },
+  {
+    kind: "stagings",
+    level: crossShardLevel,
+    freezes: true,
+    isPresent: ({ stagings }) => stagings.size > 0,
+    write: writeStagings,
+    read: readStagings,
+    digest: digestStagings,
+  },
+  {
+    kind: "last-messages",
+    level: guaranteesLevel,
+    isDispensable: () => true,
+    isPresent: ({ shard }) => (shard?.lastMessages.size ?? 0) > 0,
+    write: writeLastMessages,
+    read: readLastMessages,
+  },
+  {
+    kind: "removed-keys",
+    level: guaranteesLevel,
+    isDispensable: () => true,
+    freezes: true,
+    isPresent: ({ removedKeys }) => removedKeys?.isReplicated === true,
+    write: ({ removedKeys }, writer) => removedKeys!.write(writer),
+    read: (reader, keyspace) => (keyspace.removedKeys = new RemovedKeys(databaseCount, 0, true)).read(reader),
+  },
+];

@@ -1,0 +1,256 @@
+// Fills a keyspace from chunks. The format is described in snapshot.ts.
+
+import { assert } from "../../base/assert.ts";
+import { stringForms } from "../../values/string/record.ts";
+import { typeRecords } from "../../values/table.ts";
+import type { SnapshotCodec } from "../../values/value-type.ts";
+import type { Collection, PartSteps } from "../../values/collections/collection.ts";
+import { RawValue } from "../../values/collections/raw-value.ts";
+import { databaseCount } from "../database-count.ts";
+import type { StoredKey } from "../key-entry.ts";
+import { Keyspace } from "../keyspace.ts";
+import { ChunkReader, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
+import type { Value } from "../../values/value.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
+import { formatVersion, hasDeadline, isRawEncoded } from "./snapshot-writer.ts";
+import type { StatePart } from "./state-part.ts";
+
+const { MAX_SAFE_INTEGER } = Number;
+
+/** By form. */
+const collectionReaders: SnapshotCodec<Value>["readers"] = Object.assign(
+  {},
+  ...typeRecords.map(({ snapshot }) => snapshot.readers),
+);
+
+const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
+  {},
+  ...typeRecords.map(({ snapshot }) => snapshot.layouts),
+);
+
+/** Who gets the keys of one database. */
+export interface KeyReceiver {
+  readonly index: number;
+  /** Of the keys so far. */
+  readonly lastSequence: number;
+  /** False when the key is there already. */
+  restore(key: StoredKey, accessedMs: number): boolean;
+}
+
+/** A key that was left out because its value cannot be decoded. */
+export interface DroppedValue {
+  readonly dbIndex: number;
+  readonly key: string;
+  readonly form: number;
+  readonly items: RawValue["items"];
+  /** For people; names the key. */
+  readonly problem: string;
+}
+
+/** What the first chunk says of the keyspace. */
+interface Head {
+  readonly clockMs: number;
+  readonly revision: number;
+  readonly lastSequences: readonly number[];
+}
+
+/**
+ * Fills an empty keyspace from the chunks, one call a chunk so that other work can go on between them. The keyspace is of
+ * use after `finish` and not before; after a {@link SnapshotFormatError}, never.
+ */
+export class KeyspaceLoader {
+  /** Set it before the first chunk, and values that cannot be decoded go there instead of ending the load. That is slower. */
+  dropped: DroppedValue[] | null = null;
+  readonly #keyspace: Keyspace;
+  readonly #parts: readonly StatePart[];
+  readonly #databases: readonly KeyReceiver[];
+  readonly #longTexts = new LongTexts();
+  #head: Head | null = null;
+  #partial: PartialKey | null = null;
+  /** What is being read beside the keys, if its chunks go on. */
+  #part: { readonly kind: string; readonly steps: PartSteps<void> } | null = null;
+  readonly #partsRead = new Set<string>();
+  #chunkCount = 0;
+  #hasEnded = false;
+
+  /** `databases` get the keys, if it is not the keyspace that wants them. */
+  constructor(
+    keyspace: Keyspace,
+    parts: readonly StatePart[],
+    databases: readonly KeyReceiver[] = keyspace.databases,
+  ) {
+    assert(keyspace.revision === 0 && keyspace.clockMs === 0, "a keyspace that nothing has happened to");
+    this.#keyspace = keyspace;
+    this.#parts = parts;
+    this.#databases = databases;
+  }
+
+  /** Keeps nothing of `chunk`. Throws a {@link SnapshotFormatError}. */
+  load(chunk: Uint8Array): void {
+    const reader = new ChunkReader(chunk, this.#longTexts);
+    if (this.#hasEnded) throw damaged(`"${reader.kind}" after the end`);
+    if (this.#head === null) this.#head = this.#readHead(reader);
+    else this.#loadContent(reader, this.#head);
+    reader.end();
+    this.#chunkCount += 1;
+  }
+
+  /** To be called after the last chunk; throws a {@link SnapshotFormatError} when it was not the last. */
+  finish(): void {
+    if (this.#head === null || !this.#hasEnded) throw damaged("the end marker is missing");
+    const { clockMs, revision, lastSequences } = this.#head;
+    this.#keyspace.resume(clockMs, revision, lastSequences);
+    if (this.#keyspace.shard !== null) this.#keyspace.shard.pastSinceMs = clockMs;
+  }
+
+  #readHead(reader: ChunkReader): Head {
+    if (reader.kind !== "keyspace") throw damaged(`it begins with "${reader.kind}"`);
+    const version = reader.integer("format", 1, MAX_SAFE_INTEGER);
+    if (version > formatVersion)
+      throw new SnapshotFormatError("newer", `format ${version}, known up to ${formatVersion}`);
+    const clockMs = reader.integer("clock", 0, MAX_SAFE_INTEGER);
+    const revision = reader.integer("revision", 0, MAX_SAFE_INTEGER);
+    const lastSequences = this.#databases.map(() => reader.integer("last sequence", 0, MAX_SAFE_INTEGER));
+    return { clockMs, revision, lastSequences };
+  }
+
+  #loadContent(reader: ChunkReader, head: Head): void {
+    switch (reader.kind) {
+      case "text":
+        return this.#longTexts.add(reader);
+      case "keys":
+        return this.#loadKeys(reader, head);
+      case "end":
+        reader.integer("count of chunks", this.#chunkCount, this.#chunkCount);
+        if (this.#partial !== null || this.#part !== null) throw damaged("a collection has no end");
+        this.#longTexts.end();
+        this.#hasEnded = true;
+        return;
+      default: {
+        const part = this.#parts.find(({ kind }) => kind === reader.kind);
+        if (part === undefined) throw new SnapshotFormatError("newer", `chunk of kind "${reader.kind}"`);
+        this.#loadPart(part, reader);
+      }
+    }
+  }
+
+  #loadPart({ kind, read }: StatePart, reader: ChunkReader): void {
+    const begun = this.#part;
+    if (begun === null && this.#partsRead.has(kind)) throw damaged(`"${kind}" appears twice`);
+    if (begun !== null && begun.kind !== kind) throw damaged(`"${begun.kind}" has no end`);
+    this.#partsRead.add(kind);
+    const steps = begun?.steps ?? read(reader, this.#keyspace, this.#parts);
+    const isDone = (begun === null ? steps.next() : steps.next(reader)).done === true;
+    this.#part = isDone ? null : { kind, steps };
+  }
+
+  #loadKeys(reader: ChunkReader, head: Head): void {
+    if (this.#partial !== null && !this.#completePartial(this.#partial, reader)) return;
+    if (reader.isAtEnd) return;
+    const database = this.#databases[reader.integer("database", 0, this.#databases.length - 1)]!;
+    const lastSequence = head.lastSequences[database.index] ?? 0;
+    let sequence = 0;
+    let version = 0;
+    while (!reader.isAtEnd) {
+      const form = reader.integer("form of a key", 0, 0x7fff_ffff);
+      sequence += reader.integer("sequence", database.lastSequence + 1 - sequence, lastSequence - sequence);
+      version += reader.integer("version", 1 - version, head.revision - version);
+      const expireAtMs = (form & hasDeadline) === 0 ? 0 : reader.integer("deadline", 1, Number.MAX_VALUE);
+      const rawEncoded = (form & isRawEncoded) !== 0;
+      const key = { key: reader.text(), value: 0, expireAtMs, version, sequence, rawEncoded };
+      const loading: LoadingKey = { database, key, accessedMs: head.clockMs };
+      const type = form & ~(hasDeadline | isRawEncoded);
+      if (type === stringForms.text) restore(loading, reader.text());
+      else if (type === stringForms.integer)
+        restore(loading, reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER));
+      else if (!this.#readCollection(type, loading, reader)) return;
+    }
+  }
+
+  /** Restores the key with its value; false when the chunk ends in its midst. */
+  #readCollection(form: number, loading: LoadingKey, reader: ChunkReader): boolean {
+    const read = collectionReaders[form];
+    if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
+    const steps = this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped);
+    const step = namingKey(loading, () => steps.next());
+    if (step.done === true) restore(loading, step.value);
+    else this.#partial = { ...loading, steps };
+    return step.done === true;
+  }
+
+  /** Reads on in the next chunk; false when that ends in the midst of the collection as well. */
+  #completePartial(partial: PartialKey, reader: ChunkReader): boolean {
+    const step = namingKey(partial, () => partial.steps.next(reader));
+    if (step.done !== true) return false;
+    restore(partial, step.value);
+    this.#partial = null;
+    return true;
+  }
+}
+
+/** Null for a value that cannot be decoded, which is added to `dropped`. */
+function* readOrDrop(
+  form: number,
+  loading: LoadingKey,
+  reader: ChunkReader,
+  dropped: DroppedValue[],
+): PartSteps<Collection | null> {
+  const raw = new RawValue(reader);
+  yield* collectionLayouts[form]!(raw);
+  try {
+    const step = namingKey(loading, () => collectionReaders[form]!(raw).next());
+    assert(step.done === true && raw.isAtEnd, "a layout that agrees with the reader of its form");
+    return step.value;
+  } catch (error) {
+    if (!(error instanceof SnapshotFormatError)) throw error;
+    const { database, key } = loading;
+    dropped.push({ dbIndex: database.index, key: key.key, form, items: raw.items, problem: error.message });
+    return null;
+  }
+}
+
+/** Adds the key to the error of a value that cannot be decoded. */
+function namingKey<T>({ database, key }: LoadingKey, decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    if (!(error instanceof SnapshotFormatError)) throw error;
+    error.message += ` (key "${escapedBytes(key.key, 128)}" of database ${database.index})`;
+    error.isOfValue = true;
+    throw error;
+  }
+}
+
+/** Reads what `chunksOfKeys` has written, and hands each key to `receive`. A whole snapshot needs its `parts`. */
+export function keyLoader(
+  receive: (dbIndex: number, stored: StoredKey) => void,
+  parts: readonly StatePart[] = [],
+): KeyspaceLoader {
+  const receivers = Array.from({ length: databaseCount }, (_, index) => ({
+    index,
+    lastSequence: 0,
+    restore(stored: StoredKey): boolean {
+      this.lastSequence = stored.sequence;
+      receive(index, stored);
+      return true;
+    },
+  }));
+  return new KeyspaceLoader(new Keyspace(0), parts, receivers);
+}
+
+interface LoadingKey {
+  readonly database: KeyReceiver;
+  readonly key: StoredKey & { value: Value };
+  readonly accessedMs: number;
+}
+
+/** A key whose value is still being read. */
+interface PartialKey extends LoadingKey {
+  readonly steps: PartSteps<Collection | null>;
+}
+
+function restore({ database, key, accessedMs }: LoadingKey, value: Value | null): void {
+  if (value === null) return;
+  key.value = value;
+  if (!database.restore(key, accessedMs)) throw damaged("duplicate key");
+}

@@ -1,0 +1,160 @@
+// Writes a keyspace as chunks. The format is described in snapshot.ts.
+
+import { recordOf } from "../../values/table.ts";
+import type { StoredKey, WrittenKey } from "../key-entry.ts";
+import { Keyspace } from "../keyspace.ts";
+import { ChunkWriter } from "./snapshot-chunk.ts";
+import { isString, type Value } from "../../values/value.ts";
+import { presentParts, type StatePart } from "./state-part.ts";
+
+/** Counts up when older versions would misread a chunk of a kind that they know. */
+export const formatVersion = 1;
+
+/** Flags that are added to the form of a value. */
+export const hasDeadline = 1;
+export const isRawEncoded = 2;
+
+/** A collection of at most about so many chunks is written at once, and may change as soon as they are read. */
+const chunksAtOnceMax = 32;
+
+/** The keys of one database as they are to be written. */
+export interface KeySource {
+  /** Number of the database. */
+  readonly index: number;
+  /** No key has a higher sequence. */
+  readonly lastSequence: number;
+  /** Its values never change between chunks, so none needs to be written at once. */
+  readonly isStable?: true;
+  /** The next key, oldest first; undefined after the last. */
+  next(): WrittenKey | undefined;
+  /** The value of `key`, which came last, is written in several steps; null when it has been. */
+  hold(key: StoredKey | null): void;
+}
+
+/** As `keyspaceChunks`, with those of `parts` that are present. */
+export function* chunksOfState(
+  keyspace: Keyspace,
+  parts: readonly StatePart[],
+): Generator<Uint8Array, void, undefined> {
+  const writer = new ChunkWriter();
+  const { moment, databases } = keyspace.freeze();
+  try {
+    let count = 0;
+    for (const chunk of contentChunks(keyspace, databases, parts, writer)) {
+      count += 1;
+      yield chunk;
+      moment.resume();
+    }
+    writer.number(count);
+    yield* writer.take("end");
+  } finally {
+    keyspace.thaw();
+  }
+}
+
+/** Keys of a keyspace as if there were no others, and nothing beside them. It must not change meanwhile. */
+export function* chunksOfKeys(
+  keyspace: Pick<Keyspace, "clockMs" | "revision">,
+  databases: readonly KeySource[],
+  writer: ChunkWriter,
+): Generator<Uint8Array, void, undefined> {
+  let count = 1;
+  yield* headChunks(keyspace, databases, writer);
+  for (const database of databases) {
+    for (const chunk of keyChunks(database, writer)) {
+      count += 1;
+      yield chunk;
+    }
+  }
+  writer.number(count);
+  yield* writer.take("end");
+}
+
+function headChunks(
+  { clockMs, revision }: Pick<Keyspace, "clockMs" | "revision">,
+  databases: readonly KeySource[],
+  writer: ChunkWriter,
+): Generator<Uint8Array, void, undefined> {
+  writer.number(formatVersion);
+  writer.number(clockMs);
+  writer.number(revision);
+  for (const database of databases) writer.number(database.lastSequence);
+  return writer.take("keyspace");
+}
+
+function* contentChunks(
+  keyspace: Keyspace,
+  databases: readonly KeySource[],
+  parts: readonly StatePart[],
+  writer: ChunkWriter,
+): Generator<Uint8Array, void, undefined> {
+  const first = [...headChunks(keyspace, databases, writer)];
+  // These go last, but they are not kept when they change.
+  const last: Iterable<Uint8Array>[] = [];
+  const begun: Generator<void, void, void>[] = [];
+  try {
+    for (const part of presentParts(keyspace, parts)) {
+      const steps = part.write(keyspace, writer, parts);
+      begun.push(steps);
+      if (part.freezes === true) steps.next();
+      const chunks = partChunks(part.kind, steps, writer);
+      last.push(part.freezes === true ? chunks : [...chunks]);
+    }
+    yield* first;
+    for (const database of databases) yield* keyChunks(database, writer);
+    for (const chunks of last) yield* chunks;
+  } finally {
+    for (const steps of begun) steps.return();
+  }
+}
+
+/** What `steps` write, in chunks of `kind`. */
+function* partChunks(
+  kind: string,
+  steps: Generator<void, void, void>,
+  writer: ChunkWriter,
+): Generator<Uint8Array, void, undefined> {
+  for (const _ of steps) if (writer.isFull) yield* writer.take(kind);
+  if (!writer.isEmpty) yield* writer.take(kind);
+}
+
+function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Array, void, undefined> {
+  let before: StoredKey | null = null;
+  for (let entry = database.next(); entry !== undefined; entry = database.next()) {
+    // The bytes of a text go from where they lie into the chunk.
+    const value = entry.isText ? "" : entry.value;
+    if (before === null) writer.number(database.index);
+    writeHead(writer, entry, value, before);
+    before = entry;
+    if (typeof value === "number") writer.number(value);
+    else if (isString(value)) entry.writeString(writer);
+    else {
+      const ready: Uint8Array[] = [];
+      for (const _ of value.write(writer)) {
+        if (!writer.isFull) continue;
+        ready.push(...writer.take("keys"));
+        before = null;
+        if (ready.length < chunksAtOnceMax && database.isStable !== true) continue;
+        database.hold(entry);
+        yield* ready.splice(0);
+      }
+      database.hold(null);
+      yield* ready;
+    }
+    if (!writer.isFull) continue;
+    yield* writer.take("keys");
+    before = null;
+  }
+  if (!writer.isEmpty) yield* writer.take("keys");
+}
+
+/** All but the value. */
+function writeHead(writer: ChunkWriter, entry: WrittenKey, value: Value, before: StoredKey | null): void {
+  const { expireAtMs } = entry;
+  const form = recordOf(value).snapshot.formOf(value);
+  writer.number(form + (expireAtMs === 0 ? 0 : hasDeadline) + (entry.rawEncoded ? isRawEncoded : 0));
+  writer.number(entry.sequence - (before === null ? 0 : before.sequence));
+  writer.number(entry.version - (before === null ? 0 : before.version));
+  if (expireAtMs !== 0) writer.number(expireAtMs);
+  entry.writeName(writer);
+}

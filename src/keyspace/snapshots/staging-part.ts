@@ -1,0 +1,110 @@
+// The stagings of incoming slot migrations (staging.ts) in snapshots and digests.
+//
+//   count, then for each:   id, slots, count and sum of each database's digest,
+//                           count of chunks of the incoming key (-1 without one), those chunks,
+//                           the chunks of its store's own snapshot, ""
+
+import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
+import {
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../values/collections/collection.ts";
+import { KeyDigest } from "../key-digest.ts";
+import type { Keyspace } from "../keyspace.ts";
+import { digestOfState } from "./digest.ts";
+import { KeyspaceLoader } from "./snapshot-loader.ts";
+import { IncomingKey, Staging } from "../staging.ts";
+import { chunksOfState } from "./snapshot-writer.ts";
+import type { StatePart } from "./state-part.ts";
+
+const { MAX_SAFE_INTEGER } = Number;
+
+/** Writes the stagings as they are at its first pause, before which it writes nothing. They may change during the pauses. */
+export function* writeStagings(
+  { stagings }: Keyspace,
+  writer: PartWriter,
+  parts: readonly StatePart[],
+): Generator<void, void, void> {
+  const frozen = Array.from(stagings, ([id, { slots, digests, incoming, store }]) => {
+    const rest = chunksOfState(store, parts);
+    const sums = digests.flatMap(({ count, sum }) => [count, sum]);
+    // Asking for the first chunk freezes the store.
+    return {
+      id,
+      slots,
+      sums,
+      incoming: incoming?.chunks.slice(),
+      first: rest.next().value as Uint8Array,
+      rest,
+    };
+  });
+  try {
+    yield;
+    writer.number(frozen.length);
+    for (const { id, slots, sums, incoming, first, rest } of frozen) {
+      writer.text(id);
+      writer.text(formatSlots(slots));
+      for (const sum of sums) writer.number(sum);
+      writer.number(incoming?.length ?? -1);
+      yield;
+      for (const chunks of [incoming ?? [], [first], rest, [""]])
+        for (const chunk of chunks) {
+          writer.text(typeof chunk === "string" ? chunk : byteStringOf(chunk));
+          yield;
+        }
+    }
+  } finally {
+    for (const { rest } of frozen) rest.return();
+  }
+}
+
+/** Covers all that `writeStagings` writes. */
+export function digestStagings(
+  { stagings }: Keyspace,
+  writer: PartWriter,
+  parts: readonly StatePart[],
+): void {
+  for (const [id, { slots, digest, incoming, store }] of stagings) {
+    for (const text of [id, formatSlots(slots), digest, digestOfState(store, parts)]) writer.text(text);
+    writer.number(incoming?.chunks.length ?? -1);
+    for (const chunk of incoming?.chunks ?? []) writer.text(chunk);
+  }
+}
+
+/** Reads what `writeStagings` wrote. */
+export function* readStagings(
+  first: PartReader,
+  { stagings }: Keyspace,
+  parts: readonly StatePart[],
+): PartSteps<void> {
+  let reader = first;
+  for (let count = reader.integer("count of stagings", 1, MAX_SAFE_INTEGER); count > 0; count--) {
+    reader = yield* more(reader);
+    const id = reader.text();
+    const slots = parseSlots(reader.text());
+    if (slots === null) throw reader.damage("a slot migration without slots");
+    const staging = new Staging(slots);
+    for (const at of staging.digests.keys()) {
+      const keyCount = reader.integer("count of keys", 0, MAX_SAFE_INTEGER);
+      staging.digests[at] = new KeyDigest(keyCount, reader.integer("digest", 0, MAX_SAFE_INTEGER));
+    }
+    const chunkCount = reader.integer("count of chunks", -1, MAX_SAFE_INTEGER);
+    if (chunkCount >= 0) staging.incoming = new IncomingKey();
+    for (let left = chunkCount; left > 0; left--) {
+      reader = yield* more(reader);
+      staging.incoming?.add(reader.text());
+    }
+    const loader = new KeyspaceLoader(staging.store, parts);
+    for (;;) {
+      reader = yield* more(reader);
+      const chunk = reader.text();
+      if (chunk === "") break;
+      loader.load(bytesOf(chunk));
+    }
+    loader.finish();
+    stagings.set(id, staging);
+  }
+}

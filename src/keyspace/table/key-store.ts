@@ -1,0 +1,127 @@
+// The keys of one database, whole: what each of them is, and the three ways to it. Only `Database` changes them.
+//
+//   name ──────────► table ─────┐
+//   creation ──────► order ─────┼──► row ──► record: name and value
+//   deadline ──────► deadlines ─┘
+//
+// What they no longer need is given back by `defragment`, which is to be called between commands, again and again: it moves records and rows, and
+// packs small collections. Nobody may keep the number of a row meanwhile, but `HashExpiries`.
+
+import { expiryBytes } from "../../values/collections/data-size.ts";
+import { DeadlineHeap } from "./deadline-heap.ts";
+import { KeyEntry } from "../key-entry.ts";
+import { HashExpiries } from "./hash-expiries.ts";
+import { KeyOrder } from "./key-order.ts";
+import { KeyRecords } from "../records/key-records.ts";
+import { KeyTable } from "./key-table.ts";
+import type { NewValue } from "../../values/value.ts";
+
+/** Of the small collections that are objects, one in so many is packed after each call. */
+const packedShare = 256;
+
+/** INFO's average time to live looks at fewer than twice this many keys of a database. */
+const ttlSamplesMax = 1000;
+
+/** In blocks, which take up to 0.1 ms each. */
+const discardedAtOnce = 16;
+
+export class KeyStore {
+  readonly records = new KeyRecords();
+  readonly rows = this.records.rows;
+  readonly table = new KeyTable(this.records);
+  readonly order = new KeyOrder(this.rows);
+  readonly deadlines = new DeadlineHeap(this.rows);
+  readonly hashExpiries = new HashExpiries(this.records);
+
+  /** See `Keyspace.dataBytes`. */
+  get dataBytes(): number {
+    return this.records.dataBytes + this.deadlines.size * expiryBytes;
+  }
+
+  hasExpiry(row: number): boolean {
+    return this.rows.placeOf(row) >= 0;
+  }
+
+  /** Whether the key's expiry time is at or before `dueMs`. */
+  isExpired(row: number, dueMs: number): boolean {
+    return this.hasExpiry(row) && this.deadlines.deadlineOf(row) <= dueMs;
+  }
+
+  /** For somebody who only looks at the key: a packed collection stays packed. */
+  entryOf(row: number): KeyEntry {
+    return new KeyEntry(this, row, null, true);
+  }
+
+  /** See `Database.averageTtl`. */
+  averageTtl(nowMs: number): number {
+    const { deadlines } = this;
+    // Spread evenly over the heap, whose front holds the nearest deadlines.
+    const step = Math.max(1, Math.floor(deadlines.size / ttlSamplesMax));
+    let total = 0;
+    let samples = 0;
+    for (let at = 0; at < deadlines.size; at += step) {
+      total += Math.max(0, deadlines.deadlineAt(at) - nowMs);
+      samples++;
+    }
+    return samples === 0 ? 0 : Math.floor(total / samples);
+  }
+
+  /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */
+  place(row: number, key: string, value: NewValue, mayPack = false): void {
+    this.records.create(row, key, value, mayPack);
+    this.table.add(key, row);
+    this.order.append(row);
+  }
+
+  /** Takes out a key without a deadline. */
+  delete(row: number, key: string): void {
+    this.table.delete(key, row);
+    this.order.delete(row);
+    this.records.delete(row);
+    this.rows.delete(row);
+  }
+
+  /** More small collections are unpacked than shall be, or there is little room for more keys: `defragment` is urgent. */
+  get isCrowded(): boolean {
+    return this.records.hasManyUnpacked || this.records.isScarce;
+  }
+
+  /** There is no room for more keys. */
+  get isFull(): boolean {
+    return this.records.isFull;
+  }
+
+  /** Looks at up to `countMax` records, rows and collections each. False when nothing is left to do for now. */
+  defragment(countMax: number, isIdle: boolean): boolean {
+    const { records, rows } = this;
+    const packCount = Math.ceil(records.unpackedCount / packedShare);
+    records.pack(isIdle || records.hasManyUnpacked ? countMax : Math.min(countMax, packCount));
+    records.measure();
+    const hasMovedRecords = records.defragment(countMax);
+    const hasMovedRows = rows.defragment(countMax, (from, to) => this.#renumber(from, to));
+    const hasMovedChunks = this.order.defragment(countMax);
+    return (
+      hasMovedRecords ||
+      hasMovedRows ||
+      hasMovedChunks ||
+      records.hasManyUnpacked ||
+      (isIdle && records.unpackedCount > 0)
+    );
+  }
+
+  /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */
+  discard(): boolean {
+    const parts = [this.table, this.order, this.deadlines, this.records, this.rows];
+    return parts.some((part) => part.discard(discardedAtOnce));
+  }
+
+  #renumber(from: number, to: number): void {
+    const { records } = this;
+    records.rowMoved(from, to);
+    const key = records.nameOf(to);
+    this.table.renumber(key, from, to);
+    this.order.renumber(from, to);
+    this.deadlines.renumber(to);
+    this.hashExpiries.renumber(new KeyEntry(this, to, key));
+  }
+}

@@ -1,0 +1,175 @@
+// The keys of a database by name, and by the slot that a name belongs to in Redis Cluster: a key is placed by its slot first, so that
+// those of one slot lie together.
+//
+// A slot whose keys do not fit into one segment of the table gets a table of its own, by all 32 bits of the hash of the name: whoever gives
+// all keys the same tag loses nothing by it.
+
+import { hashOf, hashSeed } from "../../values/collections/string-hash.ts";
+import { nameBits, placingHashOf } from "./key-hash.ts";
+import type { KeyRecords } from "../records/key-records.ts";
+import { RowTable } from "./row-table.ts";
+
+const slotBits = 32 - nameBits;
+/** The directory of a table of its own has at most 2^this places. */
+const ownDepthMax = 18;
+
+/** The most keys for one `lookAhead`: the processor waits for no more at a time. */
+export const lookAheadMax = 32;
+/** Its way to them, kept here so that nothing is allocated. */
+const rowsAhead = new Int32Array(lookAheadMax);
+/** Whoever has looked for a key often looks for it again at once. Bytes are below 256, so this is none. */
+const noKey = "\u0100";
+let lastKey = noKey;
+let lastHash = 0;
+let lastSeed = 0;
+/** The keys of the last `lookAhead` with their hashes, and which of them is likely to be looked for next. */
+const keysAhead: string[] = new Array<string>(lookAheadMax + 1).fill(noKey);
+const hashesAhead = new Int32Array(lookAheadMax);
+let nextAhead = 0;
+
+export class KeyTable {
+  readonly #records: KeyRecords;
+  readonly #shared: RowTable;
+  /** By slot; null while no slot has one. */
+  #own: Map<number, RowTable> | null = null;
+  #size = 0;
+
+  /** `records` know the names of the rows that are added. */
+  constructor(records: KeyRecords) {
+    this.#records = records;
+    this.#shared = new RowTable(records, slotBits);
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The row of `key`; 0 when there is none. */
+  rowOf(key: string): number {
+    const hash = knownHashOf(key);
+    const own = this.#own?.get(hash >>> nameBits);
+    return own === undefined ? this.#shared.find(key, hash) : own.find(key, ownHashOf(key));
+  }
+
+  /**
+   * Brings into the processor's cache what `rowOf` and who asks for the row will look at for the first `count` of `keys`, at most
+   * `lookAheadMax`. Each step is done for all keys before the next, so that the processor waits for all of them at once. Returns about how
+   * many are there: a result keeps the compiler from leaving out what only reads.
+   */
+  lookAhead(keys: readonly string[], count: number): number {
+    const records = this.#records;
+    const shared = this.#shared;
+    rememberHashes(keys, count);
+    let seen = 0;
+    for (let i = 0; i < count; i++) seen |= shared.touch(hashesAhead[i]!);
+    for (let i = 0; i < count; i++) rowsAhead[i] = shared.firstOf(hashesAhead[i]!);
+    let known = 0;
+    for (let i = 0; i < count; i++) if (records.rows.recordOf(rowsAhead[i]!) !== 0) known++;
+    for (let i = 0; i < count; i++) seen |= records.touch(rowsAhead[i]!);
+    return seen === 0 ? 0 : known;
+  }
+
+  /** Adds a row, whose name no other has. */
+  add(key: string, row: number): void {
+    this.#size++;
+    const hash = knownHashOf(key);
+    const slot = hash >>> nameBits;
+    const own = this.#own?.get(slot);
+    if (own !== undefined) own.add(ownHashOf(key), row);
+    else if (!this.#shared.add(hash, row)) this.#separate(slot);
+  }
+
+  /** Takes out a row that is inside. */
+  delete(key: string, row: number): void {
+    this.#size--;
+    const hash = knownHashOf(key);
+    const own = this.#own?.get(hash >>> nameBits);
+    if (own === undefined) return this.#shared.delete(hash, row);
+    own.delete(ownHashOf(key), row);
+    if (own.size === 0) this.#own!.delete(hash >>> nameBits);
+  }
+
+  /** The row of `key` has another number. */
+  renumber(key: string, from: number, to: number): void {
+    const hash = knownHashOf(key);
+    const own = this.#own?.get(hash >>> nameBits);
+    if (own === undefined) this.#shared.renumber(hash, from, to);
+    else own.renumber(ownHashOf(key), from, to);
+  }
+
+  /**
+   * The rows of slots in a row, in an order of this process; the table must not change meanwhile. Takes time by their number, and 10 us for
+   * every few thousand rows that lie beside them.
+   */
+  rowsIn(first: number, last = first): Iterable<number> {
+    const rows = this.#shared.between(first, last, slotBits);
+    const own = [...(this.#own ?? [])].filter(([slot]) => slot >= first && slot <= last);
+    return own.length === 0 ? rows : allOf([rows, ...own.map(([, table]) => table.rows())]);
+  }
+
+  /** How many rows a slot has. */
+  countIn(slot: number): number {
+    const own = this.#own?.get(slot);
+    if (own !== undefined) return own.size;
+    return this.#shared.between(slot, slot, slotBits).length;
+  }
+
+  /** Adds to `counts` how many rows each slot in `[first, last]` has. Takes time by their number. */
+  countEachIn(first: number, last: number, counts: Float64Array): void {
+    this.#shared.countBetween(first, last, slotBits, counts);
+    for (const [slot, { size }] of this.#own ?? []) if (slot >= first && slot <= last) counts[slot]! += size;
+  }
+
+  /** See `RowTable.discard`. */
+  discard(countMax: number): boolean {
+    if (this.#shared.discard(countMax)) return true;
+    let left = countMax;
+    for (const [slot, own] of this.#own ?? []) {
+      if (own.discard(countMax)) return true;
+      this.#own!.delete(slot);
+      if (--left === 0) return true;
+    }
+    return false;
+  }
+
+  /** Gives a slot a table of its own. */
+  #separate(slot: number): void {
+    const own = new RowTable(this.#records, ownDepthMax);
+    for (const row of [...this.rowsIn(slot)]) {
+      const key = this.#records.nameOf(row);
+      this.#shared.delete(knownHashOf(key), row);
+      own.add(ownHashOf(key), row);
+    }
+    this.#own ??= new Map();
+    this.#own.set(slot, own);
+  }
+}
+
+function* allOf(parts: readonly Iterable<number>[]): Generator<number, void, undefined> {
+  for (const rows of parts) yield* rows;
+}
+
+function rememberHashes(keys: readonly string[], count: number): void {
+  if (lastSeed !== hashSeed()) forgetHashes();
+  for (let i = 0; i < count; i++) hashesAhead[i] = placingHashOf((keysAhead[i] = keys[i]!));
+  keysAhead[count] = noKey;
+  nextAhead = 0;
+}
+
+function forgetHashes(): void {
+  lastSeed = hashSeed();
+  lastKey = noKey;
+  keysAhead[nextAhead] = noKey;
+}
+
+function knownHashOf(key: string): number {
+  if (lastSeed !== hashSeed()) forgetHashes();
+  if (key === keysAhead[nextAhead]) lastHash = hashesAhead[nextAhead++]!;
+  else if (key !== lastKey) lastHash = placingHashOf(key);
+  lastKey = key;
+  return lastHash;
+}
+
+function ownHashOf(key: string): number {
+  return hashOf(key) || 1;
+}

@@ -1,0 +1,27 @@
+// All forms of values, by their numbers.
+
+import { typeRecords } from "../values/table.ts";
+import type { RdbSource } from "../values/value-type.ts";
+import type { Writer } from "../values/rdb/opcodes.ts";
+import { redisArrayFormats } from "../values/rdb/array.ts";
+import { moduleFormats } from "../values/rdb/module.ts";
+import type { ValueFormats } from "../values/rdb/value-format.ts";
+
+/** What RESTORE takes below feature level 10. */
+export const valueFormats: ValueFormats = formatsIn({ kind: "old-payload", writer: "redis" });
+
+/** What RESTORE takes, by who wrote it. */
+export const payloadFormats: Readonly<Record<Writer, ValueFormats>> = {
+  redis: formatsIn({ kind: "payload", writer: "redis" }),
+  valkey: formatsIn({ kind: "payload", writer: "valkey" }),
+};
+
+/** What files may hold, by who wrote them. */
+export const fileFormats: Readonly<Record<Writer, ValueFormats>> = {
+  redis: { ...formatsIn({ kind: "file", writer: "redis" }), ...redisArrayFormats },
+  valkey: formatsIn({ kind: "file", writer: "valkey" }),
+};
+
+function formatsIn(source: RdbSource): ValueFormats {
+  return Object.assign({}, moduleFormats, ...typeRecords.map(({ rdb }) => rdb.readers(source)));
+}

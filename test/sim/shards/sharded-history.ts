@@ -232,9 +232,9 @@ class ShardedHistory {
     );
     // A node that has joined meanwhile has an old state at first.
     this.#until(() => whole.isAtRest);
-    // A leader holds writes while an overdue snapshot is made, which can take longer than the shortest timeout of the swarm.
+    // A leader holds writes while an overdue snapshot is made, which can take longer than the shortest timeouts of the swarm.
     for (const { name } of whole.running)
-      whole.tryCall(name, ["CONFIG", "SET", "proxy-response-timeout", "4000"]);
+      whole.tryCall(name, ["CONFIG", "SET", "proxy-response-timeout", "4000", "leader-wait-timeout", "3000"]);
     load.check();
     if (this.#trials.length > 0) this.#until(() => this.#isAtRest);
     for (const trial of this.#trials) trial.check();

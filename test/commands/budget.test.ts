@@ -22,10 +22,10 @@ function holding(document) {
   return target;
 }
 
+/** The size of the heap includes the characters of strings. */
 function liveBytes() {
   Bun.gc(true);
-  const { heapSize, extraMemorySize } = heapStats();
-  return heapSize + extraMemorySize;
+  return heapStats().heapSize;
 }
 
 test("the work of all paths of a command counts together, and a refused command changes nothing", () => {
@@ -95,7 +95,7 @@ test("what is left of a document does not keep the text that it came from", () =
     target.run(["JSON.SET", `job:${at}`, "$", text]);
     expect(target.run(["JSON.DEL", `job:${at}`, "$.payload"])).toBe(":1\r\n");
   }
-  expect(liveBytes() - before).toBeLessThan(15 * 2 ** 20);
+  expect(liveBytes() - before).toBeLessThan(7.5 * 2 ** 20);
   expect(target.run(["DBSIZE"])).toBe(`:${count}\r\n`);
 });
 
@@ -138,6 +138,6 @@ test("garbage is collected while one long command selects or formats values", ()
 test("formatted texts that a query keeps take no more memory than their length", () => {
   const json = parseJson(JSON.stringify(many(1000, () => ({ a: 1 }))));
   const before = liveBytes();
-  const texts = many(200, () => formatJson(json));
+  const texts = many(400, () => formatJson(json));
   expect(liveBytes() - before).toBeLessThan(2 * texts.length * texts[0].length);
 });

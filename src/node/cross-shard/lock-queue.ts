@@ -46,12 +46,17 @@ export class LockQueue {
     this.#options = options;
   }
 
+  /** Some transaction is prepared, or its PREPARE is on its way through the log. */
+  get hasLocks(): boolean {
+    return (this.#options.transactions()?.prepared.size ?? 0) + this.#proposed.size > 0;
+  }
+
   /** Whether the request has to wait. If not, it is submitted or refused in the same turn. */
   holds(request: Request): boolean {
     const transactions = this.#options.transactions();
     if (transactions === null) return false;
     const isPrepare = request.command === prepareCommand;
-    if (!isPrepare && transactions.prepared.size + this.#proposed.size === 0) return false;
+    if (!isPrepare && !this.hasLocks) return false;
     this.#dropAnswered();
     const footprint = footprintOf(this.#options.commands, request);
     const isLocked = transactions.locks.overlaps(footprint) || this.#proposedKeys.overlaps(footprint);

@@ -34,34 +34,19 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions,
  *        a budget for each command, the overhead of JSON trees in the size of the data
  *
- * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Whatever
- * else gets into entries or frames first asks `levelOf(membership)` for it; what changes the result of an entry asks `Keyspace.level`.
+ * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
+ * entries, their results or frames gets a rule in level-rules.ts.
  */
 export const featureLevel = 15;
 
-/** The first level at which all members take a snapshot in the place of entries. */
-export const snapshotLevel = 2;
-
-/** The first level at which keys hold more than strings. */
-export const collectionsLevel = 3;
-
-/** The first level at which commands run others, wait, and have callers with permissions, and leaders name a read index. */
-export const sessionsLevel = 4;
+/** The level of the first release. No cluster runs at a lower one. */
+export const oldestLevel = 4;
 
 /** The first level at which scripts have more time and memory, and settings of the data's behaviour are the cluster's. */
 export const sharedSettingsLevel = 5;
 
-/** The first level at which nodes take links on which only a busy node's second thread speaks. */
-export const heartbeatLinksLevel = 6;
-
-/** The first level at which all members keep promises to elect nobody else for a while. */
-export const promisesLevel = 6;
-
 /** The first level at which a cluster may have several shards. */
 export const shardsLevel = 7;
-
-/** The first level at which leaders understand how long a follower's disk took. */
-export const explainedWaitsLevel = 8;
 
 /** The first level at which a cluster may own some of the slots while others are nobody's. */
 export const vacantSlotsLevel = 8;
@@ -78,26 +63,11 @@ export const replicatedLimitsLevel = 9;
 /** The first level at which waiter ids and random seeds are exact at any log index. */
 export const countedWaitersLevel = 9;
 
-/** The first level at which Lua's libraries have 64-bit integers where Redis has them. */
-export const lua64BitLevel = 9;
-
-/** The first level at which an operator can skip a command, and the log names the user of every command. */
-export const skippedCommandsLevel = 9;
-
-/** The first level at which XADD and RESTORE keep a stream's deleted entries in order, and RESTORE bounds the TTLs of fields. */
-export const orderedValuesLevel = 9;
-
-/** The first level at which the target of a slot migration takes a value in several parts. */
-export const piecePartsLevel = 9;
-
 /** The first level with the commands, options and payloads of Redis 8 and Valkey 9, and with the corrections of older commands' results. */
 export const redis8Level = 10;
 
 /** The first level at which a shard can be declared lost, and a restored one takes over its slots. */
 export const takeoverLevel = 11;
-
-/** The first level at which scripts are entered, and call commands, in fewer steps (script/lua-direct.ts). */
-export const directScriptsLevel = 11;
 
 /** The first level at which a shard runs commands on keys of several slots, and takes part in cross-shard transactions. */
 export const crossShardLevel = 12;

@@ -132,7 +132,7 @@ export interface CommandFacts {
   readonly tips?: readonly string[];
   /**
    * The feature level (base/version.ts) that brought it. Until the whole cluster runs at that, a write is refused, and logged scripts,
-   * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for 1.
+   * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for the first release.
    */
   readonly level?: number;
 }

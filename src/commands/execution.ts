@@ -4,10 +4,10 @@
 
 import { assert } from "../base/assert.ts";
 import { type Budget, BudgetError } from "../base/budget.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
 import type { ValueBytes } from "../base/value-bytes.ts";
-import { countedWaitersLevel, crossShardLevel, guaranteesLevel, redis8Level } from "../base/version.ts";
 import { someCollectionsAreLarge } from "../values/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
@@ -128,7 +128,7 @@ export class Execution implements DataContext {
     if (!this.#seeded) {
       // Reads have the negative seeds.
       if (this.#isRead) this.#random.reseed(-this.#index, this.#reads);
-      else if (this.keyspace.level >= countedWaitersLevel) this.#random.reseed(this.#index, this.#ordinal);
+      else if (this.keyspace.rules.countsWaiters) this.#random.reseed(this.#index, this.#ordinal);
       else this.#random.reseed(this.#packedPosition);
       this.#seeded = true;
     }
@@ -163,7 +163,7 @@ export class Execution implements DataContext {
   /** The entry begun last sets the cluster's feature level. */
   setLevel(level: number): void {
     const { keyspace } = this;
-    const startsCounting = keyspace.level < countedWaitersLevel && level >= countedWaitersLevel;
+    const startsCounting = !keyspace.rules.countsWaiters && rulesAt(level).countsWaiters;
     keyspace.level = level;
     if (!startsCounting) return;
     // In a log of more than 2^32 entries the old ids are not below the new ones. Their clients ask again.
@@ -351,11 +351,11 @@ export class Execution implements DataContext {
   publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
     const { level, shard } = this.keyspace;
     const staysHere = isRelayed || this.#isSeparate;
-    if (shard === null || isSharded || staysHere || level < guaranteesLevel)
+    if (shard === null || isSharded || staysHere || !rulesAt(level).numbersMessages)
       return this.#events.published(channel, message, isSharded, staysHere);
     if (this.#isHeard) reportMessage(this.#call!, shard.id, this.#index);
     const count = this.#events.published(channel, message, false, false);
-    if (levelOfAllShards(this.keyspace) >= guaranteesLevel) shard.notePublished(this.#index);
+    if (rulesAt(levelOfAllShards(this.keyspace)).numbersMessages) shard.notePublished(this.#index);
     return count;
   }
 
@@ -471,7 +471,7 @@ export class Execution implements DataContext {
   }
 
   #innerRefusal(command: DataCommand, args: readonly string[]): string | null {
-    const asLogged = this.keyspace.level >= crossShardLevel ? command.beforeLogging?.(args) : undefined;
+    const asLogged = this.keyspace.rules.checksLoggedForm ? command.beforeLogging?.(args) : undefined;
     const call = { command, args: asLogged ?? args, dbIndex: this.dbIndex };
     const refusalOf = this.part?.refusalOf ?? null;
     if (refusalOf !== null) return refusalOf(call);
@@ -489,13 +489,13 @@ export class Execution implements DataContext {
 
   /** The leader cannot know into which database a script will move keys, so none may while any database is full. */
   #mayOverfill({ fills }: DataCommand): boolean {
-    return this.#someDatabaseIsFull && fills !== undefined && this.keyspace.level >= redis8Level;
+    return this.#someDatabaseIsFull && fills !== undefined && this.keyspace.rules.refusesScriptsWhenFull;
   }
 
   #newWaiterId(): number {
     if (this.#isRead) return -this.#reads;
     const { level, waiters } = this.keyspace;
-    return level >= countedWaitersLevel ? waiters.nextId() : this.#packedPosition;
+    return rulesAt(level).countsWaiters ? waiters.nextId() : this.#packedPosition;
   }
 
   /** Exact up to index 2^33 only, and kept as it is for the entries of clusters below feature level 9. */
@@ -514,7 +514,7 @@ export class Execution implements DataContext {
 
   #beginCommand(call: Call, reply: Reply): void {
     const { effects, keyspace } = this;
-    if (keyspace.removedKeys?.isReplicated !== true && keyspace.level >= guaranteesLevel)
+    if (keyspace.removedKeys?.isReplicated !== true && keyspace.rules.recordsRemovedKeys)
       keyspace.removedKeys = new RemovedKeys(keyspace.databases.length, keyspace.revision, true);
     effects.beginStep();
     keyspace.beginCommand();
@@ -580,7 +580,7 @@ export class Execution implements DataContext {
     }
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
     // The destination of a move may have been locked, or have migrated, while the command waited for its source.
-    const hasMigrated = this.keyspace.level >= crossShardLevel && this.#shardRefusal(call) !== null;
+    const hasMigrated = this.keyspace.rules.spansSlots && this.#shardRefusal(call) !== null;
     if (hasMigrated || isLocked(this.keyspace, this.commands, call)) return this.#drop(waiter);
     const reply = this.#events.waiting.replyTo(waiter.id);
     this.#retried = waiter;

@@ -2,7 +2,8 @@
 // replicas are sent. A server logs a command when it has changed something, so its conditions were met and are not looked at again.
 
 import { bytesOf } from "../base/byte-strings.ts";
-import { featureLevel, redis8Level } from "../base/version.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import { featureLevel } from "../base/version.ts";
 import { parseId } from "./streams/ids.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import { compareIds, type StreamId } from "../values/stream/stream-id.ts";
@@ -43,7 +44,8 @@ export function knownCommands(args: Args, database: Database, level: number = fe
 
 /** For a command that is translated when its entry is applied: stored entries must do what they did. */
 function belowLevel10(translation: Translation): Translation {
-  return (args, database, level) => (level >= redis8Level ? [args] : translation(args, database, level));
+  return (args, database, level) =>
+    rulesAt(level).hasRedis8Commands ? [args] : translation(args, database, level);
 }
 
 function has(args: Args, from: number, word: string): boolean {

@@ -1,7 +1,7 @@
 // The arguments of SCAN, HSCAN, SSCAN and ZSCAN: the cursor, read as Redis does with C's strtoul, and the options behind it.
 
+import { rulesAt } from "../base/level-rules.ts";
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
-import { redis8Level } from "../base/version.ts";
 import { errors } from "../resp/errors.ts";
 import { valueErrors } from "../resp/value-errors.ts";
 
@@ -49,7 +49,7 @@ export function readScanOptions(
   const options: ScanOptions = { count: countDefault, pattern: null, type: null, namesOnly: false };
   for (let at = from; at < args.length; at++) {
     const word = args[at]?.toLowerCase();
-    if ((word === "novalues" || word === "noscores") && level >= redis8Level) {
+    if ((word === "novalues" || word === "noscores") && rulesAt(level).hasRedis8Commands) {
       const command = word === "novalues" ? "HSCAN" : "ZSCAN";
       if (args[0]?.toUpperCase() !== command)
         return valueErrors.scanOptionMisplaced(word.toUpperCase(), command);

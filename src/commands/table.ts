@@ -5,6 +5,7 @@
 // are keys of the map and a command costs one map access; only other spellings are lower-cased first.
 
 import { assert } from "../base/assert.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import { effectsLevel, featureLevel, redis8Level } from "../base/version.ts";
 import { errorFor } from "../resp/errors.ts";
 import {
@@ -87,7 +88,8 @@ export class CommandTable {
   lookupAt(level: number, args: readonly string[]): FoundCommand | LookupError {
     if (level >= featureLevel) return this.lookup(args);
     const [name = "", subName = ""] = args;
-    if (level >= redis8Level && !this.isLaterThan(effectsLevel - 1, name)) return this.lookup(args);
+    if (rulesAt(level).hasRedis8Commands && !this.isLaterThan(effectsLevel - 1, name))
+      return this.lookup(args);
     if (this.isLaterThan(level, name))
       return { kind: "error", fullName: "", text: errorFor.unknownCommand(args) };
     if (!this.isLaterThan(level, `${name}|${subName}`)) return this.lookup(args);

@@ -2,7 +2,7 @@
 // users of ACL. What a text means is the affair of those who define it; whoever needs a compiled form keeps that himself and
 // makes it anew when the revision of its kind has moved.
 
-import { documentsLevel, effectsLevel, sessionsLevel } from "../base/version.ts";
+import { documentsLevel, effectsLevel, oldestLevel } from "../base/version.ts";
 import { definitionBytes } from "../values/collections/data-size.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
@@ -12,9 +12,9 @@ export type SearchKind = (typeof searchKinds)[number];
 
 /** The first feature level at which a cluster may have a definition of each kind. */
 export const definitionLevels: Readonly<Record<DefinitionKind, number>> = {
-  script: sessionsLevel,
-  library: sessionsLevel,
-  user: sessionsLevel,
+  script: oldestLevel,
+  library: oldestLevel,
+  user: oldestLevel,
   feed: effectsLevel,
   index: documentsLevel,
   alias: documentsLevel,

@@ -1,7 +1,7 @@
 // During CLIENT PAUSE on any node, keys whose TTL has run out are gone for all commands but are not freed, as in Redis: there is no
 // `expired` event, and DBSIZE still counts them. Each node keeps the end of its pause in the replicated settings.
 
-import { redis8Level } from "../base/version.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type { Database } from "./database.ts";
 import type { Keyspace } from "./keyspace.ts";
 
@@ -15,7 +15,7 @@ export function pauseSettingOf(nodeId: number): string {
 /** Whether expired keys stay stored at `atMs`. */
 export function isExpiryPaused({ level, settings, shard }: Keyspace, atMs: number): boolean {
   // A slot migration waits until expired keys are freed.
-  if (settings.size === 0 || level < redis8Level || (shard?.departures.size ?? 0) > 0) return false;
+  if (settings.size === 0 || !rulesAt(level).pausesExpiry || (shard?.departures.size ?? 0) > 0) return false;
   for (const [name, text] of settings) if (name.startsWith(prefix) && Number(text) > atMs) return true;
   return false;
 }

@@ -9,7 +9,8 @@
 // clock, so that the leader proposes clock entries until all are freed.
 
 import { assert } from "../base/assert.ts";
-import { featureLevel, guaranteesLevel } from "../base/version.ts";
+import { type LevelRules, rulesAt } from "../base/level-rules.ts";
+import { featureLevel } from "../base/version.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import type { ChangeEvents, ChangeSubscriber } from "./change-events.ts";
@@ -89,6 +90,11 @@ export class Keyspace {
     this.databases = databases;
   }
 
+  /** Those of `level`. */
+  get rules(): LevelRules {
+    return rulesAt(this.level);
+  }
+
   /** The stamp of the newest applied entry, milliseconds since 1970. */
   get clockMs(): number {
     return this.#timeline.clockMs;
@@ -162,7 +168,7 @@ export class Keyspace {
     let bytes = this.definitions.dataBytes;
     for (let index = 0; index < this.#timeline.usedDatabases; index++) {
       const database = this.databases[index]!;
-      bytes += database.dataBytes + (this.level >= guaranteesLevel ? database.overheadBytes : 0);
+      bytes += database.dataBytes + (this.rules.countsOverhead ? database.overheadBytes : 0);
     }
     return bytes;
   }

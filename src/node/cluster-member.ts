@@ -2,7 +2,7 @@
 // when role, leader or membership change. It begins with the node's files and ends when the node leaves or stops.
 // member-parts.ts builds the larger parts, and member-reactions.ts passes events on to them.
 
-import { explainedWaitsLevel, snapshotLevel } from "../base/version.ts";
+import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { ExecutionEvents } from "../commands/execution-events.ts";
 import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
@@ -113,7 +113,7 @@ export class ClusterMember {
       ...options,
       id: nodeId,
       commitIndex: () => this.raft.commitIndex,
-      mayTell: () => this.level >= explainedWaitsLevel,
+      mayTell: () => this.rules.reportsSyncTimes,
     });
     this.copyWaits = new CopyWaits(this.raft, clock);
     this.checkpoint = new IdleCheckpoint({ ...options, raft: this.raft });
@@ -149,7 +149,6 @@ export class ClusterMember {
       ...options,
       replica: this.replica,
       worker: options.snapshotWorker,
-      isAllowed: () => this.level >= snapshotLevel,
       neededIndex: () => this.exchange.neededIndex,
       unarchivedIndex: () => this.archiver?.unarchivedIndex ?? Infinity,
       failed: (error) => options.events.failed(error),
@@ -294,6 +293,11 @@ export class ClusterMember {
   /** The feature level at which the cluster runs. */
   get level(): number {
     return levelOf(this.raft.membership);
+  }
+
+  /** Those of `level`. */
+  get rules(): LevelRules {
+    return rulesAt(this.level);
   }
 
   /** As `RaftStatus.holdsLevel`. */

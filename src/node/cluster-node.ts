@@ -2,7 +2,6 @@
 // a member is in `node-life.ts`, the work of a member in `cluster-member.ts`, and Raft's rules are in `raft/`.
 
 import { assert } from "../base/assert.ts";
-import { crossShardLevel, sharedSettingsLevel } from "../base/version.ts";
 import { viewFor } from "../commands/cluster/members.ts";
 import type { ClusterNodeView, ClusterPort, LentSnapshot, SentElsewhere } from "../commands/cluster-port.ts";
 import type { PeerHello } from "../commands/context.ts";
@@ -222,7 +221,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   /** Runs commands on several shards; null while there is only one, or below the feature level that has them. */
   get crossShard(): Coordinator | null {
-    return this.remoteShards === null || this.keyspace!.level < crossShardLevel
+    return this.remoteShards === null || !this.keyspace!.rules.spansSlots
       ? null
       : this.#member!.sharding.coordinator;
   }
@@ -425,7 +424,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   get sharesSettings(): boolean {
-    return this.#member !== null && this.#member.level >= sharedSettingsLevel;
+    return this.#member !== null && this.#member.rules.sharesSettings;
   }
 
   write(args: readonly string[], done: Done): void {

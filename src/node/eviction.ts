@@ -17,7 +17,7 @@ import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
 
 export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {
-  readonly member: Pick<ClusterMember, "disposition" | "level" | "replica">;
+  readonly member: Pick<ClusterMember, "disposition" | "level" | "replica" | "rules">;
 }
 
 /** This part of the limit becomes free beyond what has to, so that not every write of a lonely client needs a removal. */

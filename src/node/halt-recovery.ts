@@ -10,7 +10,6 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import { skippedCommandsLevel } from "../base/version.ts";
 import {
   type ApplyState,
   applyStateOf,
@@ -41,6 +40,7 @@ export interface HaltRecoveryOptions {
     | "id"
     | "leader"
     | "level"
+    | "rules"
     | "members"
     | "raft"
     | "replica"
@@ -149,7 +149,7 @@ export class HaltRecovery implements HaltPort {
     const refusal = skipRefusal(request, states);
     if (refusal !== null) return done(refusal);
     if (halt === null) return done(haltErrors.notHalted);
-    if (member.level < skippedCommandsLevel) return done(haltErrors.levelTooLow);
+    if (!member.rules.skipsCommands) return done(haltErrors.levelTooLow);
     member.administration.skipCommand({ index, position }, (error) => {
       if (error === null && position > 0)
         logger.warning(`An operator has skipped the command at log index ${index}, position ${position}`);

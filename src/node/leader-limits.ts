@@ -2,7 +2,6 @@
 // differ, has keys evicted, and refuses writes before they reach the log when their refusal is already certain.
 
 import { humanBytes } from "../base/numbers/human-bytes.ts";
-import { replicatedLimitsLevel, sharedSettingsLevel } from "../base/version.ts";
 import { limitsArgs, limitsCommand } from "../commands/server/limits.ts";
 import type { Config } from "../config/config.ts";
 import { areSameLimits, type Limits } from "../keyspace/limits.ts";
@@ -63,7 +62,7 @@ export class LeaderLimits {
   /** The configured limits, without eviction while a member's build is too old for it. */
   get #usable(): Limits {
     const limits = this.#configured;
-    return this.#options.member.level >= sharedSettingsLevel ? limits : { ...limits, evicts: "none" };
+    return this.#options.member.rules.evictsKeys ? limits : { ...limits, evicts: "none" };
   }
 
   #report(): void {
@@ -87,7 +86,7 @@ export class LeaderLimits {
     const { member } = this.#options;
     const limits = this.#configured;
     if (areSameLimits(limits, this.#proposed ?? member.replica.stateMachine.keyspace.limits)) return;
-    if (member.disposition !== "serve" || member.level < replicatedLimitsLevel) return;
+    if (member.disposition !== "serve" || !member.rules.replicatesLimits) return;
     const call = new OwnCall(() => {
       if (this.#proposed === limits) this.#proposed = null;
     });

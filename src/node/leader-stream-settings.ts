@@ -1,6 +1,5 @@
 // A leader writes its options for streams to the log whenever the replicated ones differ.
 
-import { redis8Level } from "../base/version.ts";
 import { streamSettingsArgs, streamSettingsCommand } from "../commands/streams/settings.ts";
 import type { Config } from "../config/config.ts";
 import {
@@ -42,7 +41,7 @@ export class LeaderStreamSettings {
     const settings = this.#configured;
     const replicated = this.#proposed ?? member.replica.stateMachine.keyspace.streamSettings;
     if (areSameStreamSettings(settings, replicated)) return;
-    if (member.disposition !== "serve" || member.level < redis8Level) return;
+    if (member.disposition !== "serve" || !member.rules.replicatesStreamSettings) return;
     const call = new OwnCall(() => {
       if (this.#proposed === settings) this.#proposed = null;
     });

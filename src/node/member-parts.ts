@@ -1,7 +1,6 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
-import { crossShardLevel, sessionsLevel, sharedSettingsLevel } from "../base/version.ts";
 import { usersOf } from "../commands/acl/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
@@ -22,7 +21,7 @@ const requestIdsMax = 2 ** 48;
 /** Requeues elements that were popped for clients which have gone. */
 export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
   return new UnheardAnswers({
-    mayGiveBack: () => member.level >= sharedSettingsLevel,
+    mayGiveBack: () => member.rules.requeuesElements,
     submit: (request) => {
       const { leaderId, role, canServe } = member.raft;
       if (role === "leader")
@@ -42,7 +41,7 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
     firstId: random.below(requestIdsMax),
     clock,
     state: member.replica.stateMachine,
-    term: () => (member.level >= sessionsLevel ? member.raft.currentTerm : 0),
+    term: () => member.raft.currentTerm,
     send: (to, request) => member.transport.sendProxyRequest(to, request),
     levelOf: () => member.level,
     closeClient: (to, clientId) => member.transport.sendProxyClientClosed(to, clientId),
@@ -62,12 +61,11 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     users: () => usersOf(member.replica.stateMachine.definitions, commands),
     term: () => member.raft.currentTerm,
     monotonicMs: () => clock.monotonicMs(),
-    isWaitingKnown: () => member.level >= sessionsLevel,
     argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
     keep: (origin, encoded) => member.blocked.kept.keep(origin, encoded),
     outcomesOf(from, writes) {
       const { appliedIndex, appliedTerm } = member.replica.stateMachine;
-      const term = member.level >= crossShardLevel ? member.raft.currentTerm : 0;
+      const term = member.rules.tracesForwardedWrites ? member.raft.currentTerm : 0;
       return [
         String(term),
         String(appliedIndex),

@@ -3,7 +3,6 @@
 // It writes a value whenever the applied state has another one, so the value is right again after a restart.
 // Builds from feature level 5 on store settings whose names they do not know, and ignore them.
 
-import { redis8Level, sharedSettingsLevel } from "../base/version.ts";
 import { settingsArgs } from "../commands/server/settings.ts";
 import { pauseSettingOf } from "../keyspace/expiry-pause.ts";
 import { announcementPrefix, formatAnnounced } from "../shard-state/client-address.ts";
@@ -50,7 +49,7 @@ export class OwnSettings {
   /** The clients of this node are paused until `untilMs`, in milliseconds since 1970; 0 when they are not. */
   setPause(untilMs: number): void {
     const { member } = this.#options;
-    const isKnown = untilMs > 0 && member.level >= redis8Level;
+    const isKnown = untilMs > 0 && member.rules.pausesExpiry;
     this.#wanted.set(pauseSettingOf(member.id), isKnown ? String(Math.ceil(untilMs)) : "");
     this.look();
   }
@@ -59,7 +58,7 @@ export class OwnSettings {
   look(): void {
     const { clock, commands, member } = this.#options;
     if (member.isStopped || member.isLoading || member.disposition === "wait") return;
-    if (member.level < sharedSettingsLevel || clock.monotonicMs() < this.#nextWriteMs) return;
+    if (!member.rules.sharesSettings || clock.monotonicMs() < this.#nextWriteMs) return;
     const { settings } = member.replica.stateMachine.keyspace;
     const differing = [...this.#wanted].filter(([name, text]) => (settings.get(name) ?? "") !== text);
     if (differing.length === 0) return;

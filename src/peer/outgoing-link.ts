@@ -11,7 +11,7 @@
 
 import type { Timer } from "../base/clock.ts";
 import { isIpAddress } from "../base/ip-address.ts";
-import { heartbeatLinksLevel } from "../base/version.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type { Member } from "../raft/types.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
 import type { Frame } from "./frame.ts";
@@ -186,7 +186,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   /** One for all links to the other node, since it speaks on a link of its own; null where it can do so on each. */
   #speakerBeside({ isEncrypted, remoteAddress }: Connection): Speaker | null {
     const { heartbeats, options } = this.#environment;
-    const isKnown = levelOfVersion(this.#version) >= heartbeatLinksLevel;
+    const isKnown = rulesAt(levelOfVersion(this.#version)).hasHeartbeatLinks;
     if (heartbeats === undefined || isEncrypted !== true || this.channel !== "control" || !isKnown)
       return null;
     return heartbeats.speakerBeside({

@@ -3,7 +3,8 @@
 //   form: 1   the value, as in an RDB file   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
 import { Budget } from "../base/budget.ts";
-import { featureLevel, redis8Level } from "../base/version.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import { featureLevel } from "../base/version.ts";
 import { isString, stringBytesMax, type Value } from "../values/value.ts";
 import { recordOf } from "../values/table.ts";
 import { Crc64 } from "../values/rdb/crc64.ts";
@@ -50,7 +51,10 @@ function* chunksOf(value: Value, level: number): Generator<Buffer, void, void> {
 /** Whether `payload` is of a version that is taken at that feature level, and as its writer left it. */
 export function isIntact(payload: Buffer, level: number = featureLevel): boolean {
   const version = versionIn(payload);
-  return (level >= redis8Level ? version !== Infinity : version <= versionMax) && hasChecksum(payload);
+  return (
+    (rulesAt(level).readsRedis8Payloads ? version !== Infinity : version <= versionMax) &&
+    hasChecksum(payload)
+  );
 }
 
 /** Infinity for what is too short. */
@@ -79,7 +83,7 @@ export function restoredValue(
   level: number = featureLevel,
   budget: Budget = new Budget(),
 ): Value | null {
-  if (level < redis8Level) return valueIn(payload, valueFormats, level, budget);
+  if (!rulesAt(level).readsRedis8Payloads) return valueIn(payload, valueFormats, level, budget);
   const writer = versionIn(payload) < valkeyVersionMin ? "redis" : "valkey";
   const value = valueIn(payload, payloadFormats[writer], level, budget);
   return value !== null && recordOf(value).level <= level ? value : null;

@@ -342,7 +342,6 @@ export const errors = {
   transferTargetInvalid: "ERR invalid target node id",
   invalidArgument: "ERR invalid argument",
   compactAsyncInvalid: "ERR invalid compact async value",
-  snapshotNotByAll: "ERR snapshots are unavailable until every node of the cluster is upgraded",
   snapshotFailed: "ERR the snapshot failed, please check log",
   snapshotsLent: "ERR too many clients are reading snapshots, try again later",
   snapshotNotLent: "ERR no exported snapshot has this id, or the export has expired: request a new snapshot",

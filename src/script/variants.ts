@@ -1,7 +1,7 @@
 // The variants of the engine. Replicas of every build must do the same with a logged script, down to the step at which it is stopped
 // and the addresses of its tables. So the variants that older feature levels use stay exactly as they are, and corrections go into a new one.
 
-import { directScriptsLevel, lua64BitLevel, redis8Level } from "../base/version.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import bootstrap from "./bootstrap.lua" with { type: "text" };
 import { with64BitIntegers } from "./lua-64-bit.ts";
 import { withMeter } from "./lua-build.ts";
@@ -13,9 +13,9 @@ export type Variant = (typeof variants)[number];
 
 /** The variant that runs scripts at a feature level. */
 export function variantAt(level: number): Variant {
-  if (level >= directScriptsLevel) return "64-bit-7.4-direct";
-  if (level >= redis8Level) return "64-bit-7.4";
-  return level >= lua64BitLevel ? "64-bit" : "32-bit";
+  if (rulesAt(level).entersScriptsDirectly) return "64-bit-7.4-direct";
+  if (rulesAt(level).scriptsSeeRedis74) return "64-bit-7.4";
+  return rulesAt(level).hasLua64Bit ? "64-bit" : "32-bit";
 }
 
 /** The variant that `variant` has replaced; null for the first. */

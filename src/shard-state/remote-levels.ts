@@ -1,7 +1,7 @@
 // The feature levels of other shards. From level 14 on, a shard tells the others its level by gossip, into their replicated settings. A
 // level never falls, so an outdated one only refuses too much.
 
-import { documentsLevel } from "../base/version.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type { ShardId } from "./slot-table.ts";
 import type { Shard } from "./shard.ts";
 
@@ -38,5 +38,5 @@ export function levelOfAllShards(known: KnownLevels): number {
 
 /** Whether another shard is known to store JSON documents. One that does not would halt on the entry that brings it one. */
 export function takesDocuments(settings: ReadonlyMap<string, string>, id: ShardId): boolean {
-  return Number(settings.get(levelSettingOf(id))) >= documentsLevel;
+  return rulesAt(Number(settings.get(levelSettingOf(id)))).hasDocuments;
 }

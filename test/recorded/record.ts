@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from "node:util";
 import { bytesOf, byteStringOf } from "../../src/base/byte-strings.ts";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { featureLevel } from "../../src/base/version.ts";
+import { featureLevel, oldestLevel } from "../../src/base/version.ts";
 import { defaultReplyLimits, ReplyParser } from "../../src/resp/reply-parser.ts";
 import { checkDirectory } from "../../src/storage/check/check-directory.ts";
 import { ReadOnlyDisk } from "../../src/storage/disk/read-only-disk.ts";
@@ -33,7 +33,6 @@ import { workload } from "./workload.ts";
 const releases = { 4: "dfa6065", 8: "37b9cdc", 14: "b293d9dc" };
 /** The charges of scripts have changed at these levels. */
 const levelsWithStoppedScript = [9, 11, 15];
-const oldestLevel = 4;
 /** Long enough for a command on another connection to reach the log. */
 const asideMs = 30;
 

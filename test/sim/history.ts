@@ -6,7 +6,7 @@
 import { assert } from "../../src/base/assert.ts";
 import { messageOf } from "../../src/base/message-of.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { featureLevel } from "../../src/base/version.ts";
+import { featureLevel, oldestLevel } from "../../src/base/version.ts";
 import { age, boundaryOf, crossings } from "./aged-cluster.ts";
 import { ArchiveTrial } from "./archive/archive-trial.ts";
 import { FaultBudget } from "./faults/fault-budget.ts";
@@ -116,7 +116,7 @@ class History {
     const swarm = this.#swarm;
     const boundary = boundaryOf(this.#seed);
     if (boundary !== null) age(world, boundary);
-    const builds = swarm.isUpgraded && boundary === null ? 1 : featureLevel;
+    const builds = swarm.isUpgraded && boundary === null ? oldestLevel : featureLevel;
     for (const machine of world.machines) machine.featureLevel = builds;
     world.formCluster();
     for (const machine of world.machines) machine.featureLevel = featureLevel;

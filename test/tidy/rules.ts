@@ -55,6 +55,12 @@ export const rules: readonly Rule[] = [
     ["await done;", "const p = process.pid;"],
   ),
   lineRule(
+    "no comparison with a named feature level: base/level-rules.ts has a rule for it",
+    inSource,
+    [/(>=|<) (?!featureLevel)[a-z]\w*Level\b(?![(.])/],
+    ["if (keyspace.level >= redis8Level) f();", "return level < effectsLevel;"],
+  ),
+  lineRule(
     "no any, no cast through unknown, no enum, no namespace",
     everywhere,
     [

@@ -4,9 +4,10 @@
 // A build with new commands, in a cluster with older ones, must refuse rules that name them until all nodes know them: the older
 // ones would refuse what it has taken.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import type { CommandTable } from "../table.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { documentsLevel, guaranteesLevel, redis8Level, sessionsLevel } from "../../base/version.ts";
+import { documentsLevel, redis8Level } from "../../base/version.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { DataCommand, Forwarded } from "../command.ts";
@@ -37,7 +38,6 @@ const setUser: DataCommand = {
   isLogged: true,
   effects: "none",
   isAwaitedHere: true,
-  level: sessionsLevel,
   changesDefinitions: true,
   beforeLogging: withHashedPasswords,
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2, 3)),
@@ -52,7 +52,7 @@ const setUser: DataCommand = {
     const error = user.applyAll(rules, commands) ?? laterCommandProblem(rules, commands, keyspace.level);
     if (error !== null) return reply.error(error);
     // A node may see only the state after DELUSER and SETUSER: in a transaction, a snapshot or gossip.
-    if (keyspace.level < guaranteesLevel) user.creation = "";
+    if (!keyspace.rules.marksUserCreation) user.creation = "";
     else if (name !== defaultUserName && definitions.get("user", name) === undefined)
       user.creation = creationOf(context, name);
     definitions.set("user", name, user.keptText);
@@ -73,7 +73,7 @@ function laterCommandProblem(rules: readonly string[], commands: CommandTable, l
     rule.startsWith("(") ? rule.replace(/^\(|\)$/g, "").split(" ") : [rule],
   );
   for (const word of words) {
-    if (level < documentsLevel && /^[+-]@(json|search)\)?$/i.test(word))
+    if (!rulesAt(level).hasDocuments && /^[+-]@(json|search)\)?$/i.test(word))
       return errorFor.levelTooLow(word.slice(1), documentsLevel, level);
     const name = /^[+-]([^)]+)/.exec(word)?.[1]?.toLowerCase() ?? "";
     if (commands.isLaterThan(level, name) || commands.isLaterThan(level, name.split("|", 1)[0] ?? ""))
@@ -104,7 +104,6 @@ const delUser: DataCommand = {
   isLogged: true,
   effects: "none",
   isAwaitedHere: true,
-  level: sessionsLevel,
   changesDefinitions: true,
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2)),
   run({ reply, keyspace }, args) {

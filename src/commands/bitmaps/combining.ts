@@ -1,7 +1,6 @@
 // BITOP: a string made of others, bit by bit. Shorter strings count as if zero bytes followed.
 
 import { type BitOperation, combineBits, invertBits, tallyBits } from "../../base/bits.ts";
-import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import { piecesOf } from "../../values/string/string-bytes.ts";
 import { lengthOf, StringBuffer, type StringValue } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
@@ -24,7 +23,6 @@ const bitop = {
   flags: ["write", "denyoom"],
   effects: addCombination,
   work: combinesBits,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [
     {
@@ -55,7 +53,7 @@ const laterOperations: readonly string[] = ["diff", "diff1", "andor", "one"];
 function combine(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;
   const operation = args[1]?.toLowerCase() ?? "";
-  const isLater = context.keyspace.level >= redis8Level && laterOperations.includes(operation);
+  const isLater = context.keyspace.rules.hasRedis8Commands && laterOperations.includes(operation);
   if (!isLater && !firstOperations.includes(operation)) return reply.error(errors.syntax);
   if (isLater && operation !== "one" && args.length < 5)
     return reply.error(valueErrors.bitopTooFewSources(operation.toUpperCase()));

@@ -1,7 +1,6 @@
 // BITFIELD and BITFIELD_RO: a string as an array of integers of any width, read, set and counted up.
 
 import { exactSum } from "../../base/exact-sum.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { fieldMax, fitField, readField, writeField } from "../../values/string/bit-field.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf, type StringBuffer } from "../../values/string/string-value.ts";
@@ -30,7 +29,6 @@ const bitfield = {
   flags: ["write", "denyoom"],
   effects: addWrittenFields,
   work: editsString,
-  level: collectionsLevel,
   keySpecs: [
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),

@@ -5,7 +5,6 @@ import { bitsOfByte, countBits, findBit } from "../../base/bits.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { byteAt, piecesOf } from "../../values/string/string-bytes.ts";
 import { lengthOf, type StringValue } from "../../values/string/string-value.ts";
-import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -90,7 +89,7 @@ function countInRange(context: DataContext, args: readonly string[]): void {
   if (entry === undefined) return reply.integer(0);
   const { value } = entry;
   if (args.length === 2) return reply.integer(countBetween(value, 0, lengthOf(value) * 8));
-  if (args.length > 5 || (args.length === 3 && context.keyspace.level < redis8Level))
+  if (args.length > 5 || (args.length === 3 && !context.keyspace.rules.hasRedis8Commands))
     return reply.error(errors.syntax);
   const from = parseInteger(args[2] ?? "");
   const to = from === null ? null : parseInteger(args[3] ?? "-1");

@@ -1,7 +1,6 @@
 // SETBIT and GETBIT: one bit of a string.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { byteAt, editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
@@ -27,7 +26,6 @@ const setbit = {
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: editsString,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, offset, { name: "value", type: "integer" }],
   run: setBit,

@@ -2,7 +2,6 @@
 // changing a number here needs a new feature level.
 
 import { Budget, BudgetError, type BudgetLimits, noLimits } from "../../base/budget.ts";
-import { guaranteesLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { leaveBytes } from "../../keyspace/left-behind.ts";
 import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
@@ -61,8 +60,8 @@ export class CommandBudgets {
 
   current(isLogged: boolean): Budget {
     if (!this.#isFilled) {
-      const { level, limits } = this.#keyspace;
-      this.#budget.begin(isLogged && level < guaranteesLevel ? noLimits : budgetLimitsOf(limits));
+      const { limits, rules } = this.#keyspace;
+      this.#budget.begin(isLogged && !rules.budgetsWrites ? noLimits : budgetLimitsOf(limits));
       this.#isFilled = true;
     }
     return this.#budget;

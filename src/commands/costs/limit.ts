@@ -3,7 +3,6 @@
 // hours, and again at each restart. They are refused when what is known of their work before the call exceeds the limit. A transaction
 // multiplies too, so its commands are charged like those of a script.
 
-import { replicatedLimitsLevel } from "../../base/version.ts";
 import { defaultLimits } from "../../keyspace/limits.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { workErrors } from "../../resp/work-errors.ts";
@@ -69,7 +68,7 @@ function isShort(args: readonly string[]): boolean {
 }
 
 function isLimited({ isLogged, keyspace }: DataContext): boolean {
-  return !isLogged || keyspace.level >= replicatedLimitsLevel;
+  return !isLogged || keyspace.rules.limitsWork;
 }
 
 function stepsMaxOf({ keyspace }: DataContext): number {

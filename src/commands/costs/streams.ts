@@ -1,7 +1,6 @@
 // The work of commands on streams. A stream counts the entries that a command passes, deleted ones included.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import type { StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
@@ -130,7 +129,7 @@ function countStreamsVisits(call: WorkMeter): number {
 
 /** For XADD with IDMPAUTO. */
 function hashingSteps({ args, context: { keyspace } }: WorkMeter): number {
-  if (keyspace.level < redis8Level || args[2] === "*") return 0;
+  if (!keyspace.rules.hasRedis8Commands || args[2] === "*") return 0;
   const options = readTrimOptions(args, "xadd", { keyspace, isImported: false });
   if (typeof options === "string" || options.idempotency?.messageId !== null) return 0;
   return (

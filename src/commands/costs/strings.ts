@@ -4,7 +4,6 @@
 // whatever made the text: SET, COPY, RESTORE.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { denseLength } from "../../values/hyperloglog/layout.ts";
 import { bufferLengthMin } from "../../values/string/string-bytes.ts";
@@ -107,7 +106,8 @@ export const combinesBits = plainWith({
     const isAnd = call.args[1]!.toLowerCase() === "and";
     const cleared = isAnd ? longest * (call.args.length - 3) * movedByte : 0;
     // The later operations go over the result more often, and ONE writes two results.
-    const isLater = call.context.keyspace.level >= redis8Level && /^(diff1?|andor|one)$/i.test(call.args[1]!);
+    const isLater =
+      call.context.keyspace.rules.hasRedis8Commands && /^(diff1?|andor|one)$/i.test(call.args[1]!);
     return (lengthsFrom(call, 3) + longest) * wordByte * (isLater ? 2 : 1) + cleared;
   },
   multiplies: true,
@@ -193,7 +193,7 @@ function digestSteps(call: WorkMeter): number {
 /** For IFDEQ or IFDNE among the options from `args[from]` on. */
 function comparedDigestSteps(call: WorkMeter, from: number): number {
   const { args } = call;
-  if (args.length < from + 2 || call.context.keyspace.level < redis8Level) return 0;
+  if (args.length < from + 2 || !call.context.keyspace.rules.hasRedis8Commands) return 0;
   return args.some((arg, at) => at >= from && /^ifd(eq|ne)$/i.test(arg)) ? digestSteps(call) : 0;
 }
 

@@ -1,7 +1,7 @@
 // The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the log of its home, RAFT.FINISH in
 // that of a participant. Each may come twice or late, and then only answers again.
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -162,7 +162,7 @@ function storedPartOf({ texts }: PreparedPart, level: number): StoredPart {
     user: reader.text(),
     noMemory: reader.flag(),
     mayRunLong: true,
-    seesOneServer: level >= guaranteesLevel,
+    seesOneServer: rulesAt(level).logsStandaloneClients,
   };
   return { caller, ...readPartCalls(reader) };
 }

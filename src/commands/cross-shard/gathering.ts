@@ -1,7 +1,7 @@
 // The home of a transaction whose data flow between shards runs all of it. The other shards' keys are put into its own databases for
 // that time, and taken out again before anything else can see them.
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -47,7 +47,7 @@ function addedBytesOf({ command, args }: FoundCall, level: number): number {
   const argumentBytes = args.reduce((sum, { length }) => sum + length, 0);
   // The command itself refuses an offset beyond the longest string, with Redis' error.
   const zerosOf = (offset: number): number =>
-    level >= guaranteesLevel && offset >= stringBytesMax ? 0 : offset;
+    rulesAt(level).refusesHugeOffsets && offset >= stringBytesMax ? 0 : offset;
   if (command.name === "setrange") return argumentBytes + zerosOf(Number(args[2]) || 0);
   if (command.name === "setbit") return zerosOf((Number(args[2]) || 0) / 8);
   if (command.name !== "bitfield") return argumentBytes;
@@ -213,7 +213,7 @@ export class Gathering {
   #hasChanged(named: NamedKey): boolean {
     const version = this.#versionOf(named);
     if (version !== this.#versions.get(idOfKey(named))) return true;
-    if (version !== 0 || this.#keyspace.level < guaranteesLevel) return false;
+    if (version !== 0 || !this.#keyspace.rules.recordsRemovedKeys) return false;
     return mayHaveChanged(this.#keyspace, named.dbIndex, named.key, {
       revision: this.#revision,
       exists: false,

@@ -2,7 +2,7 @@
 // slot once while slots migrate. Keys that have migrated away and are not freed yet are left out.
 
 import { matchesGlob } from "../../base/glob.ts";
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -67,7 +67,8 @@ export const keysCommand: DataCommand = {
  */
 export function slotsOfPart({ keyspace, part }: DataContext): ((slot: number) => boolean) | null {
   const { level, shard } = keyspace;
-  if (part === null || shard === null || shard.departures.size === 0 || level < guaranteesLevel) return null;
+  if (part === null || shard === null || shard.departures.size === 0 || !rulesAt(level).countsOwnSlots)
+    return null;
   return (slot) => shard.table.isOwn(slot);
 }
 

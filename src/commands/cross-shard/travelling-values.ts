@@ -1,6 +1,5 @@
 // Values on their way between the shards of a transaction, in the encoding of slot migrations.
 
-import { guaranteesLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ArrivedKeys, pieceKeysMax, pieceOf } from "../shard-entries/key-copies.ts";
 import type { Pieces } from "./messages.ts";
@@ -43,6 +42,6 @@ export function storePieces(keyspace: Keyspace, pieces: Pieces): void {
 /** Removes a key that the home has removed. If it is missing here, the home has also created it, which is a change too. */
 export function removeTravelled(keyspace: Keyspace, { dbIndex, key }: NamedKey): void {
   const database = keyspace.db(dbIndex);
-  if (keyspace.level >= guaranteesLevel && database.peek(key) === undefined) database.set(key, "");
+  if (keyspace.rules.recordsRemovedKeys && database.peek(key) === undefined) database.set(key, "");
   database.remove(key);
 }

@@ -2,6 +2,7 @@
 // answers RAFT.FEEDCHECK under its lock, and if none objects, each runs the command as its part. Other shards get the definition by
 // gossip, and at the latest with their first slots (migration.ts).
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { effectsLevel } from "../../base/version.ts";
 import { definitionText, type FeedDefinition } from "../../keyspace/feeds/feed.ts";
@@ -97,10 +98,9 @@ export const feedCheckCommand: DataCommand = {
   ],
   run(context, args) {
     const { level } = context.keyspace;
-    const refusal =
-      level < effectsLevel
-        ? errorFor.levelTooLow("changefeed", effectsLevel, level)
-        : refusalOf(context, args);
+    const refusal = !rulesAt(level).hasFeeds
+      ? errorFor.levelTooLow("changefeed", effectsLevel, level)
+      : refusalOf(context, args);
     if (refusal === null) context.reply.ok();
     else context.reply.error(refusal);
   },

@@ -1,7 +1,7 @@
 // What the entries of a change feed say: the names of a command's changes, and the fields of each entry after its number.
 // The limits here decide the results of log entries: changing one needs a feature level.
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { NamedChange, NotedChange } from "../../keyspace/feeds/feeds.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -84,7 +84,7 @@ const slotFieldsByRuns = new WeakMap<object, readonly string[]>();
 
 /** The field `slots`, if other shards have keys that a flush of this shard leaves. */
 function slotFields({ level, shard }: Keyspace): readonly string[] {
-  if (shard === null || level < guaranteesLevel) return [];
+  if (shard === null || !rulesAt(level).completesFeedEntries) return [];
   return slotFieldsByRuns.getOrInsertComputed(shard.table.runs(), () =>
     shard.table.runs().every(({ owner }) => owner === shard.id)
       ? []

@@ -4,7 +4,7 @@
 // lists: one group that never acknowledges would cost all readers their entries. That group gets an error instead when memory is short.
 
 import { keySlot } from "../../base/key-slot.ts";
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { pendingEntryBytes } from "../../values/collections/data-size.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { usedMemory } from "../../keyspace/memory-limit.ts";
@@ -20,7 +20,7 @@ const unlimitedPart = 4 / 5;
 
 /** Whether the stream's oldest entries have to go. */
 export function exceedsShare(keyspace: Keyspace, stream: StreamValue): boolean {
-  return (keyspace.level >= guaranteesLevel ? stream.entryBytes : stream.dataBytes) > shareBytes(keyspace);
+  return (keyspace.rules.boundsFeedMemory ? stream.entryBytes : stream.dataBytes) > shareBytes(keyspace);
 }
 
 /**
@@ -34,7 +34,7 @@ export function pendingCountLeft(
   group: StreamGroup,
 ): number {
   const { feeds, level, limits, shard } = keyspace;
-  if (limits.memoryBytes === 0 || level < guaranteesLevel || dbIndex !== 0) return Infinity;
+  if (limits.memoryBytes === 0 || !rulesAt(level).boundsFeedMemory || dbIndex !== 0) return Infinity;
   // The target of a migration repeats the command, and must get the same result.
   if (feeds.ownerOf(key)?.cursor.key !== key || shard?.departureOf(keySlot(key)) !== undefined)
     return Infinity;

@@ -1,7 +1,6 @@
 // Who may create, drop and list change feeds. The matching keys and the streams count as keys of the command, so one selector must allow
 // the command and all of them.
 
-import { guaranteesLevel } from "../../base/version.ts";
 import type { FeedDefinition } from "../../keyspace/feeds/feed.ts";
 import { withTag } from "../../keyspace/feeds/stream-names.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
@@ -31,7 +30,7 @@ export function denialOfChange(
     (selector: Selector): boolean => keyspace.shard === null || selector.allowsPattern(tagged, writing),
   ];
   // Below that level, any selector may give each of the permissions.
-  const needsOne = keyspace.level >= guaranteesLevel;
+  const needsOne = keyspace.rules.needsOneSelector;
   const selectors = needsOne
     ? selectorsAllowing(user, commands, [`changefeed|${subcommand}`])
     : user.selectors;

@@ -2,8 +2,8 @@
 // with the slot, and gets no entries until a shard chooses it again.
 
 import { keySlot } from "../../base/key-slot.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { guaranteesLevel } from "../../base/version.ts";
 import type { Feed } from "../../keyspace/feeds/feed.ts";
 import { streamKeyIn } from "../../keyspace/feeds/stream-names.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -25,10 +25,9 @@ export function streamAt(keyspace: Keyspace, key: string): StreamValue | undefin
 /** The number of the newest entry that a feed has appended to the stream, as far as the stream tells. */
 export function lastSequenceOf({ level }: Keyspace, stream: StreamValue | undefined): number {
   if (stream === undefined) return 0;
-  const sequence =
-    level >= guaranteesLevel
-      ? searchedSequenceOf(stream)
-      : (sequenceIn(stream.entriesBackwards().next().value) ?? Number(stream.entriesAdded));
+  const sequence = rulesAt(level).completesFeedEntries
+    ? searchedSequenceOf(stream)
+    : (sequenceIn(stream.entriesBackwards().next().value) ?? Number(stream.entriesAdded));
   return sequence >= 0 && sequence < 2 ** 52 ? sequence : 0;
 }
 

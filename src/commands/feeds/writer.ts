@@ -2,7 +2,7 @@
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { droppedEvent, type Feed, joinedEvent, matchesKey } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -79,7 +79,7 @@ export class FeedWriter implements EffectConsumer {
     if (mayChangeSlots) for (const feed of feeds.all) settleStream(this.#keyspace, feed);
     if (mayChangeSlots) this.#trimAllToMemoryShare();
     if (feeds.named.length + feeds.emptied.length > 0) {
-      const results = this.#keyspace.level >= guaranteesLevel ? this.#results : null;
+      const results = this.#keyspace.rules.completesFeedEntries ? this.#results : null;
       const entries = keyEntries(feeds.named.splice(0), this.#effects, this.#commands, results);
       if (feeds.emptied.length > 0)
         entries.push(databaseEntry(this.#keyspace, feeds.emptied.splice(0), command));
@@ -113,7 +113,7 @@ export class FeedWriter implements EffectConsumer {
   markJoined(name: string, before: Feed | undefined): void {
     const { level, shard } = this.#keyspace;
     const feed = this.#feeds.get(name);
-    if (feed === undefined || level < guaranteesLevel) return;
+    if (feed === undefined || !rulesAt(level).completesFeedEntries) return;
     if (feed.pattern === before?.pattern && feed.hasValues === before.hasValues) return;
     if (shard?.transactions.prepared.values().some(({ isWhole, texts }) => isWhole && texts.includes(name)))
       return;
@@ -166,7 +166,7 @@ export class FeedWriter implements EffectConsumer {
     const args = [idText(id), "seq", String(++cursor.sequence), ...fields];
     // A client has raised the stream's last ID, so this ID does not tell the entry's place among those of other streams.
     const isRaised = id.ms !== cursor.idMs || id.seq !== cursor.idCount;
-    if (isRaised && this.#keyspace.level >= guaranteesLevel)
+    if (isRaised && this.#keyspace.rules.completesFeedEntries)
       args.push("order", `${cursor.idMs}-${cursor.idCount}`);
     return args;
   }
@@ -195,7 +195,7 @@ export class FeedWriter implements EffectConsumer {
 
   /** The shares shrink when maxmemory is lowered or a feed is added, and a stream may get no entry for a long time. */
   #trimAllToMemoryShare(): void {
-    if (this.#keyspace.limits.memoryBytes === 0 || this.#keyspace.level < guaranteesLevel) return;
+    if (this.#keyspace.limits.memoryBytes === 0 || !this.#keyspace.rules.boundsFeedMemory) return;
     for (const { cursor } of this.#feeds.all) if (cursor.key !== null) this.#trimToMemoryShare(cursor.key);
   }
 

@@ -1,7 +1,6 @@
 // Positions one by one: GEOADD, and what a member's position is or how far two are apart. They are kept as the scores of a sorted
 // set, so all its commands work on them as well.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -32,7 +31,6 @@ const geoadd = {
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: setsPositions,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
     key,

@@ -1,7 +1,6 @@
 // The older commands that search: GEORADIUS and GEORADIUSBYMEMBER, which may store what they find and so are writes, and the
 // forms of both that only read.
 
-import { collectionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
 import { searchesArea } from "../costs/areas.ts";
@@ -50,7 +49,6 @@ const georadius = {
   flags: ["write", "denyoom", "movablekeys"],
   effects: "result",
   work: searchesArea({ centre: "position", stores: "optionally" }),
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 6), keyAfter("STOREDIST", 6)],
   arguments: [key, longitude, latitude, radius, unit, ...details, countBeforeAny, order, store],
   run(context, args) {
@@ -75,7 +73,6 @@ const georadiusbymember = {
   flags: ["write", "denyoom", "movablekeys"],
   effects: "result",
   work: searchesArea({ centre: "member", stores: "optionally" }),
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 5), keyAfter("STOREDIST", 5)],
   arguments: [key, member, radius, unit, ...details, count, order, store],
   run(context, args) {

@@ -1,9 +1,9 @@
 // What the commands that search ask for. All of them take the same options, in any order; GEORADIUS and its kin have the centre
 // and the radius in fixed places before them, GEOSEARCH has them as options.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import type { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -144,7 +144,7 @@ export class SearchReader {
     }
     if (centre !== "options") return errors.syntax;
     const isFirst = this.#from === "nothing" && this.#shape === null;
-    if (word === "bypolygon" && left >= 2 && isFirst && this.#level >= redis8Level)
+    if (word === "bypolygon" && left >= 2 && isFirst && rulesAt(this.#level).hasRedis8Commands)
       return this.#readPolygon();
     if (this.#vertices !== null) return errors.syntax;
     const kind = this.#shape?.lengths.kind;

@@ -1,6 +1,5 @@
 // GEOSEARCH and GEOSEARCHSTORE: the members of a circle, a box or a polygon.
 
-import { collectionsLevel } from "../../base/version.ts";
 import type { Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
 import { searchesArea } from "../costs/areas.ts";
@@ -44,7 +43,6 @@ const geosearchstore = {
   flags: ["write", "denyoom"],
   effects: "result",
   work: searchesArea({ centre: "options", stores: "always" }),
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },

@@ -8,7 +8,6 @@ import {
   parseLongDouble,
 } from "../../base/numbers/long-double.ts";
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -32,7 +31,6 @@ const hincrby = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, field, { name: "increment", type: "integer" }],
   run(context, args) {
@@ -66,7 +64,6 @@ const hincrbyfloat = {
   flags: ["write", "denyoom", "fast"],
   effects: (context, args) => addFields(context, args[1]!, [args[2]!]),
   work: addsFloatToField,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, field, { name: "increment", type: "double" }],
   run(context, args) {

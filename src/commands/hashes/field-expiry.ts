@@ -1,7 +1,6 @@
 // Deadlines of single fields, as Redis has them since 7.4: HEXPIRE and its kin, HTTL and its kin, HPERSIST. A field whose
 // deadline comes is deleted on every node at the same place of the log, like a key; the last one takes the key along.
 
-import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -65,7 +64,6 @@ export const fieldExpiryCommands: readonly Command[] = [
     flags: ["write", "fast"],
     effects: "as-called",
     work: changesElements,
-    level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
     arguments: [key, fieldsArgument],
     run: persistFields,
@@ -93,7 +91,6 @@ function setter(
     flags: ["write", "denyoom", "fast"],
     effects: "from-handler",
     work: changesElements,
-    level: collectionsLevel,
     keySpecs: [oneKey(1, "RW", "update")],
     arguments: [key, amount, condition, fieldsArgument],
     run(context, args) {
@@ -144,8 +141,9 @@ function expireFields(context: DataContext, args: readonly string[], scale: Dead
   if (entry === null) return;
   const deadlineMs = readFieldDeadline(args[2] ?? "", scale);
   if (typeof deadlineMs === "string") return reply.error(deadlineMs);
-  const options =
-    context.keyspace.level >= redis8Level ? readExpiryOptions(args) : readOrderedExpiryOptions(args);
+  const options = context.keyspace.rules.hasRedis8Commands
+    ? readExpiryOptions(args)
+    : readOrderedExpiryOptions(args);
   if (typeof options === "string") return reply.error(options);
   const { condition: word, fields: names } = options;
   reply.array(names.length);

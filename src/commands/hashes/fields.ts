@@ -1,6 +1,5 @@
 // Fields of a hash one by one: HSET and its kin, HGET, HMGET, HDEL, and what they hold without showing it.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errorFor } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -28,7 +27,6 @@ const hset = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, data],
   run(context, args) {
@@ -50,7 +48,6 @@ const hmset = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, data],
   run(context, args) {
@@ -70,7 +67,6 @@ const hsetnx = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, field, value],
   run(context, args) {
@@ -137,7 +133,6 @@ const hdel = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { ...field, multiple: true }],
   run: (context, args) => deleteElements(context, args, HashValue),

@@ -1,6 +1,5 @@
 // PFDEBUG and PFSELFTEST: what a HyperLogLog is made of, and whether this machine computes with it as it should.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { isHyperLogLog, isSparse, registerCount } from "../../values/hyperloglog/layout.ts";
 import { makeDense, mergeRegisters } from "../../values/hyperloglog/registers.ts";
 import { testHyperLogLog } from "../../values/hyperloglog/self-test.ts";
@@ -25,7 +24,6 @@ const pfdebug = {
   flags: ["write", "denyoom", "admin"],
   effects: "result",
   work: rewritesHyperLogLog,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "access")],
   arguments: [
     { name: "subcommand", type: "string" },

@@ -1,6 +1,5 @@
 // PFADD, PFCOUNT and PFMERGE: how many different elements there were, without keeping them.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { estimateCardinality } from "../../values/hyperloglog/cardinality.ts";
 import {
   cachedCardinality,
@@ -42,7 +41,6 @@ const pfadd = {
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: addsToHyperLogLog,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, { name: "element", type: "string", optional: true, multiple: true }],
   run: addElements,
@@ -80,7 +78,6 @@ const pfmerge = {
   flags: ["write", "denyoom"],
   effects: "result",
   work: rewritesHyperLogLog,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destkey", type: "key", keySpecIndex: 0 },

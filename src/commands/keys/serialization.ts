@@ -2,7 +2,6 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel, sessionsLevel } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { dumpOf, isIntact, restoredValue } from "../../rdb/dump.ts";
@@ -55,7 +54,6 @@ const restore = {
   flags: ["write", "denyoom"],
   effects: "result",
   work: restoresValue,
-  level: collectionsLevel,
   categories: ["dangerous"],
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [
@@ -106,7 +104,6 @@ const restoreAsking = {
   group: "server",
   flags: ["write", "denyoom", "asking"],
   effects: "result",
-  level: sessionsLevel,
   categories: ["keyspace", "dangerous"],
 } as const satisfies DataCommand;
 

@@ -1,6 +1,5 @@
 // SORT and SORT_RO: the elements of a list, a set or a sorted set in order, or what other keys hold for them.
 
-import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import { isPinned } from "../../shard-state/pins.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { SetValue } from "../../values/set/set-value.ts";
@@ -83,7 +82,6 @@ const sort = {
   flags: ["write", "denyoom", "movablekeys"],
   effects: "result",
   work: sortsElements,
-  level: collectionsLevel,
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [oneKey(1, "RO", "access"), patternKeys, storeKey],
   arguments: [
@@ -121,7 +119,7 @@ export const sortCommands: readonly Command[] = [sort, sortRo];
 /** Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
 function isSharded({ dbIndex, keyspace, isLogged, part }: DataContext): boolean {
   if (isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return false;
-  return keyspace.shard !== null && (!isLogged || keyspace.level >= redis8Level);
+  return keyspace.shard !== null && (!isLogged || keyspace.rules.checksSortPatterns);
 }
 
 function needsOneShard(args: readonly string[]): boolean {

@@ -2,7 +2,6 @@
 // the last element is -1.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -72,7 +71,6 @@ const lset = {
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: walksList,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, index, { name: "element", type: "string" }],
   run(context, args) {
@@ -133,7 +131,6 @@ const ltrim = {
   flags: ["write"],
   effects: "as-called",
   work: walksList,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, start, stop],
   run: trim,

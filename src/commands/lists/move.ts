@@ -1,7 +1,6 @@
 // An element that goes from one list to another, or to the other end of the same: LMOVE and RPOPLPUSH, and BLMOVE and
 // BRPOPLPUSH, which wait for it.
 
-import { collectionsLevel, sessionsLevel } from "../../base/version.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
@@ -37,7 +36,6 @@ const lmove = {
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: popsElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [source, destination, endArgument("wherefrom"), endArgument("whereto")],
   run(context, args) {
@@ -56,7 +54,6 @@ const blmove = {
   arity: 6,
   flags: ["write", "denyoom", "blocking"],
   effects: "from-handler",
-  level: sessionsLevel,
   arguments: [...lmove.arguments, { name: "timeout", type: "double" }],
   waits: always,
   run(context, args) {
@@ -84,7 +81,6 @@ const rpoplpush = {
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: popsElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [source, destination],
   run(context, args) {
@@ -103,7 +99,6 @@ const brpoplpush = {
   arity: 4,
   flags: ["write", "denyoom", "blocking"],
   effects: "from-handler",
-  level: sessionsLevel,
   arguments: [source, destination, { name: "timeout", type: "double" }],
   waits: always,
   run(context, args) {

@@ -1,7 +1,6 @@
 // Elements that leave a list at one of its ends: LPOP, RPOP, and LMPOP, which takes the first list that there is.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -27,7 +26,6 @@ const lpop = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, count],
   run(context, args) {
@@ -48,7 +46,6 @@ const rpop = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, count],
   run(context, args) {
@@ -67,7 +64,6 @@ const lmpop = {
   flags: ["write", "movablekeys"],
   effects: "from-handler",
   work: popsElements,
-  level: collectionsLevel,
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
     { name: "numkeys", type: "integer" },

@@ -1,6 +1,5 @@
 // Elements that come to an end of a list: LPUSH, RPUSH, and their forms for lists that exist.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -24,7 +23,6 @@ const lpush = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
   run(context, args) {
@@ -44,7 +42,6 @@ const rpush = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
   run(context, args) {
@@ -65,7 +62,6 @@ const lpushx = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
   run(context, args) {
@@ -86,7 +82,6 @@ const rpushx = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
   run(context, args) {

@@ -1,7 +1,6 @@
 // Elements of a list by what they are: LPOS, LREM, LINSERT.
 
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { soughtText } from "../../values/collections/listpack-entry.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -66,7 +65,6 @@ const lrem = {
   flags: ["write"],
   effects: "as-called",
   work: removesFromList,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "count", type: "integer" }, element],
   run(context, args) {
@@ -95,7 +93,6 @@ const linsert = {
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: walksList,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [
     key,

@@ -1,6 +1,5 @@
 // Elements that leave a list as soon as there is one: BLPOP, BRPOP and BLMPOP.
 
-import { sessionsLevel } from "../../base/version.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -38,7 +37,6 @@ const blpop = {
   flags: ["write", "blocking"],
   effects: "from-handler",
   work: popsElements,
-  level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
@@ -63,7 +61,6 @@ const brpop = {
   flags: ["write", "blocking"],
   effects: "from-handler",
   work: popsElements,
-  level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
@@ -86,7 +83,6 @@ const blmpop = {
   flags: ["write", "blocking", "movablekeys"],
   effects: "from-handler",
   work: popsElements,
-  level: sessionsLevel,
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [
     timeout,

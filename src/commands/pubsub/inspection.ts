@@ -2,7 +2,7 @@
 // up, so it gets that node's counts, as in Redis Cluster.
 
 import { matchesGlob } from "../../base/glob.ts";
-import { redis8Level } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
@@ -143,7 +143,7 @@ export function answerFromCounts(
   { level, subscribers }: Keyspace,
   reply: Reply,
 ): boolean {
-  if (level < redis8Level) return false;
+  if (!rulesAt(level).countsSubscribers) return false;
   if (fullName === "pubsub|numsub") countListeners(reply, subscribers, args, "channel");
   else if (fullName === "pubsub|shardnumsub") countListeners(reply, subscribers, args, "shard");
   else if (fullName === "pubsub|numpat") reply.integer(subscribers.count("pattern"));
@@ -156,7 +156,7 @@ function seesAllNodes({ client, cluster, config }: LocalContext): boolean {
   const isPlain =
     !config.get("cluster-enabled") ||
     (config.get("follower-mode") !== "redirect" && !client.followsRedirects);
-  return isPlain && (cluster.keyspace?.level ?? 0) >= redis8Level;
+  return isPlain && rulesAt(cluster.keyspace?.level ?? 0).countsSubscribers;
 }
 
 /** Has `write` answer from the subscriptions that the client is told of. It needs those to `names`, or all if there are none. */

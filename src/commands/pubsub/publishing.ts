@@ -2,7 +2,6 @@
 // message, in one order for all channels, and none is lost that was acknowledged. The reply counts the receivers on all nodes
 // of the shard; below feature level 10, those on the leader.
 
-import { redis8Level, sessionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { publishesMessage } from "../costs/values.ts";
@@ -12,7 +11,6 @@ const message: ArgumentSpec = { name: "message", type: "string" };
 export const publishCommand: DataCommand = {
   name: "publish",
   scope: "data",
-  level: sessionsLevel,
   isLogged: true,
   effects: "from-handler",
   isForAnyNode: true,
@@ -34,7 +32,6 @@ export const publishCommand: DataCommand = {
 const spublish = {
   name: "spublish",
   scope: "data",
-  level: sessionsLevel,
   isLogged: true,
   effects: "from-handler",
   isForAnyNode: true,
@@ -69,7 +66,7 @@ function send(
   if (context.effects.isOn && context.isLogged)
     context.effects.add(context.dbIndex, [isSharded ? "SPUBLISH" : "PUBLISH", channel, text]);
   const countHere = context.publish(channel, text, isSharded);
-  reply.integer(keyspace.level < redis8Level ? countHere : count);
+  reply.integer(keyspace.rules.countsSubscribers ? count : countHere);
 }
 
 export const publishingCommands: readonly Command[] = [publishCommand, spublish];

@@ -10,7 +10,7 @@
 // one before has under way does nothing when it comes. Between BEGIN and END nobody else may write, and no deadline ends a key
 // (keyspace/following.ts). Each of several shards follows by itself, and no slot migrates to or from it meanwhile.
 
-import { redis8Level, sharedSettingsLevel } from "../../base/version.ts";
+import { sharedSettingsLevel } from "../../base/version.ts";
 import type { Following } from "../../keyspace/following.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -104,7 +104,7 @@ function tellPosition({ reply, keyspace }: DataContext): void {
 function begin(context: DataContext, name: string): void {
   const { reply, keyspace } = context;
   const { shard } = keyspace;
-  if (shard !== null && keyspace.level < redis8Level) return reply.error(shardErrors.importIntoShard);
+  if (shard !== null && !keyspace.rules.importsIntoShards) return reply.error(shardErrors.importIntoShard);
   if (shard !== null && isMigrating(shard)) return reply.error(shardErrors.importDuringMigration);
   // The importer chooses the shard of a key by its name.
   if (keyspace.pins.mask !== 0 && (shard?.remoteShards.size ?? 0) > 0)

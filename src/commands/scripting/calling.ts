@@ -1,6 +1,5 @@
 // FCALL and FCALL_RO: running a function of a library.
 
-import { sessionsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -22,7 +21,6 @@ const call: DataCommand = {
   summary: "Runs a function of a library.",
   isLogged: true,
   effects: "none",
-  level: sessionsLevel,
   keySpecs: callKeys("RW"),
   run: (context, args) => runFunction(context, args, false),
 };

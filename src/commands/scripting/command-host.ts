@@ -2,7 +2,7 @@
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
 import { logLevels } from "../../base/logger.ts";
-import { featureLevel, guaranteesLevel, redis8Level, replicatedLimitsLevel } from "../../base/version.ts";
+import { featureLevel } from "../../base/version.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
@@ -59,7 +59,7 @@ export class CommandHost implements ScriptHost {
   begin(context: DataContext, rights: ScriptRights): void {
     this.#context = context;
     this.#rights = rights;
-    this.#chargesWork = context.keyspace.level >= replicatedLimitsLevel;
+    this.#chargesWork = context.keyspace.rules.limitsWork;
     this.#restricted = restrictedCaller(context);
     this.#dbIndex = context.dbIndex;
     this.#hasWritten = false;
@@ -122,7 +122,7 @@ export class CommandHost implements ScriptHost {
 
   #execute(command: DataCommand, args: readonly string[], reply: ValueWriter): void {
     const context = this.#context!;
-    if (command.group !== "pubsub" || context.keyspace.level >= redis8Level)
+    if (command.group !== "pubsub" || context.keyspace.rules.countsSubscribers)
       return context.execute(command, args, this.#dbIndex, reply);
     // Below that level the count of receivers differs from node to node, and what the script does must not follow from it.
     context.execute(command, args, this.#dbIndex, noReply);
@@ -155,7 +155,7 @@ export class CommandHost implements ScriptHost {
   /** A node that has forwarded the script to this shard must not take its error for a request to send it again. */
   errorReply(error: string): string {
     const { keyspace } = this.#context!;
-    const isForwardable = keyspace.level >= guaranteesLevel && (keyspace.shard?.remoteShards.size ?? 0) > 0;
+    const isForwardable = keyspace.rules.guardsScriptErrors && (keyspace.shard?.remoteShards.size ?? 0) > 0;
     return isForwardable && asksForResend(error) ? crossShardErrors.reservedScriptError(error) : error;
   }
 
@@ -196,7 +196,7 @@ export class CommandHost implements ScriptHost {
     if (!isForScripts(command)) return true;
     if (answersOfOneNode.has(fullName)) return !this.#rights.isReadOnly;
     if (fullName === "memory|usage")
-      return !this.#rights.isReadOnly && this.#context!.keyspace.level < redis8Level;
+      return !this.#rights.isReadOnly && !this.#context!.keyspace.rules.scriptsSeeMemoryUsage;
     this.#allowed.add(found);
     return false;
   }

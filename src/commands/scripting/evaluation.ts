@@ -2,7 +2,6 @@
 // after a change of leader. Scripts that only came by EVAL are forgotten, oldest first, when there are many: programs that write their
 // arguments into the script would fill the memory of all nodes otherwise.
 
-import { sessionsLevel } from "../../base/version.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
@@ -55,7 +54,6 @@ const evaluate: DataCommand = {
   since: "2.6.0",
   isLogged: true,
   effects: "none",
-  level: sessionsLevel,
   keySpecs: callKeys("RW"),
   arguments: callArguments("script"),
   run: (context, args) => runBody(context, args, false),
@@ -79,7 +77,6 @@ const evaluateKnown: DataCommand = {
   since: "2.6.0",
   isLogged: true,
   effects: "none",
-  level: sessionsLevel,
   keySpecs: callKeys("RW", false),
   arguments: callArguments("sha1"),
   run: (context, args) => runKnown(context, args, false),

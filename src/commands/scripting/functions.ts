@@ -1,7 +1,6 @@
 // FUNCTION: the libraries whose functions FCALL runs. Their sources are part of the replicated state.
 
 import { matchesGlob } from "../../base/glob.ts";
-import { sessionsLevel } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { isIntactPayload, libraryPayload, librarySources } from "../../rdb/function-payload.ts";
@@ -33,7 +32,6 @@ const load: DataCommand = {
   flags: ["write", "denyoom", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
-  level: sessionsLevel,
   goesByLevel: true,
   arguments: [
     { name: "replace", type: "pure-token", token: "REPLACE", optional: true },
@@ -70,7 +68,6 @@ const deleteLibrary: DataCommand = {
   flags: ["write", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
-  level: sessionsLevel,
   arguments: [{ name: "library-name", type: "string" }],
   tips: everywhere,
   run({ reply, keyspace, effects, dbIndex }, args) {
@@ -89,7 +86,6 @@ const flush: DataCommand = {
   flags: ["write", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
-  level: sessionsLevel,
   arguments: flushArguments,
   tips: everywhere,
   run({ reply, keyspace, effects, dbIndex }, args) {
@@ -206,7 +202,6 @@ const restore: DataCommand = {
   flags: ["write", "denyoom", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
-  level: sessionsLevel,
   goesByLevel: true,
   arguments: [
     { name: "serialized-value", type: "string" },

@@ -2,7 +2,6 @@
 // end. What it had changed until then stays changed, on every replica alike.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { replicatedLimitsLevel } from "../../base/version.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -83,7 +82,7 @@ function wasStopped(
 /** Calls that are in the log behind this one were admitted before the leader knew: every replica has to refuse them. */
 function noteStop({ isLogged, keyspace, nowMs, stoppedScripts }: DataContext, id: string): void {
   stoppedScripts.add(id);
-  if (!isLogged || keyspace.level < replicatedLimitsLevel) return;
+  if (!isLogged || !keyspace.rules.limitsWork) return;
   const { refusedScripts } = keyspace;
   for (const [other, untilMs] of refusedScripts) if (untilMs <= nowMs) refusedScripts.delete(other);
   refusedScripts.set(id, nowMs + refusedAfterStopMs);
@@ -91,7 +90,7 @@ function noteStop({ isLogged, keyspace, nowMs, stoppedScripts }: DataContext, id
 
 function limitsFor({ caller, keyspace }: DataContext): ScriptLimits {
   if (!caller.mayRunLong) return tightLimits;
-  return keyspace.level >= replicatedLimitsLevel ? configuredLimits(keyspace.limits.scriptSteps) : wideLimits;
+  return keyspace.rules.limitsWork ? configuredLimits(keyspace.limits.scriptSteps) : wideLimits;
 }
 
 function stoppedError(limits: ScriptLimits): string {

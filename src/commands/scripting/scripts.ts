@@ -1,6 +1,6 @@
 // SCRIPT: the scripts that EVALSHA knows. They are part of the replicated state, so no failover forgets them.
 
-import { redis8Level, sessionsLevel } from "../../base/version.ts";
+import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { valkeyErrors } from "../../resp/valkey-errors.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
@@ -44,7 +44,6 @@ const load: DataCommand = {
   flags: ["noscript", "stale"],
   isLogged: true,
   effects: "none",
-  level: sessionsLevel,
   goesByLevel: true,
   arguments: [{ name: "script", type: "string" }],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -104,7 +103,6 @@ const flush: DataCommand = {
   flags: ["noscript"],
   isLogged: true,
   effects: "none",
-  level: sessionsLevel,
   arguments: flushArguments.map((argument) => ({ ...argument, since: "6.2.0" })),
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, keyspace }, args) {

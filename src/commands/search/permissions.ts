@@ -1,7 +1,7 @@
 // Who may use an index. The keys with its prefixes count as keys of the command, so one selector must allow the command and all of them.
 // Each `call` is a command's name and at least its first argument, which a rule such as `+ft.search|products` names.
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { resolveName } from "../../search/indexes.ts";
@@ -35,7 +35,7 @@ export function checkChange(
 ): void {
   // A committed part of a change on all shards was checked when it was prepared, and must not fail on some of them.
   if (context.part !== null) return;
-  const needsWrite = context.keyspace.level >= guaranteesLevel;
+  const needsWrite = context.keyspace.rules.needsIndexWriteAccess;
   if (!needsWrite) checkQuery(context, call, schema);
   if ((needsWrite || deletesKeys) && !isPermitted(context, call, schema, true))
     deny(context, call, errors.noPermissionForKey);
@@ -57,7 +57,7 @@ export function deniedIndexOf(asker: Asker, args: readonly string[]): string | u
   const { definitions, level } = asker.keyspace;
   const command = args[0]!.toLowerCase();
   const deletesKeys = command === "ft.dropindex" && args[2]?.toLowerCase() === "dd";
-  const writes = asker.isLogged && (deletesKeys || level >= guaranteesLevel);
+  const writes = asker.isLogged && (deletesKeys || rulesAt(level).needsIndexWriteAccess);
   const isDenied = (definition: string | undefined): boolean => {
     const schema = definition === undefined ? null : schemaOf(definition);
     return schema !== null && !isPermitted(asker, args, schema, writes);
@@ -78,7 +78,7 @@ export function isPermitted(
   const { commands, isLogged, keyspace } = context;
   const user = restrictedUser(context.user || defaultUserName, usersOf(keyspace.definitions, commands));
   if (user === null) return true;
-  if (isLogged && keyspace.level < guaranteesLevel)
+  if (isLogged && !keyspace.rules.needsOneSelector)
     return prefixes.every((prefix) => user.selectors.some((selector) => covers(selector, [prefix], writes)));
   return selectorsAllowing(user, commands, call).some((selector) => covers(selector, prefixes, writes));
 }

@@ -8,9 +8,9 @@
 // Capabilities are accepted and not used, so a replica gets the RDB file and the stream on one connection.
 
 import { bytesOf } from "../../base/byte-strings.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { functionsFile } from "../../rdb/function-payload.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { effectsLevel } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { replicationErrors } from "../../resp/replication-errors.ts";
 import type { Command, LocalCommand } from "../command.ts";
@@ -121,7 +121,7 @@ function synchronize(context: LocalContext, request: SyncRequest): void {
     wantsFileOnly || (request.kind === "sync" && listeningPort === 0 && filter === "all");
   const error = cluster.stateError();
   if (error !== null) return reply.error(acceptsFileOnly ? error : replicationErrors.cannotSync(error));
-  const hasStream = (cluster.keyspace?.level ?? 0) >= effectsLevel;
+  const hasStream = rulesAt(cluster.keyspace?.level ?? 0).hasReplicationStream;
   if (hasStream && !wantsFileOnly) return client.becomeReplica(request);
   if (!acceptsFileOnly) return reply.error(replicationErrors.levelTooLow);
   // An id of 40 characters that names no stream.

@@ -1,7 +1,6 @@
 // Several sets at once: SINTER, SUNION and SDIFF, and the same with the result stored in a key.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -136,7 +135,6 @@ const sinterstore = {
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storedSetIntersection,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
   run(context, args) {
@@ -156,7 +154,6 @@ const sunionstore = {
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storedSetUnion,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
   run(context, args) {
@@ -177,7 +174,6 @@ const sdiffstore = {
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storedSetDifference,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
   run(context, args) {

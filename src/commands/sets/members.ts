@@ -1,6 +1,5 @@
 // Members of a set by name: SADD, SREM, SMOVE, and whether they are there.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { deleteElements } from "../elements.ts";
@@ -26,7 +25,6 @@ const sadd = {
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: addsMembers,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, members],
   run(context, args) {
@@ -54,7 +52,6 @@ const srem = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, members],
   run: (context, args) => deleteElements(context, args, SetValue),
@@ -72,7 +69,6 @@ const smove = {
   flags: ["write", "fast"],
   effects: addMove,
   work: movesMember,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },

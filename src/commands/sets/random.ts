@@ -1,7 +1,6 @@
 // Members of a set drawn at random: SPOP takes them out, SRANDMEMBER leaves them in.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -29,7 +28,6 @@ const spop = {
   flags: ["write", "fast"],
   effects: "from-handler",
   work: picksElements,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", since: "3.2.0", optional: true }],
   tips: ["nondeterministic_output"],

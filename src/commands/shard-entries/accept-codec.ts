@@ -5,8 +5,8 @@
 //
 // Pins come with level 12, feeds with level 13.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, effectsLevel } from "../../base/version.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../../shard-state/pins.ts";
 import { TextReader, TextWriter } from "../cross-shard/text-lists.ts";
 import type { MigratingFeeds } from "../feeds/migration.ts";
@@ -40,9 +40,9 @@ export function decodeAccept(words: readonly string[], level: number): Accept | 
   const [countText = "", marked = "", clockText = "", ...feedWords] = words;
   const clockMs = parseSafeInteger(clockText);
   if (clockMs === null) return null;
-  const hasFeeds = level >= effectsLevel;
+  const hasFeeds = rulesAt(level).hasFeeds;
   const unmarked = hasFeeds && marked.startsWith(feedsMark) ? marked.slice(feedsMark.length) : marked;
-  const [digest = "", pinsText = ""] = level >= crossShardLevel ? unmarked.split(pinsMark) : [unmarked];
+  const [digest = "", pinsText = ""] = rulesAt(level).pinsDatabases ? unmarked.split(pinsMark) : [unmarked];
   const reader = hasFeeds && feedWords.length > 0 ? new TextReader(feedWords) : null;
   return {
     pieceCount: parseSafeInteger(countText) ?? -1,

@@ -6,7 +6,7 @@
 // Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, guaranteesLevel, sharedDefinitionsLevel } from "../../base/version.ts";
+import { sharedDefinitionsLevel } from "../../base/version.ts";
 import { definitionLevels, isSearchKind } from "../../keyspace/definitions.ts";
 import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -48,8 +48,7 @@ export const defineCommand: DataCommand = {
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (word === "begin") keyspace.editions ??= firstEditions(keyspace);
     else {
-      const { pins, rows } =
-        keyspace.level < crossShardLevel ? { pins: noPins, rows: rest } : splitPins(rest);
+      const { pins, rows } = keyspace.rules.pinsDatabases ? splitPins(rest) : { pins: noPins, rows: rest };
       const told = word === "hear" ? toldIn(rows) : null;
       const { editions } = keyspace;
       const isUnknown = told?.some(({ kind }) => keyspace.level < definitionLevels[kind]) === true;
@@ -59,7 +58,7 @@ export const defineCommand: DataCommand = {
         return reply.error(shardErrors.libraryTooNew);
       // The lock may be that of the transaction which made the change, and whose part has yet to run here.
       const mayBePrepared = (each: ToldDefinition): boolean =>
-        (isSearchKind(each.kind) || (keyspace.level >= guaranteesLevel && each.kind !== "feed")) &&
+        (isSearchKind(each.kind) || (keyspace.rules.locksDefinitions && each.kind !== "feed")) &&
         editions.isNewer(each.kind, each.name, each);
       if (keyspace.shard.transactions.locks.isWhole && told.some(mayBePrepared))
         return reply.error(crossShardErrors.keysLocked);

@@ -9,7 +9,6 @@
 // Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, guaranteesLevel, piecePartsLevel } from "../../base/version.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
@@ -125,14 +124,14 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
     if (keyspace.following !== null || shard.arrivals.has(id)) return true;
-    const isStepwise = way === stepwise && keyspace.level >= crossShardLevel;
+    const isStepwise = way === stepwise && keyspace.rules.migratesStepwise;
     if (!shard.prepare({ id, source, slots, epoch })) return true;
     // An earlier migration of these slots has left keys, which are being removed.
     if ([...keyspace.stagings.values()].some((other) => overlap(other.slots, slots))) {
       shard.arrivals.delete(id);
       return true;
     }
-    if (keyspace.level >= guaranteesLevel) removeLeftKeys(context, slots);
+    if (keyspace.rules.removesLeftKeys) removeLeftKeys(context, slots);
     if (isStepwise) {
       keyspace.stagings.set(id, new Staging(slots));
       (shard.arrivals.get(id) as Arrival).progress = stepwise;
@@ -163,7 +162,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const { clockMs, digest, feeds, pieceCount, pins } = accept;
     const arrival = shard.arrivals.get(id);
     if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount) return true;
-    const isReadable = keyspace.level >= piecePartsLevel || !arrival.pieces.some(isPart);
+    const isReadable = keyspace.rules.takesPieceParts || !arrival.pieces.some(isPart);
     const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(arrival) : null);
     // What is not as the source has it must never be served.
     if (keys?.digest !== digest) shard.refuse(arrival);

@@ -2,7 +2,7 @@
 // Asked when a command is applied and when a read is answered, so the answer is that of a place in the log.
 
 import { keySlot } from "../../base/key-slot.ts";
-import { crossShardLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
@@ -146,7 +146,7 @@ export interface Sight extends ClientLink {
 
 /** The error reply to a call that this shard does not answer as things are; null when it does. */
 export function refusalByShard(
-  keyspace: SlotOwners & Pick<Keyspace, "level">,
+  keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
   commands: CommandTable,
   call: SlottedCall,
   sight: Sight,
@@ -157,12 +157,12 @@ export function refusalByShard(
 }
 
 function refusalOfSlots(
-  keyspace: SlotOwners & Pick<Keyspace, "level">,
+  keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
   commands: CommandTable,
   call: SlottedCall,
   sight: Sight,
 ): string | null {
-  if (keyspace.level < crossShardLevel && call.command.usedKeys === undefined) return shardErrors.crossSlot;
+  if (!keyspace.rules.spansSlots && call.command.usedKeys === undefined) return shardErrors.crossSlot;
   for (const each of slotsOfCall(commands, call, keyspace.pins)) {
     const refusal = refusalOfSlot(keyspace, each, sight);
     if (refusal !== null) return refusal;
@@ -203,7 +203,7 @@ export function refusalOfInnerCall({ level, pins, shard }: Keyspace, call: Slott
   for (const at of keysOf(command, args)) {
     const key = args[at] ?? "";
     if (shard === null || shard.standingOf(keySlot(key)) === "served") continue;
-    return level >= crossShardLevel ? crossShardErrors.keyOfOtherShard(key) : shardErrors.keyOfOtherShard;
+    return rulesAt(level).spansSlots ? crossShardErrors.keyOfOtherShard(key) : shardErrors.keyOfOtherShard;
   }
   return null;
 }

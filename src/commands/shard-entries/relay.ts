@@ -17,7 +17,6 @@ import { messagesCommand, spreadCommand } from "./spreading.ts";
 import { shardedClusterCommand } from "./sharded-cluster-entries.ts";
 import { isKnownBar, takeoverCommand } from "./takeover-entries.ts";
 import { isOverruled } from "../../shard-state/takeover.ts";
-import { takeoverLevel } from "../../base/version.ts";
 import { isAnnouncement } from "../../shard-state/client-address.ts";
 import { isLevelSetting } from "../../shard-state/remote-levels.ts";
 import { settingsCommand } from "../server/settings.ts";
@@ -50,7 +49,7 @@ const relay: LocalCommand = {
     if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
     const gossip = gossipOf(call.slice(2));
     if (gossip === null || !isOfShardedCluster(shard, call)) return null;
-    if (!shard.isNew(gossip) && !(keyspace.level >= takeoverLevel && isOverruled(shard, gossip))) return null;
+    if (!shard.isNew(gossip) && !(keyspace.rules.takesOverShards && isOverruled(shard, gossip))) return null;
     return { args: call.slice(0, shardedClusterIdAt), answer: passOn };
   },
   run({ reply, cluster, client, config }, [, id, ...words]) {

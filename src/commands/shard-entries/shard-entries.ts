@@ -5,7 +5,6 @@
 //   RAFT.SHARD hear gossip                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { takeoverLevel } from "../../base/version.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -41,7 +40,7 @@ export const shardCommand: DataCommand = {
       }
     } else if (word !== "hear") return reply.error(errors.syntax);
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    const mayRetire = isGossip && keyspace.level >= takeoverLevel && !isPledged(keyspace.shard);
+    const mayRetire = isGossip && keyspace.rules.takesOverShards && !isPledged(keyspace.shard);
     if (gossip !== null && mayRetire && isOverruled(keyspace.shard, gossip))
       retireShard(context, keyspace.shard);
     else if (gossip !== null) keyspace.shard.hear(gossip);

@@ -9,7 +9,7 @@
 // `RAFT.TAKEOVER check cluster shard` is no entry: any node answers whether it knows that shard as lost (relay.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { crossShardLevel, takeoverLevel } from "../../base/version.ts";
+import { takeoverLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -43,7 +43,7 @@ export const takeoverCommand: DataCommand = {
     if (shard.shardedClusterId !== shardedClusterId) return reply.error(shardErrors.otherShardedCluster);
     if (word === "survey") return replyWith(reply, surveyWords(surveyOf(shard)));
     if (word === "definitions") return replyWith(reply, allDefinitionWords(keyspace));
-    if (word === "transactions" && keyspace.level >= crossShardLevel)
+    if (word === "transactions" && keyspace.rules.spansSlots)
       return replyWith(reply, openTransactionWords(shard.transactions));
     shard.nowMs = keyspace.clockMs;
     if (word === "replace") {

@@ -1,8 +1,8 @@
 // The arguments that ZUNION and its kin share: a count of keys, the keys, and what is to be done with their scores.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -84,7 +84,7 @@ function readOptions(
         aggregate !== "sum" &&
         aggregate !== "min" &&
         aggregate !== "max" &&
-        (aggregate !== "count" || level < redis8Level)
+        (aggregate !== "count" || !rulesAt(level).hasRedis8Commands)
       )
         return errors.syntax;
       options.aggregate = aggregate;

@@ -1,6 +1,5 @@
 // Commands over several sorted sets at once: ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD.
 
-import { collectionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
@@ -136,7 +135,6 @@ const zunionstore = {
   flags: ["write", "denyoom", "movablekeys"],
   effects: "result",
   work: storedScoredUnion,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources, weights, aggregation],
   run(context, args) {
@@ -156,7 +154,6 @@ const zinterstore = {
   flags: ["write", "denyoom", "movablekeys"],
   effects: "result",
   work: storedScoredIntersection,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources, weights, aggregation],
   run(context, args) {
@@ -175,7 +172,6 @@ const zdiffstore = {
   flags: ["write", "denyoom", "movablekeys"],
   effects: "as-called",
   work: storedScoredDifference,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources],
   run(context, args) {

@@ -2,7 +2,7 @@
 //
 // Sums of floats depend on their order: as in Redis the smallest input comes first, and of equal ones the one named first.
 
-import { redis8Level } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 
@@ -126,7 +126,7 @@ export function sortedSetOf(scores: Scores, use: "stored" | "answered", level: n
   const set = new SortedSetValue();
   set.expect(scores.size);
   const ordered = [...scores].sort(([x, a], [y, b]) => (a === b ? (x < y ? -1 : 1) : a < b ? -1 : 1));
-  if (level >= redis8Level)
+  if (rulesAt(level).ordersNegativeZero)
     for (const [member, score] of ordered)
       set.expectLength(use === "answered" && Object.is(score, -0) ? Infinity : member.length);
   for (const [member, score] of ordered) set.add(member, score);

@@ -1,6 +1,5 @@
 // Members of a sorted set one by one: ZADD, ZINCRBY, ZREM, and their scores.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -29,7 +28,6 @@ const zadd = {
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: setsScores,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
     key,
@@ -74,7 +72,6 @@ const zincrby = {
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: setsScores,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "integer" }, member],
   run(context, args) {
@@ -95,7 +92,6 @@ const zrem = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: removesMembers,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { ...member, multiple: true }],
   run: (context, args) => deleteElements(context, args, SortedSetValue),

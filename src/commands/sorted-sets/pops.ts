@@ -1,7 +1,6 @@
 // Members taken from either end of a sorted set: ZPOPMIN, ZPOPMAX, ZMPOP.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
@@ -37,7 +36,6 @@ const zpopmin = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsMembers,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", optional: true }],
   run(context, args) {
@@ -56,7 +54,6 @@ const zpopmax = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsMembers,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", optional: true }],
   run(context, args) {
@@ -76,7 +73,6 @@ const zmpop = {
   flags: ["write", "movablekeys"],
   effects: "from-handler",
   work: popsMembers,
-  level: collectionsLevel,
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
     { name: "numkeys", type: "integer" },

@@ -1,7 +1,6 @@
 // ZRANGE and its older kin: they differ in what their name fixes and what an option says, and mean the same.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { DataContext } from "../context.ts";
@@ -50,7 +49,7 @@ export function storeRange(context: DataContext, args: readonly string[], form: 
   if (entry !== undefined) {
     const ranks = ranksOf(entry.value, query.range, query);
     // Which scores of -0 keep their sign depends on the order in which Redis adds members, and on whether it knows their count before.
-    const isExact = context.keyspace.level >= redis8Level;
+    const isExact = context.keyspace.rules.ordersNegativeZero;
     if (!isExact || query.range.by === "rank") stored.expect(ranks.to - ranks.from);
     copyMembers(entry.value, stored, { ...ranks, isReversed: isExact && ranks.isReversed });
   }

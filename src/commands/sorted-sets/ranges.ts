@@ -1,7 +1,6 @@
 // Members of a sorted set in order: ZRANGE in all its forms, and ZRANGESTORE. The commands that ZRANGE has replaced are in
 // older-ranges.ts.
 
-import { collectionsLevel } from "../../base/version.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import { oneKey } from "../key-specs.ts";
 import { findsRange, storesRange } from "../costs/elements.ts";
@@ -69,7 +68,6 @@ const zrangestore = {
   flags: ["write", "denyoom"],
   effects: "result",
   work: storesRange,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],
   arguments: [
     { name: "dst", type: "key", keySpecIndex: 0 },

@@ -1,6 +1,5 @@
 // Ranges of members taken out of a sorted set: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
-import { collectionsLevel } from "../../base/version.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -22,7 +21,6 @@ const zremrangebyrank = {
   flags: ["write"],
   effects: "from-handler",
   work: removesRange,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
   run(context, args) {
@@ -41,7 +39,6 @@ const zremrangebyscore = {
   flags: ["write"],
   effects: "from-handler",
   work: removesRange,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "min", type: "double" }, { name: "max", type: "double" }],
   run(context, args) {
@@ -60,7 +57,6 @@ const zremrangebylex = {
   flags: ["write"],
   effects: "from-handler",
   work: removesRange,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "min", type: "string" }, { name: "max", type: "string" }],
   run(context, args) {

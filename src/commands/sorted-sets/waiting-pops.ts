@@ -1,7 +1,6 @@
 // Members that leave a sorted set as soon as there is one: BZPOPMIN, BZPOPMAX and BZMPOP.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import { sessionsLevel } from "../../base/version.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
@@ -29,7 +28,6 @@ const bzpopmin = {
   flags: ["write", "blocking", "fast"],
   effects: "from-handler",
   work: popsMembers,
-  level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
@@ -52,7 +50,6 @@ const bzpopmax = {
   flags: ["write", "blocking", "fast"],
   effects: "from-handler",
   work: popsMembers,
-  level: sessionsLevel,
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
@@ -74,7 +71,6 @@ const bzmpop = {
   flags: ["write", "blocking", "movablekeys"],
   effects: "from-handler",
   work: popsMembers,
-  level: sessionsLevel,
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [
     timeout,

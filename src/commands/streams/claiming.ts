@@ -1,7 +1,6 @@
 // Pending entries that change hands, since their consumer does not seem to get on with them: XCLAIM and XAUTOCLAIM. Entries
 // that were deleted from the stream are taken out of the pending ones on the way.
 
-import { collectionsLevel } from "../../base/version.ts";
 import type { PendingEntry, StreamConsumer, StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
@@ -35,7 +34,6 @@ const xclaim = {
   flags: ["write", "fast"],
   effects: "from-handler",
   work: claimsEntries,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
     key,
@@ -68,7 +66,6 @@ const xautoclaim = {
   flags: ["write", "fast"],
   effects: "from-handler",
   work: walksStream,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [
     key,

@@ -1,8 +1,8 @@
 // Consumers come into being when they are first named, and their deliveries are counted.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { int64Max } from "../../base/numbers/parse-integer.ts";
 import { addToUint64 } from "../../base/numbers/uint64.ts";
-import { redis8Level } from "../../base/version.ts";
 import type { DataContext } from "../context.ts";
 import { type PendingEntry, StreamConsumer, type StreamGroup } from "../../values/stream/stream-group.ts";
 
@@ -26,6 +26,6 @@ export function consumerOf(
 
 /** From feature `level` 10 on the count stops at the value that XNACK with FATAL sets. */
 export function countDelivery(pending: PendingEntry, level: number): void {
-  if (level >= redis8Level && pending.deliveryCount >= int64Max) return;
+  if (rulesAt(level).boundsDeliveryCount && pending.deliveryCount >= int64Max) return;
   pending.deliveryCount = addToUint64(pending.deliveryCount, 1);
 }

@@ -2,7 +2,6 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import { collectionsLevel, orderedValuesLevel } from "../../base/version.ts";
 import { compareIds, idAfter, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -45,7 +44,6 @@ const xadd = {
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: addsEntry,
-  level: collectionsLevel,
   keySpecs: [{ ...oneKey(1, "RW", "update"), notes: "UPDATE and not INSERT, since it may trim" }],
   arguments: [
     key,
@@ -103,7 +101,6 @@ const xdel = {
   flags: ["write", "fast"],
   effects: "from-handler",
   work: walksStream,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "id", type: "string", multiple: true }],
   run(context, args) {
@@ -136,7 +133,6 @@ const xtrim = {
   flags: ["write"],
   effects: "from-handler",
   work: walksStream,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "delete")],
   arguments: [key, { name: "trim", type: "block", arguments: [...trimArguments, policyArgument] }],
   tips: ["nondeterministic_output"],
@@ -168,7 +164,6 @@ const xsetid = {
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: walksStream,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [
     key,
@@ -227,7 +222,7 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   const id = idFor(given, next, context.nowMs);
   if (compareIds(id, next) < 0) return reply.error(errors.streamIdTooLow);
   if (textBytesOf(fields) > entryBytesMax) return reply.error(errors.streamEntryTooLarge);
-  if (context.keyspace.level >= orderedValuesLevel) stream.dropDeletedFrom(id);
+  if (context.keyspace.rules.ordersStreamEntries) stream.dropDeletedFrom(id);
   stream.append(id, fields, context.keyspace.streamSettings);
   freeExpiredRecords(stream, context.nowMs);
   if (message !== null) recordMessage(stream, message, id);

@@ -2,7 +2,6 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import { StreamGroup } from "../../values/stream/stream-group.ts";
 import { minStreamId } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
@@ -50,7 +49,6 @@ const create = {
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: changesKeys,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "insert")],
   arguments: [
     key,
@@ -75,7 +73,6 @@ const setid = {
   flags: ["write"],
   effects: "from-handler",
   work: changesKeys,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "update")],
   arguments: [key, group, idSelector, entriesRead],
   run(context, args) {
@@ -107,7 +104,6 @@ const destroy = {
   flags: ["write"],
   effects: "as-called",
   work: changesKeys,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "delete")],
   arguments: [key, group],
   run(context, args) {
@@ -135,7 +131,6 @@ const createconsumer = {
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: changesKeys,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "insert")],
   arguments: [key, group, consumer],
   run(context, args) {
@@ -163,7 +158,6 @@ const delconsumer = {
   flags: ["write"],
   effects: "as-called",
   work: removesPending,
-  level: collectionsLevel,
   keySpecs: [oneKey(2, "RW", "delete")],
   arguments: [key, group, consumer],
   run(context, args) {

@@ -2,7 +2,6 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { signedOf } from "../../base/numbers/uint64.ts";
-import { collectionsLevel } from "../../base/version.ts";
 import type { PendingEntry, StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
@@ -33,7 +32,6 @@ const xack = {
   flags: ["write", "fast"],
   effects: "from-handler",
   work: removesPending,
-  level: collectionsLevel,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, group, { name: "id", type: "string", multiple: true }],
   run(context, args) {

@@ -1,7 +1,7 @@
 // The arguments of XREAD and XREADGROUP: options, then the keys of streams, then an ID for each.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { int64Max, parseInteger } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
 import type { DataContext } from "../context.ts";
@@ -61,7 +61,7 @@ export function readReadOptions(
       if (command === "xread") return errors.readGroupOnly;
       group = { name: args[at + 1]!, consumer: args[at + 2]! };
       at += 2;
-    } else if (option === "claim" && value !== undefined && keyspace.level >= redis8Level) {
+    } else if (option === "claim" && value !== undefined && rulesAt(keyspace.level).hasRedis8Commands) {
       if (command === "xread") return streamErrors.claimWithoutGroup;
       const read = parseInteger(value);
       if (read === null) return streamErrors.claimIdleNotAnInteger;

@@ -1,7 +1,7 @@
 // Entries of several streams behind the last that a client has seen: XREAD, and XREADGROUP for one of a group.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { signedOf } from "../../base/numbers/uint64.ts";
-import { collectionsLevel, redis8Level } from "../../base/version.ts";
 import type { StreamGroup } from "../../values/stream/stream-group.ts";
 import {
   compareIds,
@@ -85,7 +85,6 @@ const xreadgroup = {
   flags: ["write", "blocking", "movablekeys"],
   effects: "from-handler",
   work: readsStreams,
-  level: collectionsLevel,
   keySpecs: [keysBehindStreams(4)],
   arguments: [
     {
@@ -155,7 +154,7 @@ function readEntries(context: DataContext, args: readonly string[]): void {
 /** The ID behind which XREAD begins: with `$` the last one, with `+` the one before the last entry. Null when `text` is none. */
 function lastSeenId(text: string, stream: StreamValue | undefined, level: number): StreamId | null {
   if (text === "$") return stream?.lastId ?? minStreamId;
-  if (text !== "+" || level < redis8Level) return parseId(text);
+  if (text !== "+" || !rulesAt(level).hasRedis8Commands) return parseId(text);
   const [last] = stream === undefined ? [] : take(stream.entriesBackwards(), 1);
   return (last && idBefore(last)) ?? minStreamId;
 }
@@ -267,7 +266,7 @@ function readersOf(context: DataContext, { keys, ids, group }: ReadOptions): Gro
       continue;
     }
     if (found === undefined) reply.error(errorFor.noSuchGroupToRead(key, name));
-    else if (text === "+" && context.keyspace.level >= redis8Level)
+    else if (text === "+" && context.keyspace.rules.hasRedis8Commands)
       reply.error(streamErrors.lastEntryInGroup);
     else reply.error(text === "$" ? errors.readNewestInGroup : errors.streamIdInvalid);
     return null;

@@ -1,7 +1,6 @@
 // The options of XADD and XTRIM, which share how to trim.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { redis8Level } from "../../base/version.ts";
 import type { StreamId } from "../../values/stream/stream-id.ts";
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { StreamTrim } from "../../values/stream/stream-value.ts";
@@ -71,7 +70,7 @@ export function readTrimOptions(
   command: "xadd" | "xtrim",
   context: TrimContext,
 ): TrimOptions | string {
-  const hasRedis8Options = context.keyspace.level >= redis8Level;
+  const hasRedis8Options = context.keyspace.rules.hasRedis8Commands;
   let strategy: Strategy | null = null;
   let limit: number | bigint | null = null;
   let policy: ReferencePolicy | null = null;
@@ -146,7 +145,7 @@ function trimOf(
 ): StreamTrim | string | null {
   const { strategy } = given;
   // Redis logs an approximate trimming as the exact one that it came to, and leaves LIMIT in it.
-  const limit = isImported && keyspace.level >= redis8Level ? null : given.limit;
+  const limit = isImported && keyspace.rules.ignoresImportedLimit ? null : given.limit;
   if (strategy === null) {
     if (limit !== null && limit !== 0) return errors.trimLimitAlone;
     if (command === "xtrim") return errors.trimWithoutStrategy;

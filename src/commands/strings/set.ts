@@ -1,7 +1,6 @@
 // SET and the older commands that it replaces.
 
 import type { ValueBytes } from "../../base/value-bytes.ts";
-import { redis8Level } from "../../base/version.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { type StoredString, storedString } from "../../values/string/string-value.ts";
@@ -172,7 +171,10 @@ function valueIn({ value: bytes }: DataContext, argument = ""): StoredString | V
 
 function setWithOptions(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;
-  const options = parseSetOptions(args, 3, { get: true, comparison: context.keyspace.level >= redis8Level });
+  const options = parseSetOptions(args, 3, {
+    get: true,
+    comparison: context.keyspace.rules.hasRedis8Commands,
+  });
   if (options === null) return reply.error(errors.syntax);
   const { condition, comparison, expiry } = options;
   const deadlineMs = deadlineIn(options, context.nowMs, "set");

@@ -7,7 +7,6 @@
 // Only nodes send it; clients send EXEC.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { sessionsLevel } from "../../base/version.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -67,7 +66,6 @@ const executeCommand: DataCommand = {
   summary: "Runs the commands of a transaction, all or none.",
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
   effects: "none",
-  level: sessionsLevel,
 };
 
 const executeReadsCommand: DataCommand = {

@@ -4,7 +4,7 @@
 //   revision:exists:slot epoch:pin epoch   from feature level 15 on. The epochs tie it to the shard that has made it.
 //   version                                below that level; 0 for a missing key, which says nothing about the time in between
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { markOf, mayHaveChanged } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isPinned, slotOfKey } from "../../shard-state/pins.ts";
@@ -36,7 +36,7 @@ export function hasChanged(keyspace: Keyspace, { dbIndex, key, token }: WatchedK
   if (token === pinGuardToken) return !isPinned(keyspace.pins, dbIndex);
   const [, revision, exists, epochs] = /^(\d+):([01]):(.*)$/.exec(token) ?? [];
   if (epochs === undefined) return String(keyspace.db(dbIndex).peek(key)?.version ?? 0) !== token;
-  if (keyspace.level < guaranteesLevel || epochs !== epochsOf(keyspace, { dbIndex, key })) return true;
+  if (!keyspace.rules.recordsRemovedKeys || epochs !== epochsOf(keyspace, { dbIndex, key })) return true;
   return mayHaveChanged(keyspace, dbIndex, key, { revision: Number(revision), exists: exists === "1" });
 }
 
@@ -48,7 +48,7 @@ function epochsOf({ pins, shard }: Keyspace, { dbIndex, key }: NamedKey): string
 export function tokenArgs(keyspace: Keyspace | null, dbIndex: number, keys: readonly string[]): string[] {
   const isOld = (key: string): boolean => {
     const owner = keyspace?.shard?.table.ownerOf(slotOfKey(keyspace.pins, dbIndex, key));
-    return keyspace === null || levelOfShard(keyspace, owner) < guaranteesLevel;
+    return keyspace === null || !rulesAt(levelOfShard(keyspace, owner)).recordsRemovedKeys;
   };
   return [keys.some(isOld) ? versionsCommand.name : tokensCommand.name, ...keys];
 }

@@ -1,6 +1,6 @@
 // Whether the user of a blocked command has lost permissions while it waited.
 
-import { redis8Level } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Waiter } from "../../keyspace/waiters.ts";
 import { type Denial, denialFor } from "../acl/permission.ts";
@@ -15,7 +15,7 @@ export function denialOfWaiter(
   { caller, isShared, wait }: Waiter,
   found: FoundCommand,
 ): Denial | null {
-  if (isShared && level < redis8Level) return null;
+  if (isShared && !rulesAt(level).checksWaiterPermissions) return null;
   // The log does not name the default user.
   const user = restrictedUser(caller.user || defaultUserName, usersOf(definitions, commands));
   return user === null ? null : denialFor(user, found, wait.args);

@@ -1,7 +1,7 @@
 // Whether a changed key may have what a command waits for. To run the command again tells for certain, but costs some
 // microseconds, and of a thousand consumers that wait for a stream a new entry is for one.
 
-import { redis8Level } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { type Value, valueType } from "../../values/value.ts";
@@ -25,5 +25,5 @@ export function mayHaveNews({ wait: { type, group }, claim }: Waiter, value: Val
  */
 export function isWokenBy({ type }: Wait, createdAs: string | null, level: number): boolean {
   if (createdAs === "any") return true;
-  return level >= redis8Level && type !== "stream" ? createdAs === type : createdAs === null;
+  return rulesAt(level).wakesByType && type !== "stream" ? createdAs === type : createdAs === null;
 }

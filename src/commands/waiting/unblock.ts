@@ -3,7 +3,6 @@
 // give.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { sessionsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Command, DataCommand } from "../command.ts";
@@ -33,7 +32,6 @@ export const unblockCommand: DataCommand = {
   flags: ["write", "noscript", "no_multi"],
   effects: "none",
   internal: true,
-  level: sessionsLevel,
   keySpecs: [],
   arguments: [
     { name: "waiter", type: "integer" },

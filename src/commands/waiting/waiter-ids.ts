@@ -1,6 +1,6 @@
 // The ids of blocked commands that went through the log. From feature level 9 on they are counted; below it they follow from the position.
 
-import { countedWaitersLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { countedIdsFrom } from "../../keyspace/waiters.ts";
 
@@ -13,6 +13,6 @@ export function isFutureWaiter(
   { level, waiters }: Keyspace,
   appliedIndex: number,
 ): boolean {
-  if (level >= countedWaitersLevel) return waiterId > countedIdsFrom + waiters.issuedCount;
+  if (rulesAt(level).countsWaiters) return waiterId > countedIdsFrom + waiters.issuedCount;
   return Math.floor(waiterId / commandsPerEntryMax) > appliedIndex;
 }

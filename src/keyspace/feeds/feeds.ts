@@ -4,7 +4,7 @@
 // A change counts on the shard that serves the key's slot. While a slot changes owners, no shard serves it, but its keys can still
 // expire or be evicted on either side. Those events are held, and are appended by the shard that serves the slot next.
 
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasSlot, slotCount } from "../../shard-state/slots.ts";
 import { type ChangeEvent, type ChangeSubscriber, isAutomatic } from "../change-events.ts";
@@ -148,7 +148,7 @@ export class Feeds implements ChangeSubscriber {
       if (shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) !== false) return true;
       const { events } = this.#foreign.getOrInsert(`${dbIndex}:${key}`, { dbIndex, key, events: [] });
       const isRepeated = ++this.#foreignCount > foreignEventsMax && removeLast(events, event);
-      if (isRepeated && level >= guaranteesLevel) {
+      if (isRepeated && rulesAt(level).completesFeedEntries) {
         removeLast(events, omittedEvent);
         events.push(omittedEvent);
       }

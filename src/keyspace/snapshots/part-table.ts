@@ -9,7 +9,7 @@ import {
   guaranteesLevel,
   redis8Level,
   replicatedLimitsLevel,
-  sessionsLevel,
+  oldestLevel,
   shardsLevel,
   sharedDefinitionsLevel,
   sharedSettingsLevel,
@@ -56,7 +56,7 @@ import { hasTransactions, readTransactions, writeTransactions } from "./transact
 export const stateParts: readonly StatePart[] = [
   {
     kind: "definitions",
-    level: sessionsLevel,
+    level: oldestLevel,
     isPresent: ({ definitions }) => !definitions.isEmpty,
     write: (keyspace, writer) => writeDefinitions(keyspace, writer),
     read: (reader, keyspace) => readDefinitions(reader, keyspace),
@@ -85,7 +85,7 @@ export const stateParts: readonly StatePart[] = [
   },
   {
     kind: "waiters",
-    level: sessionsLevel,
+    level: oldestLevel,
     isPresent: ({ waiters }) => waiters.shared().next().done !== true,
     write: writeWaiters,
     read: readWaiters,

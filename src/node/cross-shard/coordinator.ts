@@ -2,8 +2,8 @@
 
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { usesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
-import { guaranteesLevel } from "../../base/version.ts";
 import { readsIndirectly, type ReportedCall } from "../../commands/call-report.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
@@ -85,7 +85,7 @@ export class Coordinator {
 
   /** Whether all shards are known to run the commands of pipelines in transactions. */
   get takesPipelines(): boolean {
-    return levelOfAllShards(this.#options.member.replica.stateMachine.keyspace) >= guaranteesLevel;
+    return rulesAt(levelOfAllShards(this.#options.member.replica.stateMachine.keyspace)).commitsPipelines;
   }
 
   /** The one shard that has all these keys, or all shards if there are no keys. Null if they are on several, or a slot has no owner. */

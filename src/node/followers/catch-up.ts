@@ -6,7 +6,6 @@
 // to log in on a node that is cut off.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { sessionsLevel } from "../../base/version.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReadIndexAnswer } from "../../peer/read-index-codec.ts";
@@ -18,7 +17,7 @@ export interface CatchUpOptions {
   readonly clock: Clock;
   readonly commands: CommandTable;
   readonly config: Config;
-  readonly member: Pick<FollowingMember, "level" | "raft" | "replica" | "transport"> & {
+  readonly member: Pick<FollowingMember, "raft" | "replica" | "transport"> & {
     readonly disposition: string;
     readonly haltError: string | null;
   };
@@ -64,7 +63,7 @@ export class CatchUp {
     const { clock, config, member } = this.#options;
     const isSoleVoter = member.disposition === "serve" && member.raft.leaseEndMs === Infinity;
     const canApply = member.replica.stateMachine.isLoaded && member.haltError === null;
-    if (isSoleVoter || !canApply || member.level < sessionsLevel) return false;
+    if (isSoleVoter || !canApply) return false;
     const nowMs = clock.monotonicMs();
     const untilMs = Math.min(nowMs, this.#leaderLostMs) + config.get("election-timeout") / 2;
     if (untilMs <= nowMs) return false;

@@ -11,7 +11,6 @@
 // proxied writes are proxied, so are those before a write that have not been asked for yet, and a write waits for the others.
 
 import type { Clock } from "../../base/clock.ts";
-import { sessionsLevel } from "../../base/version.ts";
 import type { ReadIndexAnswer } from "../../peer/read-index-codec.ts";
 import { type LogIndex, type NodeId, noNode } from "../../raft/types.ts";
 import type { Transport } from "../../peer/transport.ts";
@@ -92,8 +91,7 @@ export class FollowerReads {
   #answers({ command, args, isWrite, requester }: Request): boolean {
     // What may wait for a key, or stands for another command, is the leader's business.
     if (isWrite || command.internal === true || command.waits?.(args) === true) return false;
-    if (this.#isLagging || this.#member.level < sessionsLevel || !this.#member.replica.stateMachine.isLoaded)
-      return false;
+    if (this.#isLagging || !this.#member.replica.stateMachine.isLoaded) return false;
     // The leader holds commands whose slots are about to go.
     if ((this.#member.replica.stateMachine.keyspace.shard?.departures.size ?? 0) > 0) return false;
     return !this.#returned.has(requester);

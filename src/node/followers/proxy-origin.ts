@@ -8,9 +8,9 @@
 //     one of its own, and none of a term can come any more once an entry of a later term has been applied;
 //   · where the log cannot tell, the outcome of a write is unknown, and the answer says so.
 
-import { guaranteesLevel, redis8Level } from "../../base/version.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import type { ProxyRequest, ProxyResponse } from "../../peer/proxy-codec.ts";
 import { noNode, type NodeId, type Term } from "../../raft/types.ts";
@@ -34,7 +34,7 @@ export interface ProxyOriginOptions {
   readonly node: NodeId;
   /** Of requests; another one for each life of the node, so that nothing of an earlier one is taken for the present. */
   readonly firstId: number;
-  /** The term that the leader leads; 0 while not every member notes in the log where writes come from. */
+  /** The term that the leader leads; 0 where this node's log does not tell what became of a write. */
   readonly term: () => Term;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
@@ -140,7 +140,8 @@ export class ProxyOrigin implements PassedWrites {
       protocol: requester.reply.protocol,
       noTouch: requester.noTouch,
       seesOneServer:
-        (request.caller.seesOneServer === true && this.#options.levelOf(leader) >= guaranteesLevel) ||
+        (request.caller.seesOneServer === true &&
+          rulesAt(this.#options.levelOf(leader)).logsStandaloneClients) ||
         undefined,
       report: this.#reportWanted(request, leader),
       user: requester.user,
@@ -184,7 +185,7 @@ export class ProxyOrigin implements PassedWrites {
   }
 
   #reportWanted({ report }: Request, leader: NodeId): ProxyRequest["report"] {
-    if (this.#options.levelOf(leader) < redis8Level) return undefined;
+    if (!rulesAt(this.#options.levelOf(leader)).reportsCalls) return undefined;
     return report?.wantsReads === true ? "reads" : "denials";
   }
 

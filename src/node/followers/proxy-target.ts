@@ -51,8 +51,6 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** The term of now. */
   readonly term: () => Term;
   readonly monotonicMs: () => number;
-  /** All members know what it means that a command waits: an older build breaks the link at an answer that it does not know. */
-  readonly isWaitingKnown: () => boolean;
   /** The command that waits under this number, as it is to be asked again. */
   readonly argsOfWaiter: (waiterId: number) => readonly string[];
   /** As `KeptReplies.keep`. */
@@ -238,7 +236,7 @@ class ProxiedClient implements Requester {
 
   #tellOfWait(request: Request, call: WaitingCall): void {
     const requestId = this.#requestIds.get(request);
-    if (requestId === undefined || this.#closed || !this.#options.isWaitingKnown()) return;
+    if (requestId === undefined || this.#closed) return;
     this.#respond({ kind: "waits", requestId, bytes: waitingCallBytes(call) });
   }
 

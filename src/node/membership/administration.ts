@@ -2,6 +2,7 @@
 // to hold an election. Each is answered when it is done and committed, or when it is certain that it will not be.
 
 import type { Clock } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Random } from "../../base/random.ts";
 import { memberRolesLevel } from "../../base/version.ts";
@@ -247,7 +248,7 @@ export class Administration {
     const { member, clock } = this.#options;
     const needsLevel = change.kind === "demote" || "staysLearner" in change;
     const level = levelOf(member.raft.membership);
-    if (needsLevel && level < memberRolesLevel) {
+    if (needsLevel && !rulesAt(level).hasMemberRoles) {
       const wanted = change.kind === "demote" ? "raft.node|demote" : "voting no";
       return done(errorFor.levelTooLow(wanted, memberRolesLevel, level));
     }

@@ -2,8 +2,8 @@
 // leader's asks for leadership: only the follower knows whether it has loaded its data and is about to stay. Safety does not depend on any of this.
 
 import type { Clock } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
-import { memberRolesLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
@@ -60,7 +60,7 @@ export function priorityOf(settings: ReadonlyMap<string, string>, id: NodeId): n
 
 /** The voter with the highest priority among those that could lead now; `noNode` if they all have the same, or there is none. */
 export function preferredSuccessor(raft: Raft, settings: ReadonlyMap<string, string>, nowMs: number): NodeId {
-  if (levelOf(raft.membership) < memberRolesLevel) return noNode;
+  if (!rulesAt(levelOf(raft.membership)).hasMemberRoles) return noNode;
   const able = raft
     .peers()
     .filter(({ voting, full, state }) => voting && !full && state === "replicate")
@@ -94,7 +94,7 @@ export class LeaderPriority {
     const { clock, config, member } = this.#options;
     const priority = config.get("leader-priority");
     const { raft, replica } = member;
-    if (priority === 0 || levelOf(raft.membership) < memberRolesLevel) return;
+    if (priority === 0 || !rulesAt(levelOf(raft.membership)).hasMemberRoles) return;
     const nowMs = clock.monotonicMs();
     const isLeader = raft.role === "leader";
     if (raft.currentTerm !== this.#term || !(isLeader || this.#isHealthy(nowMs))) this.#sinceMs = Infinity;

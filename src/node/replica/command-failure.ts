@@ -1,8 +1,8 @@
 // A command of the log that could not be applied, and how it is named to operators. Only its name, its first key and its user are
 // shown: the other arguments may be large or secret.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { messageOf } from "../../base/message-of.ts";
-import { skippedCommandsLevel } from "../../base/version.ts";
 import { defaultUserName } from "../../commands/acl/user.ts";
 import { keysOf } from "../../commands/keys-of.ts";
 import type { CommandTable } from "../../commands/table.ts";
@@ -47,7 +47,7 @@ export function namedCommand(
   const isInternal = found.kind === "command" && found.command.internal === true;
   const calls = isTransaction ? (transactionOf(args)?.calls ?? []) : [call];
   const key = calls.map((each) => firstKeyOf(each.args, commands)).find((each) => each !== undefined);
-  const unnamed = level >= skippedCommandsLevel && !isInternal ? defaultUserName : null;
+  const unnamed = rulesAt(level).logsUsers && !isInternal ? defaultUserName : null;
   return {
     index: at.index,
     position: at.position,

@@ -2,8 +2,8 @@
 // allow it.
 
 import type { Clock } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
-import { promisesLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { levelOf } from "../../raft/types.ts";
@@ -25,7 +25,7 @@ export function readProofOf({ config, raft, clock, logger }: ReadProofOptions): 
   return () => {
     const word = wanted();
     if (word === "no") return "none";
-    if (word === "yes" || levelOf(raft.membership) < promisesLevel) return "majority";
+    if (word === "yes" || !rulesAt(levelOf(raft.membership)).grantsLeases) return "majority";
     if (clock.mayStandStill !== true) return "lease";
     if (!isTold)
       logger.warning(

@@ -2,14 +2,8 @@
 // From feature level 9 on every replica checks maxmemory when it applies the command; the check here only keeps writes out of the log
 // that would be refused anyway. Below that level it is the only one.
 
-import {
-  guaranteesLevel,
-  redis8Level,
-  replicatedLimitsLevel,
-  sessionsLevel,
-  sharedSettingsLevel,
-  skippedCommandsLevel,
-} from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import { redis8Level } from "../../base/version.ts";
 import { defaultUserName } from "../../commands/acl/user.ts";
 import { refusalOfCalls } from "../../commands/call-refusal.ts";
 import { needsMemory } from "../../commands/memory-guard.ts";
@@ -46,15 +40,16 @@ export function refusalOfWrite(
   const refusal = levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
   const { user } = request.requester;
   // For an operator who has to find out who sent it. A command without a name is the default user's.
-  if (level >= skippedCommandsLevel && user !== defaultUserName && user !== "" && command.runsOthers !== true)
+  if (rulesAt(level).logsUsers && user !== defaultUserName && user !== "" && command.runsOthers !== true)
     request.caller = { user, noMemory: false, mayRunLong: false };
-  if (level >= sessionsLevel && command.waits?.(args) === true) request.caller = { ...request.caller };
+  if (command.waits?.(args) === true) request.caller = { ...request.caller };
   const goesByLevel = command.runsOthers === true || command.goesByLevel === true;
-  if (level >= sharedSettingsLevel && goesByLevel) request.caller = { ...request.caller, mayRunLong: true };
-  if (level < guaranteesLevel && request.caller.seesOneServer === true)
+  if (rulesAt(level).widensScriptLimits && goesByLevel)
+    request.caller = { ...request.caller, mayRunLong: true };
+  if (!rulesAt(level).logsStandaloneClients && request.caller.seesOneServer === true)
     request.caller = { ...request.caller, seesOneServer: false };
   if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
-  const isCheckedLater = level >= replicatedLimitsLevel && !keyspace.isFull;
+  const isCheckedLater = rulesAt(level).replicatesLimits && !keyspace.isFull;
   // The client's earlier writes may yet free memory.
   if (isCheckedLater && request.requester.pendingWrites > 0) return null;
   if (command.runsOthers === true && !isCheckedLater) request.caller = { ...request.caller, noMemory: true };
@@ -75,7 +70,7 @@ function levelRefusal({ args, command }: Request, clusterLevel: number): string 
 
 /** A transaction with a command that the cluster's level does not have is discarded as a whole. */
 function laterCallRefusal(request: Request, commands: CommandTable, level: number): string | null {
-  if (level >= redis8Level || request.command.name !== "raft.exec") return null;
+  if (rulesAt(level).hasRedis8Commands || request.command.name !== "raft.exec") return null;
   const later = transactionOf(request.args)?.calls.find(({ args }) =>
     commands.isLaterThan(level, args[0] ?? ""),
   );

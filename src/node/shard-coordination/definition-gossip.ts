@@ -1,7 +1,6 @@
 // Tells the other shards of users and function libraries that have changed, while this node leads, until they have them. Who has heard of a
 // change tells it as well: so all come to the same, though the shard where it was made may be gone.
 
-import { sharedDefinitionsLevel } from "../../base/version.ts";
 import { changesAfter, defineCommand } from "../../commands/shard-entries/definition-entries.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
@@ -15,7 +14,7 @@ export interface DefinitionGossipOptions extends Pick<
   ClusterMemberOptions,
   "clock" | "commands" | "config" | "logger" | "network"
 > {
-  readonly member: LeadingMember & Pick<ClusterMember, "level" | "raft" | "replica">;
+  readonly member: LeadingMember & Pick<ClusterMember, "level" | "rules" | "raft" | "replica">;
   /** A shard knows more than before. */
   readonly told: () => void;
 }
@@ -52,7 +51,7 @@ export class DefinitionGossip {
   look(): void {
     const { member } = this.#options;
     const { shard, editions } = member.replica.stateMachine.keyspace;
-    if (shard === null || member.level < sharedDefinitionsLevel) return;
+    if (shard === null || !member.rules.sharesDefinitions) return;
     if (member.disposition !== "serve" || member.raft.currentTerm !== this.#term) this.#told.clear();
     this.#term = member.raft.currentTerm;
     if (member.disposition !== "serve") return;
@@ -67,7 +66,7 @@ export class DefinitionGossip {
   isInformed(id: ShardId): boolean {
     const { member } = this.#options;
     const { editions } = member.replica.stateMachine.keyspace;
-    if (member.level < sharedDefinitionsLevel) return true;
+    if (!member.rules.sharesDefinitions) return true;
     const told = this.#told.get(id);
     return told !== undefined && (told.isOlder || told.revision === editions?.revision);
   }

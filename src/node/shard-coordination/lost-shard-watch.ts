@@ -4,7 +4,6 @@
 //           slots wait for the answers, for one election timeout at most: a shard that reaches no other one must still serve.
 //   tells   each lost shard that it is lost, at its last addresses, until that shard has recorded it
 
-import { takeoverLevel } from "../../base/version.ts";
 import { barArgs, takeoverCommand } from "../../commands/shard-entries/takeover-entries.ts";
 import { unknownNode } from "../../shard-state/lost-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
@@ -19,7 +18,7 @@ export interface LostShardWatchOptions extends Pick<
   ClusterMemberOptions,
   "clock" | "commands" | "config" | "logger" | "network"
 > {
-  readonly member: LeadingMember & Pick<ClusterMember, "level" | "replica">;
+  readonly member: LeadingMember & Pick<ClusterMember, "level" | "rules" | "replica">;
   /** Commands that were held may go on. */
   readonly slotsReopened: () => void;
 }
@@ -47,14 +46,14 @@ export class LostShardWatch {
   get isHolding(): boolean {
     if (this.#standing === "member" || this.#standing === "unanswered") return false;
     const shard = this.#shard;
-    return shard !== null && shard.remoteShards.size > 0 && this.#options.member.level >= takeoverLevel;
+    return shard !== null && shard.remoteShards.size > 0 && this.#options.member.rules.takesOverShards;
   }
 
   /** To be called when entries have been applied, and now and then. */
   look(): void {
     const { clock, member } = this.#options;
     const shard = this.#shard;
-    if (shard === null || member.level < takeoverLevel) return;
+    if (shard === null || !member.rules.takesOverShards) return;
     if (isRetired(shard)) return this.#retired();
     const nowMs = clock.monotonicMs();
     const wasAbsent = nowMs - this.#ledMs > absenceTimeouts * this.#timeoutMs;

@@ -6,7 +6,7 @@
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import { crossShardLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { textsIn } from "../../commands/cross-shard/encoded-replies.ts";
 import type { ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { RemoteShardLinks } from "../../peer/remote-shard-links.ts";
@@ -60,7 +60,12 @@ export class LostWrites {
   /** False if the request has to wait until the term of the node behind `link` is known. */
   mayGo(request: Request, link: number): boolean {
     const { clock, level, links } = this.#options;
-    if (!isTraced(request) || level() < crossShardLevel || links.levelOf(link) < crossShardLevel) return true;
+    if (
+      !isTraced(request) ||
+      !rulesAt(level()).tracesForwardedWrites ||
+      !rulesAt(links.levelOf(link)).tracesForwardedWrites
+    )
+      return true;
     const position = this.#positions.get(link);
     if (position === undefined || clock.monotonicMs() - position.atMs > positionAgeMsMax) this.#ask(link, []);
     return position !== undefined;
@@ -104,7 +109,7 @@ export class LostWrites {
 
   #ask(link: number, writes: readonly SentWrite[]): void {
     const { links } = this.#options;
-    if (this.#questions.has(link) || links.levelOf(link) < crossShardLevel) return;
+    if (this.#questions.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
     const requestId = this.#nextId++;
     const args = [
       outcomesWord,

@@ -1,7 +1,7 @@
 // Tells the other shards where this one is and which slots it owns, and what it has heard of the rest, whenever that changes and this
 // node leads. They send clients by it, and moves. Who has not heard sends a client to an old owner, which sends it on.
 
-import { documentsLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { gossipArgs, shardCommand } from "../../commands/shard-entries/shard-entries.ts";
 import { shardedClusterCommand } from "../../commands/shard-entries/sharded-cluster-entries.ts";
@@ -100,7 +100,7 @@ export class ShardGossiper {
           args: barArgs(shard.shardedClusterId, other, lost),
         });
       // After all else, which a build before level 14 has to get although it refuses this.
-      if (level >= documentsLevel)
+      if (rulesAt(level).gossipsLevel)
         gossip.push({
           about: levelSettingOf(shard.id),
           content: String(level),

@@ -1,8 +1,8 @@
 // Relays the messages that clients publish on this shard to all other shards, in their order and never twice. The leader sends them.
 // From feature level 15 on they are numbered and every replica keeps the newest, so the next leader sends those again and none is lost.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { guaranteesLevel } from "../../base/version.ts";
 import { messagesCommand, relayedCommand, spreadCommand } from "../../commands/shard-entries/spreading.ts";
 import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
@@ -81,7 +81,7 @@ export class ShardMessages {
     if (keyspace.shard === null) return;
     this.#followLeadership();
     this.#last = { index, ordinal: index === this.#last.index ? this.#last.ordinal + 1 : 1 };
-    const isNumbered = levelOfAllShards(keyspace) >= guaranteesLevel;
+    const isNumbered = rulesAt(levelOfAllShards(keyspace)).numbersMessages;
     const message = {
       ...this.#last,
       channel,

@@ -9,7 +9,6 @@ import { LockQueue } from "../cross-shard/lock-queue.ts";
 import { Resolver } from "../cross-shard/resolver.ts";
 import { ShardCalls } from "../cross-shard/shard-calls.ts";
 import type { CrossShardStatus } from "../cross-shard/status.ts";
-import { remoteShardLinksLevel } from "../../base/version.ts";
 import {
   refusalByShard,
   type Sight,
@@ -193,8 +192,7 @@ export class Sharding {
   /** The error reply to a command that `holds` has held for too long; null if it is to wait on. */
   get holdRefusal(): string | null {
     if (this.#options.member.indexing.isHolding) return null;
-    const { shard } = this.#options.member.replica.stateMachine.keyspace;
-    return (shard?.transactions.prepared.size ?? 0) > 0 ? crossShardErrors.keysLocked : shardErrors.slotWaits;
+    return this.locks.hasLocks ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }
 
   /** The error reply to a write that must not enter the log; null for others, which are about to. */
@@ -220,7 +218,7 @@ export class Sharding {
   /** As `ProxyTargetOptions.redirection`. */
   redirectionOf(call: SlottedCall, isOfOtherShard: boolean): string | null {
     const { commands, member } = this.#options;
-    if (!isOfOtherShard && member.level < remoteShardLinksLevel) return null;
+    if (!isOfOtherShard && !member.rules.tellsOfOtherShards) return null;
     const refusal = this.refusalOf(call);
     if (refusal !== null) return refusal.startsWith("MOVED ") ? refusal : null;
     const { leader } = member;

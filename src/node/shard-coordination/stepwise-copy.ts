@@ -3,7 +3,7 @@
 // another leader goes on from the target's progress, and copies again the large keys that change after that.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { crossShardLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { DepartureWatcher } from "../../commands/shard-entries/departure-watcher.ts";
 import { copyOfKey, type KeyCopy, pieceKeysMax, pieceOf } from "../../commands/shard-entries/key-copies.ts";
 import { SlotWalk } from "../../commands/shard-entries/slot-keys.ts";
@@ -47,7 +47,7 @@ export function isLarge(
   { slots }: Departure,
   limits: MigrationLimits,
 ): boolean {
-  if (level < crossShardLevel) return false;
+  if (!rulesAt(level).migratesStepwise) return false;
   let count = 0;
   let bytes = 0;
   for (const database of databases)

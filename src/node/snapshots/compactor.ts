@@ -47,8 +47,6 @@ export interface CompactorOptions {
   readonly files: NodeFiles;
   readonly replica: Replica;
   readonly worker: SnapshotWorker;
-  /** All members could take a snapshot in the place of entries. */
-  readonly isAllowed: () => boolean;
   /** The first entry that a follower still needs which is getting a snapshot; Infinity when there is none. */
   readonly neededIndex: () => LogIndex;
   /** The first entry that may not be in the archive; Infinity without an archive. */
@@ -155,8 +153,7 @@ export class Compactor {
 
   /** Has a snapshot made that covers everything applied so far; `done` is told once it is in force. */
   request(done: Done): void {
-    const { replica, isAllowed } = this.#options;
-    if (!isAllowed()) return done(errors.snapshotNotByAll);
+    const { replica } = this.#options;
     if (!replica.stateMachine.isLoaded) return done(errors.loading);
     const { appliedIndex } = replica.stateMachine;
     if (appliedIndex === this.#coveredIndex) return done(null);
@@ -202,9 +199,9 @@ export class Compactor {
   }
 
   #beginWhenDue(): void {
-    const { clock, replica, isAllowed } = this.#options;
+    const { clock, replica } = this.#options;
     if (this.#stopped || this.#making !== null || clock.monotonicMs() < this.#retryAtMs) return;
-    if (!replica.stateMachine.isLoaded || !isAllowed() || this.#isDroppingBacklog) return;
+    if (!replica.stateMachine.isLoaded || this.#isDroppingBacklog) return;
     const wantedIndex = Math.max(this.#waiting.at(-1)?.index ?? 0, this.#isReplaySlow ? this.#slowIndex : 0);
     if (wantedIndex === 0 && !this.#isInDoubt && this.#logSizes < this.#patience) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);

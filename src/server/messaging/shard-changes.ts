@@ -2,7 +2,7 @@
 // polls those shards while it has clients that want their changes.
 
 import type { Clock } from "../../base/clock.ts";
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { ClusterPort } from "../../commands/cluster-port.ts";
 import type { SubscriptionKind } from "../../commands/context.ts";
 import type {
@@ -73,7 +73,7 @@ export class ShardChanges implements ChangesPort {
       missed: () => undefined,
       incomplete: (shardId) => {
         // Older builds call a batch incomplete whenever another node answers.
-        if ((cluster.shards?.levelOf(shardId) ?? 0) < guaranteesLevel) return;
+        if (!rulesAt(cluster.shards?.levelOf(shardId) ?? 0).reportsChangeGaps) return;
         options.gaps.disconnect((kind, name) => this.#eventNames.has(`${kind} ${name}`));
       },
       began: () => undefined,

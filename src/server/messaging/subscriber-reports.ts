@@ -6,7 +6,6 @@
 // without that when there is no leader, or after a second: messages are delivered either way.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { redis8Level } from "../../base/version.ts";
 import type { ClusterPort } from "../../commands/cluster-port.ts";
 import type { SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
@@ -77,7 +76,9 @@ export class SubscriberReports {
   /** Null while this node cannot report. */
   get #current(): SubscriberCounts | null {
     const { keyspace } = this.#options.cluster;
-    return this.#isStopped || keyspace === null || keyspace.level < redis8Level ? null : keyspace.subscribers;
+    return this.#isStopped || keyspace === null || !keyspace.rules.countsSubscribers
+      ? null
+      : keyspace.subscribers;
   }
 
   #isOutdated(counts: SubscriberCounts | null): boolean {

@@ -1,6 +1,6 @@
 // Hashes. From Redis 7.4 and Valkey 9 on a field may have a deadline; such hashes have formats of their own in each.
 
-import { orderedValuesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "./hash-value.ts";
 import { listpackTexts } from "../rdb/packed/listpack.ts";
@@ -38,7 +38,7 @@ const deadlineMsMax = 2 ** 48 - 1;
 
 /** The expiry time of a field as it is read from a payload or file, or written to one, at a feature level. */
 export function boundedDeadline(deadlineMs: number, level: number): number {
-  return level < orderedValuesLevel ? deadlineMs : Math.min(deadlineMs, deadlineMsMax);
+  return rulesAt(level).boundsFieldExpiry ? Math.min(deadlineMs, deadlineMsMax) : deadlineMs;
 }
 
 /** A count of fields, each a string, and its value, a string. */

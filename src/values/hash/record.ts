@@ -1,7 +1,7 @@
 // The hash type's row in the table of value types.
 
 import { uint64Max } from "../../base/numbers/uint64.ts";
-import { collectionsLevel } from "../../base/version.ts";
+import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { addPair, type RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
@@ -11,7 +11,7 @@ import { boundedDeadline, hashFormats, redisHashFormats, valkeyHashFormats } fro
 const snapshotForm = 16;
 
 export const hashType: TypeRecord<HashValue> = {
-  level: collectionsLevel,
+  level: oldestLevel,
   commandGroup: "hash",
   aclCategory: "hash",
   eventClass: "h",

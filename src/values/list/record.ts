@@ -1,6 +1,6 @@
 // The list type's row in the table of value types.
 
-import { collectionsLevel } from "../../base/version.ts";
+import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import type { RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
@@ -10,7 +10,7 @@ import { listFormats } from "./rdb-reader.ts";
 const snapshotForm = 8;
 
 export const listType: TypeRecord<ListValue> = {
-  level: collectionsLevel,
+  level: oldestLevel,
   commandGroup: "list",
   aclCategory: "list",
   eventClass: "l",

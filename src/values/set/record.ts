@@ -1,6 +1,6 @@
 // The set type's row in the table of value types.
 
-import { collectionsLevel } from "../../base/version.ts";
+import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import type { RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
@@ -10,7 +10,7 @@ import { setFormats } from "./rdb-reader.ts";
 const snapshotForm = 12;
 
 export const setType: TypeRecord<SetValue> = {
-  level: collectionsLevel,
+  level: oldestLevel,
   commandGroup: "set",
   aclCategory: "set",
   eventClass: "s",

@@ -1,6 +1,6 @@
 // Sorted sets.
 
-import { redis8Level } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { SortedSetValue } from "./sorted-set-value.ts";
 import { listpackTexts } from "../rdb/packed/listpack.ts";
 import { ziplistTexts } from "../rdb/packed/ziplist.ts";
@@ -36,7 +36,7 @@ function* readTextScores(input: RdbInput): Steps<SortedSetValue> {
 function* readBinaryScores(input: RdbInput): Steps<SortedSetValue> {
   const set = new SortedSetValue();
   const count = yield* readLength(input);
-  const keepsSigns = input.level >= redis8Level;
+  const keepsSigns = rulesAt(input.level).ordersNegativeZero;
   if (keepsSigns) set.expect(count);
   // Members whose score of -0 has lost its sign in the listpack: they get it back if the set does not stay one.
   const unsigned: string[] = [];

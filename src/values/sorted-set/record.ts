@@ -1,7 +1,7 @@
 // The sorted set type's row in the table of value types.
 
 import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
-import { collectionsLevel } from "../../base/version.ts";
+import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { addPair, type RedisDigest } from "../redis-digest.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
@@ -11,7 +11,7 @@ import { sortedSetFormats } from "./rdb-reader.ts";
 const snapshotForm = 20;
 
 export const sortedSetType: TypeRecord<SortedSetValue> = {
-  level: collectionsLevel,
+  level: oldestLevel,
   commandGroup: "sorted-set",
   aclCategory: "sortedset",
   eventClass: "z",

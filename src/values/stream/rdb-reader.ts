@@ -17,7 +17,7 @@
 //
 // Where no size is given, an id is two lengths, and a number one. stream-writer.ts writes forms 19, 26 and 27.
 
-import { orderedValuesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { type Uint64, uint64FromHalves, uint64Max } from "../../base/numbers/uint64.ts";
 import { StreamBuilder } from "./stream-builder.ts";
 import type { StreamId } from "./stream-id.ts";
@@ -56,7 +56,7 @@ function readStream(version: Version, sizes: "told" | "counted" = "told"): Value
     }
     const size = yield* readLength(input);
     const lastId = yield* readId(input);
-    const ordered = (input.level < orderedValuesLevel ? legacyNodes : orderedNodes)(nodes, lastId);
+    const ordered = (rulesAt(input.level).ordersStreamEntries ? orderedNodes : legacyNodes)(nodes, lastId);
     if (ordered === null) throw input.damage("a stream whose IDs ascend up to its last ID");
     for (const node of ordered) builder.addNode(node);
     if (sizes === "told" && size !== builder.size) throw input.damage("as many entries as the stream says");

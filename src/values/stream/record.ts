@@ -1,6 +1,6 @@
 // The stream type's row in the table of value types.
 
-import { collectionsLevel } from "../../base/version.ts";
+import { oldestLevel } from "../../base/version.ts";
 import type { ValueFormats } from "../rdb/value-format.ts";
 import type { RedisDigest } from "../redis-digest.ts";
 import type { RdbSource, TypeRecord } from "../value-type.ts";
@@ -13,7 +13,7 @@ const snapshotForm = 24;
 const extendedSnapshotForm = 28;
 
 export const streamType: TypeRecord<StreamValue> = {
-  level: collectionsLevel,
+  level: oldestLevel,
   commandGroup: "stream",
   aclCategory: "stream",
   eventClass: "t",

@@ -1,7 +1,7 @@
 // The consumer groups of a stream: what each has been given, and which of it none of its consumers has acknowledged yet.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
-import { redis8Level } from "../../base/version.ts";
 import { pendingEntryBytes, streamReaderBytes } from "../collections/data-size.ts";
 import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
 import { compareIds, maxStreamId, type StreamId } from "./stream-id.ts";
@@ -167,7 +167,7 @@ export class StreamGroup implements Named {
       entry.consumer = consumer;
     }
     entry.deliveredMs = deliveredMs;
-    entry.rank = level >= redis8Level ? this.#lastRank(entry) : 0;
+    entry.rank = rulesAt(level).ranksPendingEntries ? this.#lastRank(entry) : 0;
     this.#link(entry);
     return entry;
   }

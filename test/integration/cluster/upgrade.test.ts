@@ -4,7 +4,7 @@
 import { expect } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { featureLevel, sessionsLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
+import { featureLevel, oldestLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
 import type { CommandGroup } from "../../../src/commands/command.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { comparableCommands } from "../../differential/targets/oracle.ts";
@@ -26,7 +26,7 @@ const seed = Number(process.env["SEED"] ?? 1);
 /** With it the format of what a node stores was promised. */
 const releasedCommit = releasedCommits.level4;
 const scenario = scenarioFrom(releasedCommit);
-const releasedLevel = sessionsLevel;
+const releasedLevel = oldestLevel;
 
 /** Checksums of a node's files by name. */
 function filesOf(node: VlotProcess): Record<string, number> {

@@ -23,7 +23,6 @@ class Target {
   foreign = "";
   /** Whose clients' commands come. */
   session: ProxySession = { from: 3, open: true };
-  isWaitingKnown = true;
   readonly definitions = new Definitions();
   readonly users = new Users(this.definitions, commands);
   readonly submitted: Request[] = [];
@@ -37,7 +36,6 @@ class Target {
     monotonicMs: () => this.nowMs,
     executed: (from, request) => this.executed.push(`${from} ${request.args.join(" ")}`),
     forget: () => undefined,
-    isWaitingKnown: () => this.isWaitingKnown,
     argsOfWaiter: () => [],
     keep: () => undefined,
     outcomesOf: () => [],
@@ -147,16 +145,11 @@ describe("ProxyTarget", () => {
     expect(target.responses).toEqual(["1 +OK", "2 +1", "3 notExecuted"]);
   });
 
-  test("tells what waits, but not to builds that do not know such an answer", () => {
-    const [target, older] = [new Target(), new Target()];
-    older.isWaitingKnown = false;
+  test("tells what waits", () => {
+    const target = new Target();
     target.takeFor(5, "XREAD BLOCK 0 STREAMS s $");
-    older.take("XREAD BLOCK 0 STREAMS s $");
-    for (const { submitted } of [target, older])
-      for (const request of submitted) request.requester.waits?.(request, -7);
-    expect([target.responses, older.responses]).toEqual([["1 waits"], []]);
-    older.answer("OK");
-    expect(older.responses).toEqual(["1 +OK"]);
+    for (const request of target.submitted) request.requester.waits?.(request, -7);
+    expect(target.responses).toEqual(["1 waits"]);
   });
 
   test("refuses a write that not every node would understand, in its place", () => {

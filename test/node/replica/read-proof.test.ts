@@ -1,8 +1,9 @@
 // How a leader makes sure that it leads: as it is set, as far as members and clock allow.
 
 import { expect, test } from "bun:test";
+import { ruleLevels } from "../../../src/base/level-rules.ts";
 import { Config } from "../../../src/config/config.ts";
-import { featureLevel, promisesLevel } from "../../../src/base/version.ts";
+import { featureLevel } from "../../../src/base/version.ts";
 import { readProofOf } from "../../../src/node/replica/read-proof.ts";
 import { emptyMembership } from "../../../src/raft/types.ts";
 import { RecordingLogger } from "../../peer/recording-logger.ts";
@@ -24,7 +25,7 @@ test("readProofOf() follows quorum-reads", () => {
 });
 
 test("readProofOf() gives no lease while a member does not know promises", () => {
-  expect(proofFor("lease", promisesLevel - 1)).toEqual(["majority", []]);
+  expect(proofFor("lease", ruleLevels.grantsLeases - 1)).toEqual(["majority", []]);
 });
 
 test("readProofOf() gives none by a clock that may stand still, and says so once", () => {

@@ -1,10 +1,5 @@
 import { expect, test } from "bun:test";
-import {
-  collectionsLevel,
-  replicatedLimitsLevel,
-  sessionsLevel,
-  sharedSettingsLevel,
-} from "../../../src/base/version.ts";
+import { replicatedLimitsLevel, oldestLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
 import { nobody } from "../../../src/commands/call.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { refusalOfWrite } from "../../../src/node/requests/write-admission.ts";
@@ -18,11 +13,10 @@ function hasCaller(line: string, level: number): boolean {
   return request.caller !== nobody;
 }
 
-test("a write that waits has a caller in the log, once all nodes understand that it waits", () => {
+test("a write that waits has a caller in the log", () => {
   const waiting = "XREADGROUP GROUP g c BLOCK 0 STREAMS s >";
-  expect(hasCaller(waiting, collectionsLevel)).toBe(false);
-  expect(hasCaller(waiting, sessionsLevel)).toBe(true);
-  expect(hasCaller("XREADGROUP GROUP g c STREAMS s >", sessionsLevel)).toBe(false);
+  expect(hasCaller(waiting, oldestLevel)).toBe(true);
+  expect(hasCaller("XREADGROUP GROUP g c STREAMS s >", oldestLevel)).toBe(false);
 });
 
 test("a command that does something else since a level has a caller in the log, who tells which", () => {

@@ -3,7 +3,6 @@
 
 import { ArchiveError } from "../../../src/archive/archive-error.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { snapshotLevel } from "../../../src/base/version.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { clustersOf, keysInSlot, restoredCut, restoredState, verifyAll } from "./restores.ts";
@@ -48,8 +47,6 @@ export class ArchiveTrial {
 
   /** The world must be at rest. `slots` are those that have keys, in a world of several shards; else null. */
   check(slots, faults) {
-    // A member with an old build keeps the cluster from making snapshots.
-    if (this.#world.leader.process.node.raftStatus().clusterLevel < snapshotLevel) return;
     this.#catchUp();
     this.#count("archive-digest", verifyAll(this.#store));
     this.#count("archive-removal", this.#store.removedCount);

@@ -1,8 +1,8 @@
 // Reads by lease, case by case: who is asked, what a leader answers that stood still, and how soon one that died is replaced.
 
 import { describe, expect, test } from "bun:test";
-import { promisesLevel } from "../../../src/base/version.ts";
 import { assert } from "../../../src/base/assert.ts";
+import { ruleLevels } from "../../../src/base/level-rules.ts";
 import type { Raft } from "../../../src/raft/raft.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
@@ -11,7 +11,7 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 const electionTimeoutMs = 1000;
 const settings = { "quorum-reads": "lease", "election-timeout": String(electionTimeoutMs) };
 
-function clusterOf(machines: number, more = {}, featureLevel = promisesLevel): VirtualWorld {
+function clusterOf(machines: number, more = {}, featureLevel = ruleLevels.grantsLeases): VirtualWorld {
   const world = new VirtualWorld({ seed: 11, machines, settings: { ...settings, ...more } });
   for (const machine of world.machines) machine.featureLevel = featureLevel;
   world.formCluster();
@@ -80,7 +80,7 @@ describe("a leader with quorum-reads lease", () => {
   });
 
   test("asks a majority each time while a member does not know promises", () => {
-    const world = clusterOf(3, {}, promisesLevel - 1);
+    const world = clusterOf(3, {}, ruleLevels.grantsLeases - 1);
     const leader = leaderOf(world);
     for (let count = 0; count < 20; count++) expect(get(world, leader)).toBe("(nil)");
     expect(raftOn(leader).leaseEndMs).toBe(0);

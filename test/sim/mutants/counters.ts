@@ -8,9 +8,9 @@ export const counters: readonly Mutant[] = [
     summary: "waiter ids are the log index times 2^20 plus an ordinal, which is inexact past index 2^33",
     edits: [
       {
-        file: "base/version.ts",
-        find: "export const countedWaitersLevel = 9;",
-        replace: "export const countedWaitersLevel = Infinity;",
+        file: "base/level-rules.ts",
+        find: "countsWaiters: 9,",
+        replace: "countsWaiters: Infinity,",
       },
     ],
   },

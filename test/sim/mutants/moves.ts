@@ -34,7 +34,8 @@ export const moves: readonly Mutant[] = [
       {
         file: "commands/shard-entries/move-entries.ts",
         find: 'if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount',
-        replace: 'if (arrival === undefined || arrival.stage === "accepted" || arrival.pieces.length !== pieceCount',
+        replace:
+          'if (arrival === undefined || arrival.stage === "accepted" || arrival.pieces.length !== pieceCount',
       },
     ],
   },

@@ -1,0 +1,158 @@
+// What each feature level has changed, as named rules. Code that behaves differently at an older level asks for its rule, and compares no
+// numbers: `keyspace.rules` for the result of an entry, `member.rules` for what a node sends, and `rulesAt` for another node or shard.
+// Level 4 is the oldest that was released, so what came up to it needs no rule.
+
+import { featureLevel } from "./version.ts";
+
+/** The first level at which each rule holds. */
+export const ruleLevels = {
+  /** Elements that were popped for a client which has gone are requeued. */
+  requeuesElements: 5,
+  /** Cluster-wide options are in the log. */
+  sharesSettings: 5,
+  /** The leader evicts keys. */
+  evictsKeys: 5,
+  /** The leader logs scripts with `Caller.mayRunLong`. */
+  widensScriptLimits: 5,
+
+  /** Followers grant leases. */
+  grantsLeases: 6,
+  /** A node takes links on which only the heartbeat thread speaks. */
+  hasHeartbeatLinks: 6,
+
+  /** Followers tell their leader how long their disks took. */
+  reportsSyncTimes: 8,
+  /** The leader tells a follower that a forwarded command is for another shard. */
+  tellsOfOtherShards: 8,
+  /** Shards gossip their users and functions. */
+  sharesDefinitions: 8,
+
+  /** `maxmemory` is in the log, and is checked when a command is applied. */
+  replicatesLimits: 9,
+  /** Logged commands and the calls of scripts are charged for their work. */
+  limitsWork: 9,
+  /** Waiter ids and random seeds are exact at any log index. */
+  countsWaiters: 9,
+  /** Lua's libraries have 64-bit integers where Redis has them. */
+  hasLua64Bit: 9,
+  /** An operator can skip a command. */
+  skipsCommands: 9,
+  /** The log names the user of every command. */
+  logsUsers: 9,
+  /** RESTORE bounds the expiry times of hash fields. */
+  boundsFieldExpiry: 9,
+  /** XADD and RESTORE keep a stream's deleted entries in order. */
+  ordersStreamEntries: 9,
+  /** The target of a slot migration takes a value in several parts. */
+  takesPieceParts: 9,
+
+  /** Logged commands have the commands and options of Redis 8 and Valkey 9. */
+  hasRedis8Commands: 10,
+  /** RESTORE reads their payloads. */
+  readsRedis8Payloads: 10,
+  /** Scripts see the version and the libraries of Redis 7.4. */
+  scriptsSeeRedis74: 10,
+  /** A score of -0 keeps its sign exactly where it does in Redis. */
+  ordersNegativeZero: 10,
+  /** Pending entries with the same delivery time keep their order. */
+  ranksPendingEntries: 10,
+  /** A delivery count stops at the largest 64-bit integer. */
+  boundsDeliveryCount: 10,
+  /** An imported trim ignores its LIMIT. */
+  ignoresImportedLimit: 10,
+  /** The options of streams are in the log. */
+  replicatesStreamSettings: 10,
+  /** Subscriber counts are replicated. */
+  countsSubscribers: 10,
+  /** CLIENT PAUSE pauses expiry. */
+  pausesExpiry: 10,
+  /** The reply to a forwarded call comes with its reads and denials. */
+  reportsCalls: 10,
+  /** A script that writes may call MEMORY USAGE. */
+  scriptsSeeMemoryUsage: 10,
+  /** A blocked command is checked against its user's permissions again when it is served. */
+  checksWaiterPermissions: 10,
+  /** A client that waits for a list or a sorted set is woken only when one is created. */
+  wakesByType: 10,
+  /** A logged SORT refuses patterns whose keys may be on other shards. */
+  checksSortPatterns: 10,
+  /** A script may not move keys while a database is full. */
+  refusesScriptsWhenFull: 10,
+  /** A shard takes a live import. */
+  importsIntoShards: 10,
+
+  /** A shard can be declared lost, and a restored one takes over its slots. */
+  takesOverShards: 11,
+  /** Scripts are entered, and call commands, in fewer steps (script/lua-direct.ts). */
+  entersScriptsDirectly: 11,
+
+  /** A shard runs commands on keys of several slots, and takes part in cross-shard transactions. */
+  spansSlots: 12,
+  /** Gossip and ACCEPT carry pinned databases. */
+  pinsDatabases: 12,
+  /** Large slots migrate stepwise. */
+  migratesStepwise: 12,
+  /** Another shard can ask what became of a write that it has forwarded. */
+  tracesForwardedWrites: 12,
+  /** The keys of a command within another are those of its `beforeLogging` form. */
+  checksLoggedForm: 12,
+
+  /** Redis replicas can read the replication stream. */
+  hasReplicationStream: 13,
+  /** There are change feeds. */
+  hasFeeds: 13,
+  /** A member can stay non-voting, and members have priorities as leaders. */
+  hasMemberRoles: 13,
+
+  /** There are JSON documents and search indexes. */
+  hasDocuments: 14,
+  /** A shard tells the others its feature level. */
+  gossipsLevel: 14,
+
+  /** WATCH notices a key that was created and removed, by a replicated record. */
+  recordsRemovedKeys: 15,
+  /** A logged command has a budget. */
+  budgetsWrites: 15,
+  /** The size of the data includes the overhead of JSON trees. */
+  countsOverhead: 15,
+  /** A pipeline commits on several shards at once. */
+  commitsPipelines: 15,
+  /** Published messages are relayed to other shards once, and in order. */
+  numbersMessages: 15,
+  /** The log says whether a client takes all shards for one server. */
+  logsStandaloneClients: 15,
+  /** A script's error cannot look like a request to send the script again. */
+  guardsScriptErrors: 15,
+  /** A shard reports exactly when its notifications for another shard have a gap. */
+  reportsChangeGaps: 15,
+  /** PREPARE removes keys that an older version has left in the slots. */
+  removesLeftKeys: 15,
+  /** The part of a transaction counts only the keys of its shard's slots. */
+  countsOwnSlots: 15,
+  /** A cross-shard SETRANGE or SETBIT beyond the longest string gets Redis' error. */
+  refusesHugeOffsets: 15,
+  /** Gossip does not change a user or function while a transaction that may change it is prepared. */
+  locksDefinitions: 15,
+  /** A user that was deleted and created again is another user. */
+  marksUserCreation: 15,
+  /** One ACL selector must allow a command on an index or feed together with its keys. */
+  needsOneSelector: 15,
+  /** Changing an index needs write access to its keys. */
+  needsIndexWriteAccess: 15,
+  /** Feed entries have results, their order, their slots and marks for gaps. */
+  completesFeedEntries: 15,
+  /** Feeds are trimmed to their share of `maxmemory` by the size of their entries. */
+  boundsFeedMemory: 15,
+} as const;
+
+export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;
+
+const rulesByLevel: readonly LevelRules[] = Array.from({ length: featureLevel + 1 }, (_, level) => {
+  const rules = Object.entries(ruleLevels).map(([name, first]) => [name, level >= first]);
+  return Object.fromEntries(rules) as LevelRules;
+});
+
+/** `level` is 0 where it is not known, and may be that of a newer build. O(1). */
+export function rulesAt(level: number): LevelRules {
+  return rulesByLevel[level] ?? rulesByLevel[level > 0 ? featureLevel : 0]!;
+}

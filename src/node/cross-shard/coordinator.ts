@@ -8,6 +8,7 @@ import { readsIndirectly, type ReportedCall } from "../../commands/call-report.t
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
 import { forgetArgs } from "../../commands/cross-shard/messages.ts";
+import type { FoundCall } from "../../commands/cross-shard/named-keys.ts";
 import { pinnedDatabaseOf } from "../../commands/cross-shard/plan.ts";
 import { clusterWideSplitterOf, type Layout } from "../../commands/cross-shard/splits.ts";
 import type { NamedKey } from "../../commands/cross-shard/text-lists.ts";
@@ -19,6 +20,7 @@ import {
 } from "../../commands/shard-entries/ownership.ts";
 import { shardReads } from "../../commands/search/shard-reads.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { slotOfKey } from "../../shard-state/pins.ts";
 import { hasHiddenKeys } from "../../commands/keys-of.ts";
@@ -36,6 +38,7 @@ import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
 import { patienceEndOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
+import { awaitSlotOwners } from "./slot-owners.ts";
 import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
 import { runScriptOnOneShard, runTransaction } from "./transaction.ts";
@@ -230,8 +233,14 @@ function isScriptCommand({ args }: SlottedCall): boolean {
   return args[0]!.length === 6 && args[0]!.toLowerCase() === "script";
 }
 
+function* knowsOwnersFor(session: Session, calls: readonly FoundCall[]): Task<boolean> {
+  const needsAll = calls.some(({ command }) => command.usesAllKeys === true || usesAllShards(command));
+  return !needsAll || (yield* awaitSlotOwners(session));
+}
+
 function* runOne(session: Session, request: Request, blocking: Blocking): Task<string> {
   const { args, command } = request;
+  if (!(yield* knowsOwnersFor(session, [request]))) return errorReply(crossShardErrors.notExecuted);
   if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
   if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
   if (shardReads.has(command.name)) return yield* readIndex(session, request);
@@ -246,6 +255,7 @@ function* execute(session: Session, { args, report }: Request): Task<string> {
   const transaction = transactionOf(args);
   if (transaction === null) return errorReply(errors.syntax);
   const calls = foundCalls(session.commands, transaction.calls);
+  if (!(yield* knowsOwnersFor(session, calls))) return errorReply(crossShardErrors.notExecuted);
   // For client tracking. What the transaction itself changes is heard of like any other change.
   if (report?.wantsReads === true && !calls.some(({ command }) => readsIndirectly(command))) {
     const reads = calls.filter(({ command }) => command.flags.includes("readonly"));

@@ -2,9 +2,11 @@
 // extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
 // commands in one array; `table.ts` lists the families. Adding a command touches one file.
 
-import type { UsedKeys } from "./cross-shard/messages.ts";
+import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";
 import type { Work } from "./costs/work.ts";
+import type { ReplicaHandshake } from "./server/redis-replicas.ts";
+import type { ShardFacts } from "./shard-facts.ts";
 
 /** Redis' command flags, by the names COMMAND INFO prints and in its order. */
 export const commandFlags = [
@@ -58,6 +60,8 @@ export interface KeySpec {
   /** What the flags do not say. */
   readonly notes?: string;
   readonly flags: readonly string[];
+  /** With the flag `variable_flags`: the access of a call whose options need less than `flags` say; else null. */
+  flagsOf?(args: readonly string[]): readonly string[] | null;
   readonly beginSearch:
     | {
         readonly kind: "index";
@@ -130,6 +134,12 @@ export interface CommandFacts {
   readonly keySpecs: readonly KeySpec[];
   readonly arguments: readonly ArgumentSpec[];
   readonly tips?: readonly string[];
+  /** Which of its arguments are channels, and need permission as keys do: the first, all, or all as patterns. Unsubscribing needs none. */
+  readonly channels?: "first" | "all" | "patterns";
+  /** Nodes ask it of each other: the cluster password permits it whatever the users are. */
+  readonly isAllowedForNodes?: true;
+  /** For a command that covers all keys or subscribers of a standalone Redis: whether it would cover only one of several shards for this client. */
+  coversOneShard?(args: readonly string[], client: ShardedClient): boolean;
   /**
    * The feature level (base/version.ts) that brought it. Until the whole cluster runs at that, a write is refused, and logged scripts,
    * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for the first release.
@@ -158,12 +168,20 @@ export type Effects =
  * A command on the keyspace: deterministic, synchronous, the same bytes in give the same state and reply on every
  * replica. With flag `write` it goes through the log, else it is a linearizable read. `args[0]` is the command's name.
  */
-export interface DataCommand extends CommandFacts {
+export interface DataCommand extends CommandFacts, ShardFacts {
   readonly scope: "data";
   /** What a script is charged for a call. Required if scripts can call the command ({@link isForScripts}); the table asserts it. */
   readonly work?: Work;
   /** Required of every command that goes through the log; the table asserts it. */
   readonly effects?: Effects;
+  /** For a command on independent keys, as an effect: its share for the key at `at`. A feed must not show keys that it does not match. */
+  effectOnKey?(args: readonly string[], at: number): readonly string[];
+  /** For a move of one element, as an effect: a removal and an insertion, so that a feed rebuilds no collection. Null if `db` does not tell them. */
+  removalAndInsertion?(args: readonly string[], db: Database): readonly (readonly string[])[] | null;
+  /** It exchanges two databases. */
+  readonly swapsDatabases?: true;
+  /** Redis may send it to replicas although it lacks the flag `write`, so CLIENT PAUSE WRITE holds it. */
+  readonly mayReplicate?: true;
   /** What keyspace notifications call its changes of values; the command's name when left out. See commands/key-events.ts. */
   readonly event?: string;
   /** The index of an argument that it can take as bytes (`DataContext.value`). Nothing but `run` may depend on that argument. */
@@ -177,32 +195,20 @@ export interface DataCommand extends CommandFacts {
   giveBack?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
   /** It goes through the log without the flag `write`: all nodes have to do it together, though it may change no key. */
   readonly isLogged?: true;
-  /** An argument that is no key, and decides the slot of the call as a key would; undefined when any shard can answer. */
-  routedBy?(args: readonly string[]): string | undefined;
-  /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
-  readonly usesAllKeys?: true;
-  /** With `usesAllKeys`: only those of the selected database. */
-  readonly usesOneDatabase?: true;
-  /** It changes users or function libraries, which all shards have in common. */
-  readonly changesDefinitions?: true;
   /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
   queriedIndex?(args: readonly string[]): string | undefined;
   /** For a call whose reply goes to the client's node, which makes the client's reply of it; null for any other. Not asked within MULTI. */
   finishedByClientNode?(args: readonly string[]): Forwarded | null;
-  /** For an internal command whose keys no key specification describes. */
-  usedKeys?(args: readonly string[]): UsedKeys;
-  /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */
-  readonly carriesClock?: true;
-  /** Refused as soon as the cluster has several shards. */
-  readonly isForOneShard?: boolean;
-  /** The same for calls with certain arguments. */
-  needsOneShard?(args: readonly string[]): boolean;
   /** A node that does not lead passes it on whatever follower-mode says: clients give it to any node, and follow no redirection for it. */
   readonly isForAnyNode?: true;
   /** Passed on, it is answered when the node that got it has applied it as well: there its client may look at what it has done. The client's next command waits for that. */
   readonly isAwaitedHere?: true;
   /** It runs other commands, for which the permissions of its caller count. */
   readonly runsOthers?: true;
+  /** It runs Lua, which its first argument names by the text, by its SHA-1, or by the name of a function. */
+  readonly script?: "text" | "sha" | "function";
+  /** It is MULTI ... EXEC as one command. */
+  readonly isTransaction?: true;
   /** What it does has changed with feature level 5: it has a caller in the log, who tells what it is to do (`Caller.mayRunLong`). */
   readonly goesByLevel?: true;
   /** The commands that it runs are those of a server whose data are taken over, and the only ones that may change any meanwhile. */
@@ -225,6 +231,14 @@ export interface DataCommand extends CommandFacts {
  */
 export interface LocalCommand extends CommandFacts {
   readonly scope: "local";
+  /** It runs at once between MULTI and EXEC, and is not queued. */
+  readonly controlsTransaction?: true;
+  /** It subscribes or unsubscribes. */
+  readonly changesSubscriptions?: true;
+  /** A subscriber in RESP2 may send it besides those that change subscriptions. */
+  readonly isAllowedForSubscribers?: true;
+  /** Only a cluster client or tool sends it. Other clients send CLUSTER INFO to find out what the server is. */
+  readonly marksClusterClient?: true;
   /**
    * For a command whose work is done where the data are: what the leader is to run for it, or null when `run` answers here.
    * Changes nothing, as it may be asked several times before the leader can be.
@@ -233,6 +247,18 @@ export interface LocalCommand extends CommandFacts {
   /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
   readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
   run(context: LocalContext, args: readonly string[]): void;
+}
+
+/** A client of a node in `standalone` mode, on several shards. */
+export interface ShardedClient {
+  /** Its commands may use several shards. */
+  readonly spansShards: boolean;
+  readonly handshake: ReplicaHandshake;
+}
+
+/** For `CommandFacts.coversOneShard`, of a command that covers all shards wherever commands can. */
+export function unlessSpanning(_args: readonly string[], { spansShards }: ShardedClient): boolean {
+  return !spansShards;
 }
 
 /** A command in the place of another. */

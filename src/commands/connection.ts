@@ -157,6 +157,7 @@ const ping: LocalCommand = {
   arguments: [{ name: "message", type: "string", optional: true }],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   scope: "local",
+  isAllowedForSubscribers: true,
   run({ reply, client }, args) {
     if (args.length > 2) return reply.error(errorFor.wrongArity("ping"));
     if (client.inbox.subscriber.isActive && client.protocol === 2) {
@@ -198,6 +199,8 @@ const quit: LocalCommand = {
   keySpecs: [],
   arguments: [],
   scope: "local",
+  isAllowedForSubscribers: true,
+  controlsTransaction: true,
   run({ reply, client }) {
     reply.ok();
     client.closeAfterReplies();
@@ -215,6 +218,8 @@ const reset: LocalCommand = {
   keySpecs: [],
   arguments: [],
   scope: "local",
+  isAllowedForSubscribers: true,
+  controlsTransaction: true,
   run({ client }) {
     client.reset();
     // The client may have another reply by now than the one that this command began with.

@@ -8,6 +8,7 @@ export interface ChangingCommand {
   readonly name: string;
   readonly group: string;
   readonly event?: string;
+  readonly swapsDatabases?: true;
 }
 
 /** It passes on only the changes for which `isVisibleToClients` holds. */

@@ -1,38 +1,15 @@
 // What `follower-mode` means for one client: whether its commands are forwarded or redirected, and what a node in `standalone` mode
 // refuses because one standalone Redis would not answer so.
 
-import type { RunnableCommand } from "../commands/command.ts";
-import { usesAllShards } from "../commands/cross-shard/all-shard-changes.ts";
-import type { ReplicaHandshake } from "../commands/server/redis-replicas.ts";
-import { sharedOption } from "../commands/server/settings.ts";
+import type { LocalCommand } from "../commands/command.ts";
 import type { SlottedCall } from "../commands/shard-entries/ownership.ts";
+import { usesAllShards } from "../commands/shard-facts.ts";
 import type { FoundCommand, LookupError } from "../commands/table.ts";
 import type { Config } from "../config/config.ts";
 import type { OptionValue } from "../config/options.ts";
 import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
 import { standaloneErrors } from "../resp/standalone-errors.ts";
 import type { Client } from "./client/client.ts";
-
-/** These cover all keys or all subscribers of a standalone Redis, and one shard below the feature level of cross-shard commands. SYNC always does. */
-const aboutOneShard: ReadonlySet<string> = new Set([
-  "dbsize",
-  "flushall",
-  "flushdb",
-  "keys",
-  "psync",
-  "pubsub|channels",
-  "pubsub|numpat",
-  "pubsub|numsub",
-  "pubsub|shardchannels",
-  "pubsub|shardnumsub",
-  "randomkey",
-  "scan",
-  "script|flush",
-  "sync",
-]);
-
-/** Only a cluster client or tool sends these. Other clients send CLUSTER INFO to find out what the server is. */
-const ofClusterClients: ReadonlySet<string> = new Set(["asking", "nodes", "readonly", "shards", "slots"]);
 
 /** One for all clients of a node. */
 export class ClientRouting {
@@ -51,8 +28,8 @@ export class ClientRouting {
   }
 
   /** The client has sent a command of the group `cluster`. */
-  noteClusterCommand(client: Client, { name }: RunnableCommand): void {
-    if (this.#isClusterEnabled && (!this.isStandalone || ofClusterClients.has(name)))
+  noteClusterCommand(client: Client, command: LocalCommand): void {
+    if (this.#isClusterEnabled && (!this.isStandalone || command.marksClusterClient === true))
       client.followsRedirects = true;
   }
 
@@ -89,26 +66,14 @@ export class ClientRouting {
   }
 
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */
-  refusalOfPart(client: Client, { fullName }: FoundCommand, args: readonly string[]): string | null {
+  refusalOfPart(client: Client, { command, fullName }: FoundCommand, args: readonly string[]): string | null {
     if (this.#node.remoteShards === null || client.followsRedirects) return null;
-    if (!aboutOneShard.has(fullName) && !hasOptionOfOneShard(fullName, args)) return null;
-    if (!fullName.endsWith("sync") && this.spansShards(client)) return null;
-    if (fullName.endsWith("sync") && acceptsOneShard(client.handshake)) return null;
-    return standaloneErrors.oneShard(fullName);
+    const isPart = command.coversOneShard?.(args, {
+      spansShards: this.spansShards(client),
+      handshake: client.handshake,
+    });
+    return isPart === true ? standaloneErrors.oneShard(fullName) : null;
   }
-}
-
-/** A Redis replica follows one shard, and all shards have the same functions. A tool that copies the data would take a part for the whole. */
-function acceptsOneShard({ filter, listeningPort, wantsDataOnce }: ReplicaHandshake): boolean {
-  return filter === "functions" || (!wantsDataOnce && (listeningPort !== 0 || filter === "nothing"));
-}
-
-/** CONFIG SET of a cluster-wide option, which each shard has for itself, and tracking of keys that the client has not read. */
-function hasOptionOfOneShard(fullName: string, args: readonly string[]): boolean {
-  if (fullName === "config|set")
-    return args.some((name, at) => at >= 2 && at % 2 === 0 && sharedOption(name) !== undefined);
-  if (fullName !== "client|tracking") return false;
-  return args.some((word, at) => /^bcast$/i.test(word) && !/^prefix$/i.test(args[at - 1] ?? ""));
 }
 
 /** Also with an unknown subcommand, or none. A node in `standalone` mode does not know it. */

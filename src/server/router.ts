@@ -6,11 +6,11 @@
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
-import type { Forwarded, RunnableCommand } from "../commands/command.ts";
+import type { Forwarded, LocalCommand, RunnableCommand } from "../commands/command.ts";
 import { publishCommand } from "../commands/pubsub/publishing.ts";
 import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
 import { slotOfCall } from "../commands/shard-entries/ownership.ts";
-import type { CommandTable, FoundCommand } from "../commands/table.ts";
+import type { CommandTable, FoundCommand, LookupError } from "../commands/table.ts";
 import { exec, multi } from "../commands/transactions/session.ts";
 import { tokenCommands } from "../commands/transactions/watched-keys.ts";
 import type { Config } from "../config/config.ts";
@@ -45,15 +45,6 @@ const pendingPerClientMax = 10_000;
 /** The same through the proxy: their answers, however large, pile up on both nodes if the client does not read them. */
 const proxiedPerClientMax = 256;
 const heldCheckIntervalMs = 50;
-/** What a client may do with its transaction while it queues commands. */
-const transactionControl: ReadonlySet<string> = new Set([
-  "exec",
-  "discard",
-  "multi",
-  "watch",
-  "quit",
-  "reset",
-]);
 
 export class Router {
   readonly #commands: CommandTable;
@@ -92,7 +83,7 @@ export class Router {
       return this.dispatch(client, takeArguments({ args: sent, value }), null);
     const found = this.#commands.lookup(sent);
     client.lastCommand = found.fullName;
-    if (client.inbox.awaitsReport && !found.fullName.endsWith("subscribe")) return false;
+    if (client.inbox.awaitsReport && !isLocalWith(found, "changesSubscriptions")) return false;
     const pending = pendingCount(client);
     const { isStandalone } = this.#routing;
     if (isStandalone && isSentinelCommand(found, sent))
@@ -111,7 +102,7 @@ export class Router {
     )
       return false;
     const args = found.beforeLogging === null ? sent : found.beforeLogging(sent);
-    if (client.transaction.isOpen && !transactionControl.has(found.command.name))
+    if (client.transaction.isOpen && !isLocalWith(found, "controlsTransaction"))
       return (pending === 0 || client.pipelined.canDefer) && this.#queue(client, found, args);
     if (found.command === exec && client.transaction.isOpen && client.transaction.isSelfContained)
       return pending < pendingPerClientMax && this.#execute(client);
@@ -463,17 +454,18 @@ function openBehindRequests(client: Client, args: readonly string[]): boolean {
 }
 
 /** Why a client that is here for messages may not send this; null when it may. */
-function restrictionOf(client: Client, { command, fullName }: FoundCommand): string | null {
+function restrictionOf(client: Client, found: FoundCommand): string | null {
+  const { command, fullName } = found;
   const { isMonitor, subscriber } = client.inbox;
   if (isMonitor && command.scope === "data") return errors.monitorsOnlyWatch;
   const isConfined = subscriber.isActive && client.protocol === 2;
-  return isConfined && !isForSubscribers(command) ? errorFor.onlySubscribing(fullName) : null;
+  const isAllowed =
+    isLocalWith(found, "changesSubscriptions") || isLocalWith(found, "isAllowedForSubscribers");
+  return isConfined && !isAllowed ? errorFor.onlySubscribing(fullName) : null;
 }
 
-/** Whether a client that listens to channels in RESP2 may send this: what ends or changes that, and signs of life. */
-function isForSubscribers({ group, name, scope }: RunnableCommand): boolean {
-  if (group === "pubsub") return scope === "local" && name.endsWith("subscribe");
-  return name === "ping" || name === "quit" || name === "reset";
+function isLocalWith(found: FoundCommand | LookupError, fact: keyof LocalCommand): boolean {
+  return found.kind === "command" && found.command.scope === "local" && found.command[fact] === true;
 }
 
 /** The client has said READONLY, and this is a read that a node which does not lead may answer at once. */

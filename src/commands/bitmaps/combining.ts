@@ -42,6 +42,7 @@ const bitop = {
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "key", type: "key", multiple: true, keySpecIndex: 1 },
   ],
+  stores: "copy",
   run: combine,
 } as const satisfies DataCommand;
 

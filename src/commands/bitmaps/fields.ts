@@ -33,6 +33,8 @@ const bitfield = {
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),
       notes: "With `GET` alone nothing is written.",
+      flagsOf: (args) =>
+        args.slice(2).some((arg) => ["set", "incrby"].includes(arg.toLowerCase())) ? null : ["RO", "access"],
     },
   ],
   arguments: [
@@ -82,6 +84,7 @@ const bitfield = {
       ],
     },
   ],
+  addedBytes: paddingBytesOf,
   run(context, args) {
     const operations = readFieldOperations(args);
     if (typeof operations === "string") return context.reply.error(operations);
@@ -109,6 +112,19 @@ const bitfieldRo = {
     readFields(context, args, operations);
   },
 } as const satisfies DataCommand;
+
+/** An offset follows the subcommand and the type. With # it counts fields of that type. */
+function paddingBytesOf(
+  args: readonly string[],
+  _argumentBytes: number,
+  zerosOf: (offset: number) => number,
+): number {
+  return args.reduce((most, arg, at) => {
+    if (!/^(set|incrby)$/i.test(args[at - 2] ?? "")) return most;
+    const bits = arg.startsWith("#") ? Number(arg.slice(1)) * Number(args[at - 1]!.slice(1)) : Number(arg);
+    return Math.max(most, zerosOf(bits / 8 || 0));
+  }, 0);
+}
 
 export const bitFieldCommands: readonly Command[] = [bitfield, bitfieldRo];
 

@@ -39,6 +39,9 @@ const tracking: LocalCommand = {
     { name: "noloop", type: "pure-token", token: "NOLOOP", optional: true },
   ],
   scope: "local",
+  // BCAST is about keys that the client has not read.
+  coversOneShard: (args, { spansShards }) =>
+    !spansShards && args.some((word, at) => /^bcast$/i.test(word) && !/^prefix$/i.test(args[at - 1] ?? "")),
   run(context, args) {
     const { client, reply } = context;
     const wish = readWish(context, args);

@@ -25,6 +25,7 @@ const failover: LocalCommand = {
       ],
     },
   ],
+  isAllowedForNodes: true,
   run(context, args) {
     const { reply, client, cluster } = context;
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("cluster", args[1] as string));

@@ -2,12 +2,12 @@
 // answer its reads from the data that they have, which may be a little old (node/followers/stale-reads.ts).
 
 import type { Reply } from "../../resp/reply.ts";
-import type { CommandFacts, LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../command.ts";
 import type { LocalContext } from "../context.ts";
 
 /** One of them. */
 function connectionMode(
-  facts: Pick<CommandFacts, "name" | "summary" | "flags">,
+  facts: Pick<LocalCommand, "name" | "summary" | "flags" | "marksClusterClient">,
   run: (context: LocalContext, reply: Reply) => void,
 ): LocalCommand {
   return {
@@ -30,6 +30,7 @@ const asking = connectionMode(
     name: "asking",
     summary: "Signals that a cluster client is following an -ASK redirect.",
     flags: ["fast"],
+    marksClusterClient: true,
   },
   (_context, reply) => reply.ok(),
 );
@@ -39,6 +40,7 @@ const readOnly = connectionMode(
     name: "readonly",
     summary: "Enables read-only queries for a connection to a Redis Cluster replica node.",
     flags: ["loading", "stale", "fast"],
+    marksClusterClient: true,
   },
   ({ client }, reply) => {
     client.readOnly = true;

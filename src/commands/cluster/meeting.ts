@@ -31,6 +31,7 @@ const meet: LocalCommand = {
     { name: "port", type: "integer" },
     { name: "cluster-bus-port", type: "integer", optional: true },
   ],
+  isAllowedForNodes: true,
   run(context, args) {
     const { reply, client, cluster } = context;
     const [, , host = "", portText = ""] = args;

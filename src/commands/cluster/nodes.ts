@@ -13,6 +13,7 @@ const nodes: LocalCommand = {
   summary: "Returns the cluster configuration for a node.",
   complexity: "O(N) where N is the total number of Cluster nodes",
   tips: ["nondeterministic_output"],
+  marksClusterClient: true,
   run(context) {
     const shards = freshShard(context) ?? shardsOf(context);
     if (shards.length === 0) return;

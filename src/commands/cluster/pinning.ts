@@ -10,6 +10,9 @@ import { errors } from "../../resp/errors.ts";
 import { isPinned, pinnedSlot, toggled } from "../../shard-state/pins.ts";
 import type { DataCommand, LocalCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { type Conditional, unlessOneObjects } from "../cross-shard/conditions.ts";
+import type { FoundCall } from "../cross-shard/named-keys.ts";
+import type { Layout } from "../cross-shard/splits.ts";
 import { clusterFacts } from "./members.ts";
 
 const changeFacts = {
@@ -30,6 +33,8 @@ const pin: DataCommand = {
   name: "pindb",
   effects: "none",
   summary: "Puts all keys of a database into one slot, and so on one shard.",
+  changesAllShards: true,
+  conditional: checkedOnAllShards,
   run: (context, args) => change(context, args[2]!, true),
 };
 
@@ -38,6 +43,8 @@ const unpin: DataCommand = {
   name: "unpindb",
   effects: "none",
   summary: "Lets the keys of a pinned database spread over all slots again.",
+  changesAllShards: true,
+  conditional: checkedOnAllShards,
   run: (context, args) => change(context, args[2]!, false),
 };
 
@@ -78,9 +85,12 @@ export const pinCheckCommand: DataCommand = {
   },
 };
 
-/** Whether it is CLUSTER PINDB or CLUSTER UNPINDB. */
-export function changesPins(command: DataCommand): boolean {
-  return command === pin || command === unpin;
+function checkedOnAllShards({ command, args }: FoundCall, layout: Layout): Conditional {
+  return unlessOneObjects(
+    { dbIndex: 0, args },
+    [pinCheckCommand.name, command.name, ...args.slice(2)],
+    layout,
+  );
 }
 
 function change(context: DataContext, indexText: string, isWanted: boolean): void {

@@ -66,6 +66,7 @@ const migrateSlots: LocalCommand = {
       ],
     },
   ],
+  isAllowedForNodes: true,
   run(context, args) {
     const jobs = jobsIn(args.slice(2));
     if (typeof jobs === "string") return context.reply.error(jobs);

@@ -18,6 +18,7 @@ const slots: LocalCommand = {
   ],
   complexity: "O(N) where N is the total number of Cluster nodes",
   tips: ["nondeterministic_output"],
+  marksClusterClient: true,
   run(context) {
     const { reply } = context;
     const shards = shardsOf(context);
@@ -59,6 +60,7 @@ const shards: LocalCommand = {
   complexity: "O(N) where N is the total number of cluster nodes",
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
+  marksClusterClient: true,
   run(context) {
     const { reply } = context;
     const all = shardsOf(context);

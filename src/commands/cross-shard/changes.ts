@@ -64,6 +64,7 @@ export const changesCommand: LocalCommand = {
     { name: "count", type: "integer" },
     { name: "revision", type: "integer" },
   ],
+  isAllowedForNodes: true,
   run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
     const [count = null, revision = null] = numbers.map((text) => parseSafeInteger(text));
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);

@@ -14,7 +14,7 @@ export { type FoundCall, foundCalls, isScript, namedKeysOf } from "./named-keys.
 
 /** MULTI ... EXEC, as one command. */
 export function isTransaction({ command }: Invocation): boolean {
-  return command.name === "raft.exec" || command.name === "raft.exec_ro";
+  return command.isTransaction === true;
 }
 
 /** SORT with a pattern. */
@@ -34,8 +34,7 @@ export function footprintOf(commands: CommandTable, call: Invocation): Footprint
     const { keys, isWhole } = command.usedKeys(args);
     return { keys: keys.map(({ key }) => key), isWhole };
   }
-  // Keys must not arrive in a shard that is locked as a whole. The empty name conflicts with that lock, and with next to no other.
-  if (command.name === "raft.move") return { keys: args[1] === "accept" ? [""] : [], isWhole: false };
+  if (command.footprint !== undefined) return command.footprint(args);
   const calls = isTransaction(call) ? foundCalls(commands, transactionOf(args)?.calls ?? []) : [call];
   return { keys: [...keysTouched(commands, command, args)], isWhole: calls.some(usesAnyKey) };
 }

@@ -29,14 +29,6 @@ export type Changes = Pick<Ending, "pieces" | "removed" | "events">;
 
 type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
 
-/** Commands whose last or first key gets a value that may be as large as those of their other keys. */
-const copiesValues = /^(rename|renamenx|move|copy|bitop|sort|georadius|georadiusbymember|.*store)$/;
-/** Those of them that change their source too. */
-const movesValue = /^(rename|renamenx|move)$/;
-
-/** The first byte of a JSON document's DUMP. */
-const rdbModuleType = 7;
-
 /** As `PartScope.hasPatternKeys`. Any other part with such a command locks its shard as a whole. */
 export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall[]): boolean {
   return !isWhole && calls.length === 1 && hasHiddenKeys(calls[0]!.command);
@@ -48,15 +40,7 @@ function addedBytesOf({ command, args }: FoundCall, level: number): number {
   // The command itself refuses an offset beyond the longest string, with Redis' error.
   const zerosOf = (offset: number): number =>
     rulesAt(level).refusesHugeOffsets && offset >= stringBytesMax ? 0 : offset;
-  if (command.name === "setrange") return argumentBytes + zerosOf(Number(args[2]) || 0);
-  if (command.name === "setbit") return zerosOf((Number(args[2]) || 0) / 8);
-  if (command.name !== "bitfield") return argumentBytes;
-  // An offset follows the subcommand and the type. With # it counts fields of that type.
-  return args.reduce((most, arg, at) => {
-    if (!/^(set|incrby)$/i.test(args[at - 2] ?? "")) return most;
-    const bits = arg.startsWith("#") ? Number(arg.slice(1)) * Number(args[at - 1]!.slice(1)) : Number(arg);
-    return Math.max(most, zerosOf(bits / 8 || 0));
-  }, 0);
+  return command.addedBytes?.(args, argumentBytes, zerosOf) ?? argumentBytes;
 }
 
 /** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
@@ -173,7 +157,7 @@ export class Gathering {
   get #isOneStore(): boolean {
     const [call, ...others] = this.#calls;
     if (call === undefined || others.length > 0 || isScript(call)) return false;
-    return copiesValues.test(call.command.name) && !movesValue.test(call.command.name);
+    return call.command.stores === "copy";
   }
 
   /** Locks are by name, and in a pinned database that name may be another shard's. */
@@ -183,12 +167,12 @@ export class Gathering {
   }
 
   #mayStoreDocument({ command, args }: FoundCall, keys: readonly NamedKey[]): boolean {
-    if (command.name.startsWith("restore")) return args[3]?.charCodeAt(0) === rdbModuleType;
-    return command.group === "json" || (copiesValues.test(command.name) && hasDocument(this.#keyspace, keys));
+    if (command.storesDocument !== undefined) return command.storesDocument(args);
+    return command.group === "json" || (command.stores !== undefined && hasDocument(this.#keyspace, keys));
   }
 
   #isMeasuredBefore({ command }: FoundCall): boolean {
-    return copiesValues.test(command.name) && !this.#isOneStore;
+    return command.stores !== undefined && !this.#isOneStore;
   }
 
   #measureWritten(): void {

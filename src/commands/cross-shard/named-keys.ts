@@ -1,10 +1,7 @@
 // The keys that commands name, each with its database.
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
 import { isPinned, type Pins } from "../../shard-state/pins.ts";
 import type { Invocation } from "../call-refusal.ts";
-import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
 import type { CommandTable } from "../table.ts";
 import type { InnerCall } from "../transactions/execute.ts";
@@ -25,23 +22,17 @@ export function foundCalls(commands: CommandTable, calls: readonly InnerCall[]):
 
 /** EVAL, FCALL and their variants. */
 export function isScript({ command }: Invocation): boolean {
-  return command.group === "scripting" && command.runsOthers === true;
-}
-
-/** MOVE and COPY. */
-export function usesTwoDatabases({ name }: DataCommand): boolean {
-  return name === "move" || name === "copy";
+  return command.script !== undefined;
 }
 
 /** The keys that a client's command names, each in the database where it is used. */
 export function namedKeysOf({ command, args, dbIndex }: FoundCall): NamedKey[] {
-  const keys = keysOf(command, args).map((at) => ({ dbIndex, key: args[at]! }));
   // A shard channel belongs where a key of its name would be in database 0, which is never pinned.
   if (command.group === "pubsub" && command.keySpecs.length > 0) return [{ dbIndex: 0, key: args[1]! }];
-  if (command.name === "move") return [...keys, { dbIndex: databaseIn(args[2], dbIndex), key: args[1]! }];
-  if (command.name !== "copy") return keys;
-  const option = args.findLastIndex((arg, at) => at > 2 && arg.toLowerCase() === "db");
-  return [keys[0]!, { dbIndex: option < 0 ? dbIndex : databaseIn(args[option + 1], dbIndex), key: args[2]! }];
+  return (
+    command.keysInDatabases?.(args, dbIndex) ??
+    keysOf(command, args).map((at) => ({ dbIndex, key: args[at]! }))
+  );
 }
 
 /** The keys that decide where a command runs. A script belongs to its pinned database even if it declares no key. */
@@ -49,9 +40,4 @@ export function routingKeysOf(call: FoundCall, pins: Pins): NamedKey[] {
   const { dbIndex } = call;
   const keys = namedKeysOf(call);
   return keys.length === 0 && isScript(call) && isPinned(pins, dbIndex) ? [{ dbIndex, key: "" }] : keys;
-}
-
-function databaseIn(text: string | undefined, otherwise: number): number {
-  const index = parseSafeInteger(text ?? "");
-  return index !== null && index >= 0 && index < databaseCount ? index : otherwise;
 }

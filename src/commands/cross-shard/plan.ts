@@ -1,18 +1,17 @@
 // How a command or transaction on several shards is divided among them. The cheapest way that fits is taken:
 //
-//   split        every command stays on one shard, or splits by key (splits.ts)
-//   conditional  one command whose parts depend on probes (conditions.ts)
+//   split        every command stays on one shard, or splits by key (`DataCommand.split`)
+//   conditional  one command whose parts depend on probes (`DataCommand.conditional`)
 //   gathered     the other shards send their values to the home, which runs everything (gathering.ts)
 
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { isPinned, type Pins } from "../../shard-state/pins.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import { changesAllShards } from "./all-shard-changes.ts";
 import { keyAccesses } from "../introspection/key-access.ts";
 import type { CommandTable } from "../table.ts";
 import type { WatchedKey } from "../transactions/watched-keys.ts";
-import { type Conditional, conditionals, unconditional } from "./conditions.ts";
+import { type Conditional, unconditional } from "./conditions.ts";
 import { arrayReply } from "./encoded-replies.ts";
 import {
   type FoundCall,
@@ -24,7 +23,7 @@ import {
   usesAnyKey,
 } from "./footprint.ts";
 import { routingKeysOf } from "./named-keys.ts";
-import { clusterWideSplitterOf, type Layout, type Split, splitters, type Step } from "./splits.ts";
+import { clusterWideSplitterOf, type Layout, type Split, type Step } from "./splits.ts";
 import type { NamedKey } from "./text-lists.ts";
 
 export const transactionKeysMax = 100_000;
@@ -86,7 +85,7 @@ export function planOf(
   for (const key of watched) shareOf(shares, layout.shardOf(key)).watched.push(key);
   if (shares.has("")) return shardErrors.slotNotServed;
   const isClusterWide = calls.some(
-    (call) => clusterWideSplitterOf(call) !== undefined || changesAllShards(call.command),
+    (call) => clusterWideSplitterOf(call) !== undefined || call.command.changesAllShards === true,
   );
   if (isClusterWide && layout.owners.length === 0) return shardErrors.slotNotServed;
   const divided =
@@ -111,7 +110,7 @@ export function pinnedDatabaseOf({ calls, watched }: CrossShardTransaction, pins
   const dbIndex = onAllKeys[0]?.dbIndex ?? 0;
   if (
     !isPinned(pins, dbIndex) ||
-    !onAllKeys.every(({ command }) => command.usesOneDatabase === true && command.name !== "scan")
+    !onAllKeys.every(({ command }) => command.usesOneDatabase === true && command.readsEachSlot !== "cursor")
   )
     return null;
   const used = [...calls, ...calls.flatMap(namedKeysOf), ...watched];
@@ -144,7 +143,7 @@ function divide(calls: readonly FoundCall[], layout: Layout, keyless: ShardId): 
   const splits = calls.map((call) => splitOf(call, layout, keyless));
   if (splits.every((split) => split !== null)) return unconditional(joined(splits));
   const [call, ...others] = calls;
-  const conditional = others.length > 0 ? undefined : conditionals.get(call!.command.name)?.(call!, layout);
+  const conditional = others.length > 0 ? undefined : call!.command.conditional?.(call!, layout);
   if (conditional === undefined) return null;
   return {
     ...conditional,
@@ -157,13 +156,13 @@ function divide(calls: readonly FoundCall[], layout: Layout, keyless: ShardId): 
 
 function splitOf(call: FoundCall, layout: Layout, keyless: ShardId): Split | null {
   const { command, args, dbIndex } = call;
-  if (changesAllShards(command)) return null;
+  if (command.changesAllShards === true) return null;
   const clusterWide = clusterWideSplitterOf(call);
   if (clusterWide !== undefined) return clusterWide(call, layout);
   const [shardId = keyless, ...others] = new Set(
     routingKeysOf(call, layout.pins).map((key) => layout.shardOf(key)),
   );
-  if (others.length > 0) return splitters.get(command.name)?.(call, layout) ?? null;
+  if (others.length > 0) return command.split?.(call, layout) ?? null;
   return { steps: [{ shardId, dbIndex, args }], merge: ([reply]) => reply! };
 }
 

@@ -15,6 +15,9 @@ import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { globCost } from "../costs/glob.ts";
+import { type Conditional, unlessOneObjects } from "../cross-shard/conditions.ts";
+import type { FoundCall } from "../cross-shard/named-keys.ts";
+import type { Layout } from "../cross-shard/splits.ts";
 import { denialOfChange } from "./permissions.ts";
 
 // Every write pays for each feed, on every replica. Changing these needs a feature level.
@@ -49,6 +52,8 @@ const create: DataCommand = {
     { name: "length", type: "integer", token: "MAXLEN", optional: true },
     { name: "values", type: "pure-token", token: "VALUES", optional: true },
   ],
+  changesAllShards: true,
+  conditional: checkedOnAllShards,
   run(context, args) {
     const { feedWriter, keyspace, reply } = context;
     const definition = parseCreate(args);
@@ -72,6 +77,8 @@ const drop: DataCommand = {
   effects: "none",
   categories: ["dangerous"],
   arguments: [{ name: "stream", type: "string" }],
+  changesAllShards: true,
+  conditional: checkedOnAllShards,
   run(context, args) {
     const refusal = refusalOfRun(context, args);
     if (refusal !== null) return context.reply.error(refusal);
@@ -106,20 +113,23 @@ export const feedCheckCommand: DataCommand = {
   },
 };
 
-/** Whether it is CHANGEFEED CREATE or CHANGEFEED DROP. */
-export function changesFeeds(command: DataCommand): boolean {
-  return command === create || command === drop;
-}
-
 /** Whether the call creates or drops a feed whose keys or streams the user may not use. */
 export function isFeedChangeDenied(
   asker: Pick<DataContext, "commands" | "keyspace" | "user">,
   command: DataCommand,
   args: readonly string[],
 ): boolean {
-  if (!changesFeeds(command)) return false;
+  if (!feedDefinitionCommands.includes(command)) return false;
   const feed = command === drop ? asker.keyspace.feeds.get(args[2]!) : parseCreate(args);
   return typeof feed === "object" && denialOfChange(asker, asker.user, command.name, feed) !== null;
+}
+
+function checkedOnAllShards({ command, args }: FoundCall, layout: Layout): Conditional {
+  return unlessOneObjects(
+    { dbIndex: 0, args },
+    [feedCheckCommand.name, command.name, ...args.slice(2)],
+    layout,
+  );
 }
 
 function refusalOfRun(context: DataContext, args: readonly string[]): string | null {

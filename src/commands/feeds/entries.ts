@@ -62,7 +62,7 @@ export function databaseEntry(
     fields: ["event", args[0]!.toLowerCase(), ...fields],
     effects: [{ dbIndex, args }],
   });
-  if (command?.name === "swapdb")
+  if (command?.swapsDatabases === true)
     return entry(
       ["SWAPDB", String(dbIndex), String(other)],
       "db",
@@ -154,40 +154,22 @@ function sortedEffects(
 ): SortedEffects {
   const byKey = new Map<string, Effect[]>();
   const rebuilt = new Map<string, number[]>();
-  const split = results === null ? effects : effects.flatMap((effect) => results.split(effect));
+  const split = results === null ? effects : effects.flatMap((effect) => results.split(effect, commands));
   for (const effect of split.toReversed()) {
     const { args, dbIndex } = effect;
     const found = commands.lookup(args);
-    if (found.kind === "error") continue;
+    if (found.kind === "error" || found.command.scope !== "data") continue;
     const positions = keysOf(found.command, args);
-    const spansDatabases = found.fullName === "move" || found.fullName === "copy";
+    const spansDatabases = found.command.keysInDatabases !== undefined;
     const needsResults =
       results !== null && (spansDatabases || positions.some((at) => args[at] !== args[positions[0]!]));
     for (const at of positions.toReversed()) {
       const own = byKey.getOrInsert(args[at]!, []);
-      const narrowed = narrowedArgs(found.command.name, args, at);
-      if (narrowed !== null) own.push({ dbIndex, args: narrowed });
+      const narrowed = found.command.effectOnKey?.(args, at);
+      if (narrowed !== undefined) own.push({ dbIndex, args: narrowed });
       else if (needsResults) rebuilt.set(args[at]!, []);
       else if (own.at(-1) !== effect) own.push(effect);
     }
   }
   return { byKey, rebuilt };
-}
-
-/** For a command on independent keys, its share for the key at `at`: a feed must not show the values of keys that it does not match. */
-function narrowedArgs(name: string, args: readonly string[], at: number): readonly string[] | null {
-  switch (name) {
-    case "del":
-    case "unlink":
-      return ["DEL", args[at]!];
-    case "mset":
-    case "msetnx":
-      return ["SET", args[at]!, args[at + 1]!];
-    case "json.mset":
-      return ["JSON.SET", ...args.slice(at, at + 3)];
-    case "msetex":
-      return [args[0]!, "1", args[at]!, args[at + 1]!, ...args.slice(2 + 2 * Number(args[1]))];
-    default:
-      return null;
-  }
 }

@@ -5,9 +5,9 @@
 
 import { matchesKey } from "../../keyspace/feeds/feed.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { ListValue } from "../../values/list/list-value.ts";
 import type { Effect } from "../effects/effect.ts";
 import { rebuildingCommands } from "../effects/rebuilding.ts";
+import type { CommandTable } from "../table.ts";
 
 /** Both as MEMORY USAGE counts keys. A larger key would hardly fit into an entry. */
 const keyBytesMax = 256 * 1024;
@@ -42,21 +42,11 @@ export class KeyResults {
   }
 
   /** A move of one element as a removal and an insertion, so that no collection is rebuilt. Any other effect stays as it is. */
-  split(effect: Effect): readonly Effect[] {
+  split(effect: Effect, commands: CommandTable): readonly Effect[] {
     const { args, dbIndex } = effect;
-    const name = args[0]!.toUpperCase();
-    if ((name !== "LMOVE" && name !== "SMOVE") || args[1] === args[2]) return [effect];
-    const [, source = "", destination = "", memberOrEnd = "", to] = args;
-    const both = (removal: readonly string[], insertion: readonly string[]): readonly Effect[] => [
-      { dbIndex, args: removal },
-      { dbIndex, args: insertion },
-    ];
-    if (name === "SMOVE") return both(["SREM", source, memberOrEnd], ["SADD", destination, memberOrEnd]);
-    const list = this.#keyspace.db(dbIndex).peek(destination, true)?.value;
-    if (!(list instanceof ListValue)) return [effect];
-    return both(
-      [memberOrEnd === "LEFT" ? "LPOP" : "RPOP", source],
-      [to === "LEFT" ? "LPUSH" : "RPUSH", destination, list.placeAt(to === "LEFT" ? 0 : list.size - 1).text],
-    );
+    const found = commands.lookup(args);
+    if (found.kind === "error" || found.command.scope !== "data" || args[1] === args[2]) return [effect];
+    const parts = found.command.removalAndInsertion?.(args, this.#keyspace.db(dbIndex));
+    return parts?.map((part) => ({ dbIndex, args: part })) ?? [effect];
   }
 }

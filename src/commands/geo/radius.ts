@@ -51,6 +51,7 @@ const georadius = {
   work: searchesArea({ centre: "position", stores: "optionally" }),
   keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 6), keyAfter("STOREDIST", 6)],
   arguments: [key, longitude, latitude, radius, unit, ...details, countBeforeAny, order, store],
+  stores: "copy",
   run(context, args) {
     search(context, args, { centre: "position", stores: "optionally" });
   },
@@ -75,6 +76,7 @@ const georadiusbymember = {
   work: searchesArea({ centre: "member", stores: "optionally" }),
   keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 5), keyAfter("STOREDIST", 5)],
   arguments: [key, member, radius, unit, ...details, count, order, store],
+  stores: "copy",
   run(context, args) {
     search(context, args, { centre: "member", stores: "optionally" });
   },

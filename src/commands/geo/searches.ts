@@ -52,6 +52,7 @@ const geosearchstore = {
     count,
     { name: "storedist", type: "pure-token", token: "STOREDIST", optional: true },
   ],
+  stores: "copy",
   run(context, args) {
     search(context, args, { centre: "options", stores: "always" });
   },

@@ -63,6 +63,7 @@ const pfcount = {
     },
   ],
   arguments: [{ ...key, multiple: true }],
+  mayReplicate: true,
   run: countElements,
 } as const satisfies DataCommand;
 

@@ -32,7 +32,7 @@ export type JsonCommand = Pick<
   DataCommand,
   "arguments" | "arity" | "flags" | "name" | "run" | "since" | "summary"
 > &
-  Partial<Pick<DataCommand, "complexity" | "event" | "keySpecs" | "work">> & {
+  Partial<Pick<DataCommand, "complexity" | "effectOnKey" | "event" | "keySpecs" | "split" | "work">> & {
     /** It may visit all of a large document even when its path is simple and its reply short. */
     readonly walksDocument?: true;
   };

@@ -18,6 +18,7 @@ import { selectMatches, selectValues } from "../../values/json/path-selection.ts
 import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
 import { sizeOf } from "../../values/json/sizes.ts";
 import type { ArgumentSpec, DataCommand } from "../command.ts";
+import { listingKeys } from "../cross-shard/splits.ts";
 import { keyRange } from "../key-specs.ts";
 import {
   allowForDocuments,
@@ -109,6 +110,7 @@ const getMany = jsonCommand({
   keySpecs: [keyRange(1, -2, "RO", "access")],
   work: workOf(false, 1),
   arguments: [{ ...key, multiple: true }, path],
+  split: (call, layout) => listingKeys(call, layout, call.args.slice(-1)),
   run(context, args) {
     const { budget, db, reply } = context;
     const wanted = parsePath(args.at(-1)!);

@@ -102,6 +102,7 @@ const setMany = jsonCommand({
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 3 }, "RW", "access", "update")],
   work: workOf(true, 3),
   arguments: [{ name: "triplet", type: "block", multiple: true, arguments: [key, path, value] }],
+  effectOnKey: (args, at) => ["JSON.SET", ...args.slice(at, at + 3)],
   run(context, args) {
     if (args.length % 3 !== 1) throw new JsonError(errorFor.wrongArity("json.mset"));
     const all = Array.from({ length: (args.length - 1) / 3 }, (_, at) =>

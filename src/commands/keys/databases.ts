@@ -5,9 +5,16 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../command.ts";
+import {
+  type ArgumentSpec,
+  type Command,
+  type CommandFacts,
+  type DataCommand,
+  unlessSpanning,
+} from "../command.ts";
 import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
 import { plain } from "../costs/work.ts";
+import { firstErrorOrFirst, onEveryShard } from "../cross-shard/splits.ts";
 import { dropIndexesByFlush } from "../search/definition-changes.ts";
 
 const flushType: ArgumentSpec = {
@@ -42,6 +49,8 @@ const flushall = {
   keySpecs: [],
   arguments: [flushType],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  splitOverShards: onEveryShard(firstErrorOrFirst),
+  coversOneShard: unlessSpanning,
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.keyspace.clear();
@@ -69,6 +78,8 @@ const flushdb = {
   keySpecs: [],
   arguments: [flushType],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  splitOverShards: onEveryShard(firstErrorOrFirst),
+  coversOneShard: unlessSpanning,
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.db.clear();
@@ -97,6 +108,7 @@ const swapdb = {
     { name: "index1", type: "integer" },
     { name: "index2", type: "integer" },
   ],
+  swapsDatabases: true,
   run(context, args) {
     const first = parseInt32(args[1] ?? "");
     if (first === null) return context.reply.error(errors.firstDatabaseInvalid);

@@ -7,8 +7,11 @@ import { matchesGlob } from "../../base/glob.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { stagedCount } from "../../keyspace/staging-upkeep.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
+import { type Command, type DataCommand, unlessSpanning } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { arrayReply, elementsIn, isErrorReply, isNilReply } from "../cross-shard/encoded-replies.ts";
+import { mergeScans, scanArgs } from "../cross-shard/scan.ts";
+import { onEveryShard, sumOfReplies } from "../cross-shard/splits.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
 import { plain } from "../costs/work.ts";
@@ -31,6 +34,10 @@ const keys = {
   keySpecs: [],
   arguments: [{ name: "pattern", type: "pattern" }],
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
+  splitOverShards: onEveryShard(
+    (replies) => replies.find(isErrorReply) ?? arrayReply(replies.flatMap(elementsIn)),
+  ),
+  coversOneShard: unlessSpanning,
   run(context, args) {
     const covers = slotsOfPart(context);
     if (covers !== null) return answerTexts(context.reply, namesInSlots(context, args, covers));
@@ -65,6 +72,9 @@ const scan = {
     { name: "type", type: "string", token: "TYPE", optional: true, since: "6.0.0" },
   ],
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
+  splitOverShards: (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout),
+  readsEachSlot: "cursor",
+  coversOneShard: unlessSpanning,
   run(context, args) {
     const cursor = parseCursor(args[1] ?? "");
     if (cursor === null) return context.reply.error(errors.invalidCursor);
@@ -100,6 +110,9 @@ const randomkey = {
   keySpecs: [],
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
+  splitOverShards: onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!),
+  readsEachSlot: "draw",
+  coversOneShard: unlessSpanning,
   run(context, args) {
     const { db, keyspace } = context;
     const covers = slotsOfPart(context);
@@ -130,6 +143,9 @@ const dbsize = {
   keySpecs: [],
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
+  splitOverShards: onEveryShard(sumOfReplies),
+  readsEachSlot: "count",
+  coversOneShard: unlessSpanning,
   run(context) {
     const { db, keyspace, reply } = context;
     const covers = slotsOfPart(context);

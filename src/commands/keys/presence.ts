@@ -2,6 +2,7 @@
 
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { countingKeys } from "../cross-shard/splits.ts";
 import { keyRange, oneKey } from "../key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
 import { valueTypes } from "../../values/table.ts";
@@ -23,6 +24,8 @@ const del = {
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  split: countingKeys,
+  effectOnKey: (args, at) => ["DEL", args[at]!],
   run: removeKeys,
 } as const satisfies DataCommand;
 
@@ -40,6 +43,8 @@ const unlink = {
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  split: countingKeys,
+  effectOnKey: (args, at) => ["DEL", args[at]!],
   run: removeKeys,
 } as const satisfies DataCommand;
 
@@ -57,6 +62,7 @@ const exists = {
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  split: countingKeys,
   run(context, args) {
     let count = 0;
     for (let at = 1; at < args.length; at++) if (context.db.inspect(args[at] ?? "") !== undefined) count += 1;
@@ -77,6 +83,7 @@ const touch = {
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  split: countingKeys,
   run(context, args) {
     let count = 0;
     for (let at = 1; at < args.length; at++) {

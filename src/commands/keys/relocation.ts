@@ -1,5 +1,7 @@
 // Giving a value another name or another database: RENAME, RENAMENX, COPY, MOVE. The deadline goes along.
 
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { copyOf, type Value } from "../../values/value.ts";
@@ -26,6 +28,7 @@ const rename = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "newkey", type: "key", keySpecIndex: 1 },
   ],
+  stores: "move",
   run(context, args) {
     const { db, reply } = context;
     const entry = db.find(args[1] ?? "");
@@ -53,6 +56,7 @@ const renamenx = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "newkey", type: "key", keySpecIndex: 1 },
   ],
+  stores: "move",
   run(context, args) {
     const { db, reply } = context;
     const entry = db.find(args[1] ?? "");
@@ -82,6 +86,14 @@ const copy = {
     { name: "destination-db", type: "integer", token: "DB", optional: true },
     { name: "replace", type: "pure-token", token: "REPLACE", optional: true },
   ],
+  stores: "copy",
+  keysInDatabases(args, dbIndex) {
+    const option = args.findLastIndex((arg, at) => at > 2 && arg.toLowerCase() === "db");
+    return [
+      { dbIndex, key: args[1]! },
+      { dbIndex: option < 0 ? dbIndex : databaseIn(args[option + 1], dbIndex), key: args[2]! },
+    ];
+  },
   run(context, args) {
     const { db, reply } = context;
     const options = readCopyOptions(context, args);
@@ -114,6 +126,11 @@ const move = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "db", type: "integer" },
   ],
+  stores: "move",
+  keysInDatabases: ([, key = "", index], dbIndex) => [
+    { dbIndex, key },
+    { dbIndex: databaseIn(index, dbIndex), key },
+  ],
   run(context, args) {
     const { db, reply } = context;
     const target = readDatabase(context, args[2] ?? "");
@@ -125,6 +142,11 @@ const move = {
     reply.integer(1);
   },
 } as const satisfies DataCommand;
+
+function databaseIn(text: string | undefined, otherwise: number): number {
+  const index = parseSafeInteger(text ?? "");
+  return index !== null && index >= 0 && index < databaseCount ? index : otherwise;
+}
 
 export const relocationCommands: readonly Command[] = [rename, renamenx, copy, move];
 

@@ -65,6 +65,8 @@ const restore = {
     { name: "seconds", type: "integer", token: "IDLETIME", since: "5.0.0", optional: true },
     { name: "frequency", type: "integer", token: "FREQ", since: "5.0.0", optional: true },
   ],
+  stores: "copy",
+  storesDocument: hasDocumentPayload,
   run(context, args) {
     const { db, reply, nowMs } = context;
     const options = readOptions(args);
@@ -94,9 +96,12 @@ const restore = {
   },
 } as const satisfies DataCommand;
 
+// A cross-shard transaction measures the result of RESTORE-ASKING by its arguments. Changing that needs a feature level.
+const { stores: _, ...restoreFacts } = restore;
+
 /** For MIGRATE between nodes of Redis Cluster, which may ask a node that does not own the slot yet; here every node does. */
 const restoreAsking = {
-  ...restore,
+  ...restoreFacts,
   name: "restore-asking",
   summary: "Creates a key from what DUMP has returned, for a node that moves slots.",
   since: "3.0.0",
@@ -106,6 +111,13 @@ const restoreAsking = {
   effects: "result",
   categories: ["keyspace", "dangerous"],
 } as const satisfies DataCommand;
+
+/** The first byte of a JSON document's DUMP. */
+const rdbModuleType = 7;
+
+function hasDocumentPayload(args: readonly string[]): boolean {
+  return args[3]?.charCodeAt(0) === rdbModuleType;
+}
 
 export const serializationCommands: readonly Command[] = [dump, restore, restoreAsking];
 

@@ -89,6 +89,7 @@ const sort = {
     { name: "destination", type: "key", token: "STORE", optional: true, keySpecIndex: 2 },
   ],
   needsOneShard,
+  stores: "copy",
   run(context, args) {
     runSort(context, args, readSortOptions(args, true, isSharded(context)), context.db);
   },

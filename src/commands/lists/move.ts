@@ -10,6 +10,7 @@ import { oneKey } from "../key-specs.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
+import { moveFacts, popAndPush } from "./across-shards.ts";
 import {
   endArgument,
   type ListEnd,
@@ -38,6 +39,8 @@ const lmove = {
   work: popsElements,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [source, destination, endArgument("wherefrom"), endArgument("whereto")],
+  ...moveFacts((args) => args.slice(3, 5)),
+  removalAndInsertion: popAndPush,
   run(context, args) {
     const from = parseEnd(args[3] ?? "");
     const to = parseEnd(args[4] ?? "");
@@ -83,6 +86,7 @@ const rpoplpush = {
   work: popsElements,
   keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
   arguments: [source, destination],
+  ...moveFacts(() => ["right", "left"]),
   run(context, args) {
     if (!moveElement(context, args, "right", "left")) context.reply.nil();
   },

@@ -5,6 +5,7 @@ import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { popFacts } from "../cross-shard/pops.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
 import { type PopArguments, readPopArguments } from "../pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
@@ -71,6 +72,7 @@ const lmpop = {
     endArgument("where"),
     { name: "count", type: "integer", token: "COUNT", optional: true },
   ],
+  ...popFacts("list", 1),
   run(context, args) {
     const wanted = readPopArguments(args, 1, parseEnd);
     if (typeof wanted === "string") context.reply.error(wanted);

@@ -3,6 +3,7 @@
 import { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { popFacts } from "../cross-shard/pops.ts";
 import { countedKeys, keyRange } from "../key-specs.ts";
 import { readPopArguments } from "../pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
@@ -40,6 +41,7 @@ const blpop = {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
+  ...popFacts("list", 0),
   run(context, args) {
     popOne(context, args, "left");
   },
@@ -64,6 +66,7 @@ const brpop = {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
+  ...popFacts("list", 0),
   run(context, args) {
     popOne(context, args, "right");
   },
@@ -92,6 +95,7 @@ const blmpop = {
     { name: "count", type: "integer", token: "COUNT", optional: true },
   ],
   waits: always,
+  ...popFacts("list", 2),
   run(context, args) {
     const { reply } = context;
     const wanted = readPopArguments(args, 2, parseEnd);

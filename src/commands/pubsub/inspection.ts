@@ -5,7 +5,7 @@ import { matchesGlob } from "../../base/glob.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
+import { type ArgumentSpec, type Command, type LocalCommand, unlessSpanning } from "../command.ts";
 import type { LocalContext, SubscriptionKind, SubscriptionsPort } from "../context.ts";
 import { askSubscribers, shardsFor } from "../cross-shard/other-shards.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -26,6 +26,7 @@ const channels: LocalCommand = {
   keySpecs: [],
   arguments: [pattern],
   scope: "local",
+  coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "channel");
@@ -43,6 +44,7 @@ const numsub: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "channel", type: "string", optional: true, multiple: true }],
   scope: "local",
+  coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context, args) {
     answerSeen(context, "channel", args.slice(2), (reply, seen) =>
@@ -62,6 +64,7 @@ const numpat: LocalCommand = {
   keySpecs: [],
   arguments: [],
   scope: "local",
+  coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context) {
     answerSeen(context, "pattern", [], (reply, seen) => reply.integer(seen.count("pattern")));
@@ -79,6 +82,7 @@ const shardchannels: LocalCommand = {
   keySpecs: [],
   arguments: [pattern],
   scope: "local",
+  coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "shard");
@@ -96,6 +100,7 @@ const shardnumsub: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "shardchannel", type: "string", optional: true, multiple: true }],
   scope: "local",
+  coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context, args) {
     answerSeen(context, "shard", args.slice(2), (reply, seen) => countListeners(reply, seen, args, "shard"));

@@ -24,6 +24,8 @@ export const publishCommand: DataCommand = {
   work: publishesMessage,
   keySpecs: [],
   arguments: [{ name: "channel", type: "string" }, message],
+  mayReplicate: true,
+  channels: "first",
   run(context, args) {
     send(context, args, false);
   },
@@ -50,6 +52,8 @@ const spublish = {
     },
   ],
   arguments: [{ name: "shardchannel", type: "string" }, message],
+  mayReplicate: true,
+  channels: "first",
   run(context, args) {
     send(context, args, true);
   },

@@ -31,6 +31,8 @@ const subscribe: LocalCommand = {
   keySpecs: [],
   arguments: [channels],
   scope: "local",
+  channels: "all",
+  changesSubscriptions: true,
   run(context, args) {
     listen(context, args, "channel");
   },
@@ -47,6 +49,8 @@ const psubscribe: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "pattern", type: "pattern", multiple: true }],
   scope: "local",
+  channels: "patterns",
+  changesSubscriptions: true,
   run(context, args) {
     listen(context, args, "pattern");
   },
@@ -63,6 +67,8 @@ const ssubscribe: LocalCommand = {
   keySpecs: [shardChannels],
   arguments: [shardChannelNames],
   scope: "local",
+  channels: "all",
+  changesSubscriptions: true,
   run(context, args) {
     // Its answers could not be told from those of a transaction. That SUBSCRIBE may do it is older than this rule.
     if (!context.client.mayWait) return context.reply.error(errors.shardSubscribeInTransaction);
@@ -83,6 +89,7 @@ const unsubscribe: LocalCommand = {
   keySpecs: [],
   arguments: [{ ...channels, optional: true }],
   scope: "local",
+  changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "channel");
   },
@@ -99,6 +106,7 @@ const punsubscribe: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "pattern", type: "pattern", optional: true, multiple: true }],
   scope: "local",
+  changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "pattern");
   },
@@ -115,6 +123,7 @@ const sunsubscribe: LocalCommand = {
   keySpecs: [shardChannels],
   arguments: [{ ...shardChannelNames, optional: true }],
   scope: "local",
+  changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "shard");
   },

@@ -31,6 +31,7 @@ const bootstrap: LocalCommand = {
       ],
     },
   ],
+  isAllowedForNodes: true,
   run({ reply, cluster }, args) {
     const word = args[1] as string;
     if (isWord(word, "state") && args.length === 2) {

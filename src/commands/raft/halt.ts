@@ -80,6 +80,7 @@ const halt: LocalCommand = {
       ],
     },
   ],
+  isAllowedForNodes: true,
   run({ client, cluster: { halts }, reply }, args) {
     if (halts === null) return reply.error(errors.noCluster);
     const word = args[1]?.toUpperCase();

@@ -192,7 +192,7 @@ function commandSpecOf(command: Command): number {
   if (command.scope === "local") bits |= specBits.local;
   if (command.tips?.includes("nondeterministic_output_order")) bits |= specBits.unordered;
   if (command.tips?.includes("nondeterministic_output")) bits |= specBits.random;
-  if (/^(eval|fcall)/.test(command.name)) bits |= specBits.script;
+  if (command.scope === "data" && command.script !== undefined) bits |= specBits.script;
   if (command.flags.includes("blocking")) bits |= specBits.blocking;
   if (command.group === "transactions") bits |= specBits.transaction;
   if (command.scope === "container") bits |= specBits.subcommands;

@@ -127,6 +127,7 @@ const node: LocalCommand = {
       ],
     },
   ],
+  isAllowedForNodes: true,
   run(context, args) {
     const { client, reply, cluster: port } = context;
     const word = args[1] as string;
@@ -223,6 +224,7 @@ const transferLeader: LocalCommand = {
     "Hands leadership to another node, by default to the one with the highest priority that has caught up most.",
   arity: -1,
   arguments: [{ name: "node-id", type: "integer", optional: true }],
+  isAllowedForNodes: true,
   run(context, args) {
     const { reply } = context;
     if (args.length > 2) return reply.error(errorFor.wrongArity("raft.transfer_leader"));

@@ -41,6 +41,7 @@ const peer: LocalCommand = {
     },
     { name: "address", type: "string", optional: true },
   ],
+  isAllowedForNodes: true,
   run({ reply, client, cluster, config }, args) {
     const hello = parseHello(args);
     if (hello === null) return reply.error(errors.invalidArgument);

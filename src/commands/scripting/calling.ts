@@ -11,6 +11,7 @@ import { keyCountOf, runScript } from "./run.ts";
 const facts = {
   ...callFacts,
   since: "7.0.0",
+  script: "function",
   complexity: "Depends on the function that is executed.",
   arguments: callArguments("function"),
 } as const satisfies Partial<DataCommand>;
@@ -22,6 +23,7 @@ const call: DataCommand = {
   isLogged: true,
   effects: "none",
   keySpecs: callKeys("RW"),
+  mayReplicate: true,
   run: (context, args) => runFunction(context, args, false),
 };
 

@@ -56,6 +56,8 @@ const evaluate: DataCommand = {
   effects: "none",
   keySpecs: callKeys("RW"),
   arguments: callArguments("script"),
+  script: "text",
+  mayReplicate: true,
   run: (context, args) => runBody(context, args, false),
 };
 
@@ -67,6 +69,7 @@ const evaluateReadOnly: DataCommand = {
   flags: ["readonly", ...callFacts.flags],
   keySpecs: callKeys("RO"),
   arguments: callArguments("script"),
+  script: "text",
   run: (context, args) => runBody(context, args, true),
 };
 
@@ -79,6 +82,8 @@ const evaluateKnown: DataCommand = {
   effects: "none",
   keySpecs: callKeys("RW", false),
   arguments: callArguments("sha1"),
+  script: "sha",
+  mayReplicate: true,
   run: (context, args) => runKnown(context, args, false),
 };
 
@@ -90,6 +95,7 @@ const evaluateKnownReadOnly: DataCommand = {
   flags: ["readonly", ...callFacts.flags],
   keySpecs: callKeys("RO", false),
   arguments: callArguments("sha1"),
+  script: "sha",
   run: (context, args) => runKnown(context, args, true),
 };
 

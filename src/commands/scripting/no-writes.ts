@@ -8,14 +8,14 @@ import { functionNamed } from "./libraries.ts";
 
 /** False for other commands, and for a script or function that `keyspace` does not have. */
 export function callsNoWritesScript(
-  { command: { name }, args: [, called = ""] }: Invocation,
+  { command, args: [, called = ""] }: Invocation,
   keyspace: Keyspace,
 ): boolean {
-  if (name === "fcall")
+  if (command.script === "function")
     return functionNamed(keyspace, called, false)?.registered.flags.has("no-writes") === true;
-  if (name !== "eval" && name !== "evalsha") return false;
+  if (command.script === undefined) return false;
   const script = readScriptText(
-    name === "eval" ? called : (bodyOf(keyspace.definitions, called.toLowerCase()) ?? ""),
+    command.script === "text" ? called : (bodyOf(keyspace.definitions, called.toLowerCase()) ?? ""),
   );
   return typeof script !== "string" && script.flags?.has("no-writes") === true;
 }

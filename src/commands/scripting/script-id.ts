@@ -13,11 +13,11 @@ export function scriptId(sha: string, functionName?: string): string {
 
 /** The id of what the call would run; null for a command that runs no script, and for a function that there is not. */
 export function scriptIdOf(
-  { command: { name }, args: [, called = ""] }: Invocation,
+  { command: { script }, args: [, called = ""] }: Invocation,
   keyspace: Keyspace,
 ): string | null {
-  if (name.startsWith("evalsha")) return called.toLowerCase();
-  if (name.startsWith("eval")) return sha1Hex(called);
-  const found = name.startsWith("fcall") ? functionNamed(keyspace, called, false) : undefined;
+  if (script === "sha") return called.toLowerCase();
+  if (script === "text") return sha1Hex(called);
+  const found = script === "function" ? functionNamed(keyspace, called, false) : undefined;
   return found === undefined ? null : scriptId(found.library.sha, found.registered.name);
 }

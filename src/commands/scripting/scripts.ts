@@ -4,7 +4,15 @@ import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { valkeyErrors } from "../../resp/valkey-errors.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
-import type { ArgumentSpec, Command, DataCommand, LocalCommand } from "../command.ts";
+import {
+  type ArgumentSpec,
+  type Command,
+  type DataCommand,
+  type LocalCommand,
+  unlessSpanning,
+} from "../command.ts";
+import { arrayReply, elementsIn, integerReply, isErrorReply } from "../cross-shard/encoded-replies.ts";
+import { firstErrorOrFirst, onEveryShard } from "../cross-shard/splits.ts";
 import { helpSubcommand } from "../help.ts";
 import { bodyOf } from "./evaluation.ts";
 import { compiledScript } from "./programs.ts";
@@ -67,6 +75,7 @@ const exists: DataCommand = {
   flags: ["noscript"],
   arguments: [{ name: "sha1", type: "string", multiple: true }],
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
+  splitOverShards: onEveryShard(mergeScriptExists),
   run({ reply, keyspace }, args) {
     reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++) {
@@ -105,6 +114,8 @@ const flush: DataCommand = {
   effects: "none",
   arguments: flushArguments.map((argument) => ({ ...argument, since: "6.2.0" })),
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  splitOverShards: onEveryShard(firstErrorOrFirst),
+  coversOneShard: unlessSpanning,
   run({ reply, keyspace }, args) {
     if (!isFlush(args)) return reply.error(errors.scriptFlushOption);
     keyspace.definitions.clear("script");
@@ -172,6 +183,15 @@ const help = helpSubcommand({
     "    Load a script into the scripts cache without executing it.",
   ],
 });
+
+/** A script exists if any shard has it. */
+export function mergeScriptExists(replies: readonly string[]): string {
+  const lists = replies.map(elementsIn);
+  const merged = lists[0]!.map((_, at) =>
+    integerReply(lists.some((list) => list[at] === integerReply(1)) ? 1 : 0),
+  );
+  return replies.find(isErrorReply) ?? arrayReply(merged);
+}
 
 export const scriptCommands: readonly Command[] = [
   {

@@ -5,9 +5,14 @@
 import { documentsLevel } from "../../base/version.ts";
 import { type SearchKind, searchKinds } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { answerWith, type Conditional, unlessOneObjects } from "../cross-shard/conditions.ts";
+import { errorReply, isErrorReply } from "../cross-shard/encoded-replies.ts";
+import type { FoundCall } from "../cross-shard/named-keys.ts";
+import type { Layout } from "../cross-shard/splits.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
 
 export interface Change {
@@ -41,6 +46,8 @@ export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): Da
   return searchCommand({
     ...facts,
     usesAllKeys: true,
+    changesAllShards: true,
+    conditional: checkedOnAllShards,
     run(context, args) {
       apply(context, changeOf(context, args));
       context.reply.ok();
@@ -48,9 +55,19 @@ export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): Da
   });
 }
 
-/** Whether the command changes indexes or aliases. */
-export function changesIndexes({ group, flags }: DataCommand): boolean {
-  return group === "search" && flags.includes("write");
+function checkedOnAllShards(call: FoundCall, layout: Layout): Conditional {
+  const conditional = unlessOneObjects(call, [indexCheckCommand.name, ...call.args], layout);
+  return {
+    ...conditional,
+    decide(probes) {
+      const isTooOld = probes
+        .find(isErrorReply)
+        ?.startsWith(`-ERR unknown command '${indexCheckCommand.name}'`);
+      return isTooOld === true
+        ? answerWith(errorReply(searchErrors.shardTooOld))
+        : conditional.decide(probes);
+    },
+  };
 }
 
 /** `RAFT.INDEXCHECK command argument …` */

@@ -4,7 +4,7 @@
 import type { Command, LocalCommand } from "../command.ts";
 import { shardsFor } from "../cross-shard/other-shards.ts";
 import { helpSubcommand } from "../help.ts";
-import { forwardedSet, matchesShared, runSetOnAllShards } from "./settings.ts";
+import { forwardedSet, matchesShared, runSetOnAllShards, sharedOption } from "./settings.ts";
 
 const get: LocalCommand = {
   name: "get",
@@ -53,6 +53,9 @@ const set: LocalCommand = {
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   scope: "local",
   forward: (context, args) => (shardsFor(context) === null ? forwardedSet(context, args.slice(2)) : null),
+  // Each shard has the cluster-wide options for itself.
+  coversOneShard: (args, { spansShards }) =>
+    !spansShards && args.some((name, at) => at >= 2 && at % 2 === 0 && sharedOption(name) !== undefined),
   run: (context, args) => runSetOnAllShards(context, args.slice(2)),
 };
 

@@ -23,6 +23,7 @@ export const evictCommand: DataCommand = {
     { name: "revision", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, multiple: true },
   ],
+  ignoresSlots: true,
   run({ db, keyspace, reply }, args) {
     const revision = Number(args[1]);
     let count = 0;

@@ -86,6 +86,7 @@ const sync: LocalCommand = {
   arity: 1,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   arguments: [],
+  coversOneShard: (_args, { handshake }) => !acceptsOneShard(handshake),
   run(context) {
     synchronize(context, { kind: "sync" });
   },
@@ -103,6 +104,7 @@ const partialSync: LocalCommand = {
     { name: "replicationid", type: "string" },
     { name: "offset", type: "integer" },
   ],
+  coversOneShard: (_args, { handshake }) => !acceptsOneShard(handshake),
   run(context, [, id = "", offsetText = ""]) {
     const nextByte = parseSafeInteger(offsetText);
     if (nextByte === null) return context.reply.error(errors.notAnInteger);
@@ -145,6 +147,11 @@ ${file}`),
       client.closeAfterReplies();
     }),
   );
+}
+
+/** A Redis replica follows one shard, and all shards have the same functions. A tool that copies the data would take a part for the whole. */
+function acceptsOneShard({ filter, listeningPort, wantsDataOnce }: ReplicaHandshake): boolean {
+  return filter === "functions" || (!wantsDataOnce && (listeningPort !== 0 || filter === "nothing"));
 }
 
 export const replicationCommands: readonly Command[] = [

@@ -19,6 +19,7 @@ const info: LocalCommand = {
   arguments: [{ name: "section", type: "string", optional: true, multiple: true }],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   scope: "local",
+  isAllowedForNodes: true,
   run(context, args) {
     const { client, cluster, reply, server } = context;
     const sections = args.slice(1);

@@ -137,6 +137,7 @@ const sinterstore = {
   work: storedSetIntersection,
   keySpecs: [oneKey(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
+  stores: "copy",
   run(context, args) {
     const sets = readSets(context, args, 2);
     if (sets !== null) storeCollection(context, args[1] ?? "", intersectionOf(sets));
@@ -156,6 +157,7 @@ const sunionstore = {
   work: storedSetUnion,
   keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
+  stores: "copy",
   run(context, args) {
     const sets = readSets(context, args, 2);
     if (sets !== null) storeCollection(context, args[1] ?? "", unionOf(sets));
@@ -176,6 +178,7 @@ const sdiffstore = {
   work: storedSetDifference,
   keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [destination, sources],
+  stores: "copy",
   run(context, args) {
     const sets = readSets(context, args, 2);
     if (sets !== null) storeCollection(context, args[1] ?? "", differenceOf(sets[0], sets.slice(1)));

@@ -8,6 +8,7 @@ import { findCollection, keepCollection, readCollection } from "../typed-entry.t
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../costs/work.ts";
 import type { DataContext } from "../context.ts";
+import { movingMember } from "./across-shards.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const member: ArgumentSpec = { name: "member", type: "string" };
@@ -74,6 +75,12 @@ const smove = {
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },
     member,
+  ],
+  conditional: movingMember,
+  replayOn: ({ args }, key) => [args[1] === key ? "srem" : "sadd", key, args[3] ?? ""],
+  removalAndInsertion: ([, source = "", destination = "", member = ""]) => [
+    ["SREM", source, member],
+    ["SADD", destination, member],
   ],
   run(context, args) {
     const { reply, db } = context;

@@ -31,6 +31,7 @@ const spop = {
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, { name: "count", type: "integer", since: "3.2.0", optional: true }],
   tips: ["nondeterministic_output"],
+  drawsRandom: true,
   run(context, args) {
     const { reply, db, random } = context;
     if (args.length > 3) return reply.error(errors.syntax);

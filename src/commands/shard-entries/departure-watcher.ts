@@ -18,8 +18,7 @@ import { SlotWalk, type WalkPlace, walkStart } from "./slot-keys.ts";
 export function runWatched(context: Execution, command: DataCommand, args: readonly string[]): void {
   if (!isReplayable(command)) return command.run(context, args);
   const watchers = [...context.keyspace.watchers.values()].filter((each) => each instanceof DepartureWatcher);
-  // No other replayable command draws random numbers.
-  const random = command.name === "spop" ? context.random.state : null;
+  const random = command.drawsRandom === true ? context.random.state : null;
   // A stream command may create a consumer, or note that it was seen, and leave the key's version as it is.
   const places = command.group === "stream" ? keysOf(command, args) : [];
   const stream = places.length === 1 ? args[places[0] ?? 0] : undefined;

@@ -64,6 +64,7 @@ const introduce: LocalCommand = {
     { name: "word", type: "string", optional: true },
     { name: "argument", type: "string", optional: true, multiple: true },
   ],
+  isAllowedForNodes: true,
   forward({ client, cluster, config }, [, ...call]) {
     const shard = cluster.keyspace?.shard ?? null;
     // Whoever asks for slots names the founder by the id of the sharded cluster, also after the founder was replaced.

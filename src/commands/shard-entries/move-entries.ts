@@ -42,6 +42,8 @@ export const moveCommand: DataCommand = {
   effects: "from-handler",
   summary: "Internal: advances a slot migration by one step.",
   complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
+  // Keys must not arrive in a shard that is locked as a whole. The empty name conflicts with that lock, and with next to no other.
+  footprint: (args) => ({ keys: args[1] === "accept" ? [""] : [], isWhole: false }),
   run(context, args) {
     const { keyspace, reply } = context;
     const { shard } = keyspace;

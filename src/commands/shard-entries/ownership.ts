@@ -13,13 +13,11 @@ import { addressParts } from "../../shard-state/remote-shard.ts";
 import { isRetired } from "../../shard-state/takeover.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
-import { foundCalls, namedKeysOf, routingKeysOf, usesTwoDatabases } from "../cross-shard/named-keys.ts";
+import { foundCalls, namedKeysOf, routingKeysOf } from "../cross-shard/named-keys.ts";
 import type { NamedKey } from "../cross-shard/text-lists.ts";
 import { keysOf } from "../keys-of.ts";
-import { evictCommand } from "../server/eviction.ts";
 import type { CommandTable } from "../table.ts";
 import { transactionOf } from "../transactions/execute.ts";
-import { callGivenBack, giveBackCommand } from "../waiting/give-back.ts";
 
 /** The slot of all keys of a call; `none` without keys, `several` when they are in more than one. */
 export type CallSlot = number | "none" | "several";
@@ -75,7 +73,7 @@ export function usesNamedKeysOnly({
 /** False if the names of the call's keys alone decide their slots. */
 function mayUsePins({ command, dbIndex }: SlottedCall, pins: Pins): boolean {
   if (pins.mask === 0) return false;
-  return isPinned(pins, dbIndex) || command.internal === true || usesTwoDatabases(command);
+  return isPinned(pins, dbIndex) || command.internal === true || command.keysInDatabases !== undefined;
 }
 
 function findSlotWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
@@ -90,7 +88,7 @@ function findSlotWithPins(commands: CommandTable, call: SlottedCall, pins: Pins)
 /** The slot of each of `keysTouched` in its database. */
 function slotsWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): number[] {
   const { command, args, dbIndex } = call;
-  if (command === evictCommand) return [];
+  if (command.ignoresSlots === true) return [];
   const slotOf = (named: NamedKey): number => slotOfKey(pins, named.dbIndex, named.key);
   const slots = routingKeysOf(call, pins).map(slotOf);
   const routing = command.routedBy?.(args);
@@ -98,7 +96,8 @@ function slotsWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): n
   if (command.internal !== true) return slots;
   const transaction = innerTransactionOf(command, args);
   for (const key of command.usedKeys?.(args).keys ?? transaction?.watched ?? []) slots.push(slotOf(key));
-  const calls = command === giveBackCommand ? [{ dbIndex, args: callGivenBack(args) }] : transaction?.calls;
+  const calls =
+    command.innerCall === undefined ? transaction?.calls : [{ dbIndex, args: command.innerCall(args) }];
   for (const inner of foundCalls(commands, calls ?? []))
     for (const slot of slotsWithPins(commands, inner, pins)) slots.push(slot);
   return slots;
@@ -214,8 +213,7 @@ export function* keysTouched(
   command: DataCommand,
   args: readonly string[],
 ): Generator<string, void, undefined> {
-  // What makes room names keys of any slots, and does no harm to those that leave.
-  if (command === evictCommand) return;
+  if (command.ignoresSlots === true) return;
   for (const at of keysOf(command, args)) yield args[at] ?? "";
   // Shard channels are where a key of their name would be.
   if (command.group === "pubsub" && command.keySpecs.length > 0) yield args[1] ?? "";
@@ -226,7 +224,7 @@ export function* keysTouched(
   const transaction = innerTransactionOf(command, args);
   for (const { key } of transaction?.watched ?? []) yield key;
   const calls = transaction?.calls.map((call) => call.args) ?? [];
-  if (command === giveBackCommand) calls.push(callGivenBack(args));
+  if (command.innerCall !== undefined) calls.push(command.innerCall(args));
   for (const call of calls) {
     const found = call.length > 0 ? commands.lookup(call) : null;
     if (found?.kind === "command" && found.command.scope === "data")

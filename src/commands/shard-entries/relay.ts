@@ -34,6 +34,7 @@ const relay: LocalCommand = {
     { name: "command", type: "string" },
     { name: "argument", type: "string", multiple: true },
   ],
+  isAllowedForNodes: true,
   forward({ client, cluster, config }, [, id, ...words]) {
     const { call, dbIndex } = callIn(words);
     const { keyspace } = cluster;

@@ -137,6 +137,7 @@ const zunionstore = {
   work: storedScoredUnion,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources, weights, aggregation],
+  stores: "copy",
   run(context, args) {
     storeCombination(context, args, union);
   },
@@ -156,6 +157,7 @@ const zinterstore = {
   work: storedScoredIntersection,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources, weights, aggregation],
+  stores: "copy",
   run(context, args) {
     storeCombination(context, args, inter);
   },
@@ -174,6 +176,7 @@ const zdiffstore = {
   work: storedScoredDifference,
   keySpecs: [oneKey(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [destination, keyCount, sources],
+  stores: "copy",
   run(context, args) {
     storeCombination(context, args, diff);
   },

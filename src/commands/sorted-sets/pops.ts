@@ -5,6 +5,7 @@ import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { popFacts } from "../cross-shard/pops.ts";
 import { countedKeys, oneKey } from "../key-specs.ts";
 import { type PopArguments, readPopArguments } from "../pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
@@ -80,6 +81,7 @@ const zmpop = {
     scoreEndArgument,
     { name: "count", type: "integer", token: "COUNT", optional: true },
   ],
+  ...popFacts("zset", 1),
   run(context, args) {
     const wanted = readPopArguments(args, 1, parseScoreEnd);
     if (typeof wanted === "string") context.reply.error(wanted);

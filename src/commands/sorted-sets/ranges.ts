@@ -78,6 +78,7 @@ const zrangestore = {
     reversed,
     limit,
   ],
+  stores: "copy",
   run(context, args) {
     storeRange(context, args, stored);
   },

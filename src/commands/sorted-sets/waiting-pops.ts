@@ -4,6 +4,7 @@ import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { popFacts } from "../cross-shard/pops.ts";
 import { countedKeys, keyRange } from "../key-specs.ts";
 import { readPopArguments } from "../pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
@@ -31,6 +32,7 @@ const bzpopmin = {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
+  ...popFacts("zset", 0),
   run(context, args) {
     popOne(context, args, "min");
   },
@@ -53,6 +55,7 @@ const bzpopmax = {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [keys, timeout],
   waits: always,
+  ...popFacts("zset", 0),
   run(context, args) {
     popOne(context, args, "max");
   },
@@ -80,6 +83,7 @@ const bzmpop = {
     { name: "count", type: "integer", token: "COUNT", optional: true },
   ],
   waits: always,
+  ...popFacts("zset", 2),
   run(context, args) {
     const { reply } = context;
     const wanted = readPopArguments(args, 2, parseScoreEnd);

@@ -25,6 +25,7 @@ import { readCollection } from "../typed-entry.ts";
 import { deadlineAfter } from "../waiting/timeout.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { readsStreams } from "../costs/streams.ts";
+import { readingAsConsumer, readingStreams, readOfOneStream } from "./across-shards.ts";
 import { consumerOf } from "./consumers.ts";
 import {
   claimAndDeliver,
@@ -69,6 +70,7 @@ const xread = {
   keySpecs: [keysBehindStreams(1)],
   arguments: [count, milliseconds, streams],
   waits: hasBlock,
+  split: readingStreams,
   run: readEntries,
 } as const satisfies DataCommand;
 
@@ -103,6 +105,8 @@ const xreadgroup = {
     streams,
   ],
   waits: hasBlock,
+  conditional: readingAsConsumer,
+  replayOn: readOfOneStream,
   run: readAsConsumer,
 } as const satisfies DataCommand;
 

@@ -26,7 +26,12 @@ const delex = {
   work: deletesIfEqual,
   level: redis8Level,
   keySpecs: [
-    { ...oneKey(1, "RW", "delete", "variable_flags"), notes: "Without a condition the value is not used." },
+    {
+      ...oneKey(1, "RW", "delete", "variable_flags"),
+      notes: "Without a condition the value is not used.",
+      flagsOf: (args) =>
+        args.slice(2).some((arg) => isComparisonKind(arg.toLowerCase())) ? null : ["RM", "delete"],
+    },
   ],
   arguments: [key, { name: "condition", type: "oneof", optional: true, arguments: comparisonArguments }],
   run: deleteIf,

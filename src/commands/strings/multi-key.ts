@@ -7,8 +7,10 @@ import { valueErrors } from "../../resp/value-errors.ts";
 import { storedString } from "../../values/string/string-value.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
+import { listingKeys } from "../cross-shard/splits.ts";
 import { keyRange, keyRangeWithStep } from "../key-specs.ts";
 import { readsStrings, storesCountedPairs, storesPairs } from "../costs/strings.ts";
+import { settingIfNew, settingPairs, settingWithOptions } from "./across-shards.ts";
 import { expirationArgument } from "./deadline.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { isStringEntry } from "./string-value.ts";
@@ -36,6 +38,7 @@ const mget = {
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
   tips: ["request_policy:multi_shard"],
+  split: listingKeys,
   run: getAll,
 } as const satisfies DataCommand;
 
@@ -54,6 +57,8 @@ const mset = {
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "update")],
   arguments: [pairs],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  split: settingPairs,
+  effectOnKey: setOfPair,
   run(context, args) {
     if (args.length % 2 === 0) return context.reply.error(errorFor.wrongArity("mset"));
     setAll(context, args);
@@ -75,6 +80,8 @@ const msetnx = {
   work: storesPairs,
   keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "insert")],
   arguments: [pairs],
+  conditional: settingIfNew,
+  effectOnKey: setOfPair,
   run(context, args) {
     if (args.length % 2 === 0) return context.reply.error(errorFor.wrongArity("msetnx"));
     for (let at = 1; at < args.length; at += 2) {
@@ -121,8 +128,20 @@ const msetex = {
     expirationArgument("keepttl"),
   ],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  conditional: settingWithOptions,
+  effectOnKey: (args, at) => [
+    args[0]!,
+    "1",
+    args[at]!,
+    args[at + 1]!,
+    ...args.slice(2 + 2 * Number(args[1])),
+  ],
   run: setAllWithOptions,
 } as const satisfies DataCommand;
+
+function setOfPair(args: readonly string[], at: number): readonly string[] {
+  return ["SET", args[at]!, args[at + 1]!];
+}
 
 export const multiKeyCommands: readonly Command[] = [mget, mset, msetnx, msetex];
 

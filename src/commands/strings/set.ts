@@ -8,7 +8,7 @@ import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { oneKey } from "../key-specs.ts";
 import { storesValue, storesValueIf } from "../costs/strings.ts";
-import { comparisonArguments, meets } from "./comparison.ts";
+import { comparisonArguments, isComparisonKind, meets } from "./comparison.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { type DeadlineUnit, readDeadline } from "./deadline.ts";
 import { isStringEntry, readString } from "./string-value.ts";
@@ -39,6 +39,10 @@ const set = {
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),
       notes: "Without `GET` the key is not read.",
+      flagsOf(args) {
+        const options = args.slice(3).map((arg) => arg.toLowerCase());
+        return options.includes("get") ? null : [options.some(isComparisonKind) ? "RW" : "OW", "update"];
+      },
     },
   ],
   arguments: [

@@ -52,6 +52,7 @@ const facts = {
   arity: -2,
   internal: true,
   runsOthers: true,
+  isTransaction: true,
   keySpecs: [],
   arguments: [
     { name: "watches", type: "integer" },

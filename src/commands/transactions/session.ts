@@ -25,6 +25,7 @@ export const multi: LocalCommand = {
   complexity: "O(1)",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  controlsTransaction: true,
   run({ reply, client }) {
     if (client.transaction.isOpen) return reply.error(errors.multiNested);
     client.transaction.open(client.dbIndex);
@@ -40,6 +41,7 @@ export const exec: LocalCommand = {
   complexity: "Depends on commands in the transaction",
   arity: 1,
   flags: ["noscript", "loading", "stale", "skip_slowlog"],
+  controlsTransaction: true,
   forward({ client }) {
     const { transaction } = client;
     if (!transaction.isOpen || transaction.isDoomed) return null;
@@ -80,6 +82,7 @@ const discard: LocalCommand = {
   complexity: "O(N), when N is the number of queued commands",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  controlsTransaction: true,
   run({ reply, client }) {
     if (!client.transaction.isOpen) return reply.error(errors.discardWithoutMulti);
     client.transaction.end();
@@ -97,6 +100,7 @@ const watch: LocalCommand = {
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
+  controlsTransaction: true,
   forward({ client, cluster }, args): Forwarded | null {
     if (client.transaction.isOpen) return null;
     const keys = args.slice(1);

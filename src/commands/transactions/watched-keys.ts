@@ -10,6 +10,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isPinned, slotOfKey } from "../../shard-state/pins.ts";
 import { levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { DataCommand } from "../command.ts";
+import { listingKeys } from "../cross-shard/splits.ts";
 import type { NamedKey } from "../cross-shard/text-lists.ts";
 import { keyRange } from "../key-specs.ts";
 
@@ -70,6 +71,7 @@ const facts = {
   arity: -2,
   flags: ["noscript", "no_multi"],
   internal: true,
+  split: listingKeys,
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
 } as const satisfies Partial<DataCommand>;

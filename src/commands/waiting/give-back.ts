@@ -27,6 +27,7 @@ export const giveBackCommand: DataCommand = {
     { name: "command", type: "string" },
     { name: "argument", type: "string", multiple: true },
   ],
+  innerCall: callGivenBack,
   run(context, args) {
     const { reply } = context;
     const call = callGivenBack(args);
@@ -39,7 +40,7 @@ export const giveBackCommand: DataCommand = {
 };
 
 /** The call whose answer these arguments of the command give back. */
-export function callGivenBack(args: readonly string[]): readonly string[] {
+function callGivenBack(args: readonly string[]): readonly string[] {
   return args.slice(2 + Number(parseInteger(args[1] ?? "") ?? 0));
 }
 

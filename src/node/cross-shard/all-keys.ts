@@ -33,13 +33,12 @@ interface SlotRequests<Result> {
 const scanStepsMax = 16;
 const retryMs = 10;
 
-/** By the command's name. Each returns the encoded reply. */
-export const allKeysReaders: ReadonlyMap<string, (session: Session, call: InnerCall) => Task<string>> =
-  new Map([
-    ["scan", scan],
-    ["dbsize", merging((results) => integerReply(totalOf(results)))],
-    ["randomkey", merging(drawKey)],
-  ]);
+/** By `DataCommand.readsEachSlot`. Each returns the encoded reply. */
+export const allKeysReaders = {
+  cursor: scan,
+  count: merging((results) => integerReply(totalOf(results))),
+  draw: merging(drawKey),
+} as const;
 
 function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
   const request = readScan(args);

@@ -14,7 +14,7 @@ import {
   textIn,
 } from "../../commands/cross-shard/encoded-replies.ts";
 import { type FoundCall, foundCalls } from "../../commands/cross-shard/footprint.ts";
-import { isWellFormedPop, popArgsWith, popForms } from "../../commands/cross-shard/pops.ts";
+import { isWellFormedPop, popArgsWith } from "../../commands/cross-shard/pops.ts";
 import { awaitArgs, type Awaited, lastIdCommand } from "../../commands/cross-shard/reads.ts";
 import { keysOf } from "../../commands/keys-of.ts";
 import { parseEnd } from "../../commands/lists/ends.ts";
@@ -77,8 +77,8 @@ export function* runBlocking(session: Session, call: FoundCall, blocking: Blocki
 /** Null for a command that needs no more than one transaction, also to fail; a string is its reply. */
 function* takerOf(session: Session, call: FoundCall): Task<Taker | string | null> {
   const { command, args } = call;
-  if (command.name === "xread" || command.name === "xreadgroup") return yield* streamTaker(session, call);
-  const form = popForms.get(command.name);
+  if (command.group === "stream" && command.waits !== undefined) return yield* streamTaker(session, call);
+  const form = command.pop;
   if (form === undefined ? !isBlockingMove(call) : !isWellFormedPop(form, args)) return null;
   const timeout = command.waits === undefined ? null : form?.countAt === 2 ? args[1]! : args.at(-1)!;
   const deadlineMs = timeout === null ? null : readDeadline(timeout, Math.floor(session.clock.monotonicMs()));
@@ -96,8 +96,9 @@ function* takerOf(session: Session, call: FoundCall): Task<Taker | string | null
 
 /** With arguments that are valid, but for the timeout. */
 function isBlockingMove({ command, args }: FoundCall): boolean {
-  if (command.name !== "blmove") return command.name === "brpoplpush";
-  return args.slice(3, 5).every((end) => parseEnd(end) !== null);
+  return (
+    command.waits !== undefined && command.movedEnds?.(args).every((end) => parseEnd(end) !== null) === true
+  );
 }
 
 /** Locks only the keys up to the first one that exists, and none if all are missing. */
@@ -121,7 +122,7 @@ function* streamTaker(session: Session, call: FoundCall): Task<Taker | string | 
   const { command, args, dbIndex } = call;
   const nowMs = Math.floor(session.clock.monotonicMs());
   const context = { keyspace: { level: featureLevel }, nowMs, isForScript: false };
-  const options = readReadOptions(args, command.name === "xread" ? "xread" : "xreadgroup", context);
+  const options = readReadOptions(args, command.flags.includes("write") ? "xreadgroup" : "xread", context);
   if (typeof options === "string" || options.blockMs === null) return null;
   const { keys, group, claimIdleMs } = options;
   let { ids } = options;

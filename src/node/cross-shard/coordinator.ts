@@ -3,7 +3,6 @@
 import { startTask, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { rulesAt } from "../../base/level-rules.ts";
-import { usesAllShards } from "../../commands/cross-shard/all-shard-changes.ts";
 import { readsIndirectly, type ReportedCall } from "../../commands/call-report.ts";
 import { errorReply } from "../../commands/cross-shard/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../commands/cross-shard/footprint.ts";
@@ -19,6 +18,7 @@ import {
   usesNamedKeysOnly,
 } from "../../commands/shard-entries/ownership.ts";
 import { shardReads } from "../../commands/search/shard-reads.ts";
+import { usesAllShards } from "../../commands/shard-facts.ts";
 import { transactionOf } from "../../commands/transactions/execute.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -113,7 +113,8 @@ export class Coordinator {
         return true;
     }
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
-    if (calls.some(({ command }) => command.usesAllKeys === true && command.name !== "swapdb")) return true;
+    if (calls.some(({ command }) => command.usesAllKeys === true && command.swapsDatabases !== true))
+      return true;
     if (calls.some((inner) => clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner)))
       return true;
     if (slotOfCall(commands, call, pins) !== "several") return false;
@@ -244,7 +245,7 @@ function* runOne(session: Session, request: Request, blocking: Blocking): Task<s
   if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
   if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
   if (shardReads.has(command.name)) return yield* readIndex(session, request);
-  const reader = allKeysReaders.get(command.name);
+  const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);
   const reply = shaOf(args) === null ? null : yield* runScriptOnOneShard(session, request);

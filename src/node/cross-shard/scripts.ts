@@ -3,7 +3,7 @@
 
 import type { Task } from "../../archive/task.ts";
 import { errorReply, isErrorReply, textIn } from "../../commands/cross-shard/encoded-replies.ts";
-import { mergeScriptExists } from "../../commands/cross-shard/splits.ts";
+import { mergeScriptExists } from "../../commands/scripting/scripts.ts";
 import type { InnerCall } from "../../commands/transactions/execute.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";

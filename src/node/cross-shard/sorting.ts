@@ -19,7 +19,7 @@ import { onlyReplyIn, runTransaction } from "./transaction.ts";
 /** Returns the encoded reply of SORT or SORT_RO. */
 export function* runSort(session: Session, call: FoundCall): Task<string> {
   const { command, args, dbIndex } = call;
-  const options = readSortOptions(args, command.name === "sort");
+  const options = readSortOptions(args, command.flags.includes("write"));
   if (typeof options === "string") return errorReply(options);
   const patterns = [options.by, ...options.get].filter((pattern) => pattern?.kind === "key");
   const key = args[1]!;

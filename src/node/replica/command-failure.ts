@@ -43,7 +43,8 @@ export function namedCommand(
 ): NamedCommand {
   const { args, caller, dbIndex } = call;
   const found = commands.lookup(args);
-  const isTransaction = found.fullName === "raft.exec";
+  const isTransaction =
+    found.kind === "command" && found.command.scope === "data" && found.command.isTransaction === true;
   const isInternal = found.kind === "command" && found.command.internal === true;
   const calls = isTransaction ? (transactionOf(args)?.calls ?? []) : [call];
   const key = calls.map((each) => firstKeyOf(each.args, commands)).find((each) => each !== undefined);

@@ -1,8 +1,6 @@
 // An administrative command that only the leader can carry out, passed on by another node as a client would send it.
 
-import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
-import { isNodeCommand } from "../../commands/raft/known-nodes.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import type { Network } from "../../peer/connection.ts";
@@ -50,7 +48,6 @@ function callAs(
   { address, config, clock, network, args }: NodeCall,
   done: (answer: RemoteAnswer) => void,
 ): void {
-  assert(isNodeCommand(args), "a command that the cluster password permits");
   const { host, port } = address;
   const timeoutMs = config.get("proxy-response-timeout");
   callRemote({ network, clock, host, port, credentials: credentialsOf(config), args, timeoutMs }, done);

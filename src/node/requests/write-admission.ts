@@ -70,7 +70,7 @@ function levelRefusal({ args, command }: Request, clusterLevel: number): string 
 
 /** A transaction with a command that the cluster's level does not have is discarded as a whole. */
 function laterCallRefusal(request: Request, commands: CommandTable, level: number): string | null {
-  if (rulesAt(level).hasRedis8Commands || request.command.name !== "raft.exec") return null;
+  if (rulesAt(level).hasRedis8Commands || request.command.isTransaction !== true) return null;
   const later = transactionOf(request.args)?.calls.find(({ args }) =>
     commands.isLaterThan(level, args[0] ?? ""),
   );

@@ -13,7 +13,6 @@ import { type Denial, denialFor } from "../../commands/acl/permission.ts";
 import { defaultUserName, User } from "../../commands/acl/user.ts";
 import { usersOf } from "../../commands/acl/users.ts";
 import type { AccessPort, ClientPort, Login } from "../../commands/context.ts";
-import { nodeCommands } from "../../commands/raft/known-nodes.ts";
 import type { CommandTable, FoundCommand } from "../../commands/table.ts";
 import type { Config } from "../../config/config.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
@@ -166,7 +165,7 @@ export class AccessControl implements AccessPort {
     found: FoundCommand,
     args: readonly string[],
   ): Denial | null {
-    if (isNode && this.#isForNodes(user, found.fullName)) return null;
+    if (isNode && this.#isForNodes(user, found)) return null;
     // One that is not there may do nothing.
     return denialFor((isUser ? this.user(user) : undefined) ?? new User(user), found, args);
   }
@@ -179,8 +178,10 @@ export class AccessControl implements AccessPort {
   }
 
   /** Besides what nodes need it is the way back in when nobody is left who may define users. */
-  #isForNodes(user: string, fullName: string): boolean {
-    return nodeCommands.has(fullName) || (fullName.startsWith("acl|") && this.user(user) === undefined);
+  #isForNodes(user: string, { command, fullName }: FoundCommand): boolean {
+    return (
+      command.isAllowedForNodes === true || (fullName.startsWith("acl|") && this.user(user) === undefined)
+    );
   }
 
   /** Notes for ACL LOG that a client was refused something. */

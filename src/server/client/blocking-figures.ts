@@ -25,13 +25,13 @@ export function blockingFiguresOf(clients: Iterable<Client>): BlockingFigures {
       // The destination of BLMOVE.
       if (flags.includes("insert")) continue;
       keys.add(`${request.dbIndex} ${key}`);
-      if (request.command.name === "xreadgroup") groupKeys.add(`${request.dbIndex} ${key}`);
+      if (request.command.group === "stream" && request.isWrite) groupKeys.add(`${request.dbIndex} ${key}`);
     }
   }
   return { blockingKeys: keys.size, blockingKeysOnNoKey: groupKeys.size, timedClients };
 }
 
-function timeoutOf({ command: { group, name }, args }: Request): string | undefined {
-  if (group !== "stream") return name.endsWith("mpop") ? args[1] : args.at(-1);
+function timeoutOf({ command: { group, pop }, args }: Request): string | undefined {
+  if (group !== "stream") return pop?.countAt === 2 ? args[1] : args.at(-1);
   return args.find((arg, at) => args[at - 1]?.toLowerCase() === "block" && /^\d+$/.test(arg));
 }

@@ -2,6 +2,7 @@
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { callsNoWritesScript } from "../../commands/scripting/no-writes.ts";
+import { exec } from "../../commands/transactions/session.ts";
 import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Client } from "./client.ts";
@@ -54,7 +55,7 @@ export class Pause {
   /** Whether the client's next command has to wait; it is told when it may go on. */
   holds(client: Client, call: SentCall, keyspace: Keyspace | null): boolean {
     if (this.#which === null || (client.replica !== null && call.command.name === "replconf")) return false;
-    const calls = call.command.name === "exec" ? client.transaction.queued : [call];
+    const calls = call.command === exec ? client.transaction.queued : [call];
     if (this.#which === "write" && !calls.some((each) => countsAsWrite(each, keyspace))) return false;
     this.#clients.add(client);
     client.wait.isForPause = true;
@@ -67,19 +68,9 @@ export class Pause {
   }
 }
 
-/** Commands without the flag `write` that Redis may send to its replicas. */
-const replicated: ReadonlySet<string> = new Set([
-  "eval",
-  "evalsha",
-  "fcall",
-  "pfcount",
-  "publish",
-  "spublish",
-]);
-
 /** By Redis' rule, and not by what enters the log here: SCRIPT LOAD and ACL SETUSER are no writes. */
 function countsAsWrite({ command, args }: SentCall, keyspace: Keyspace | null): boolean {
   if (command.flags.includes("write")) return true;
-  if (command.scope !== "data" || !replicated.has(command.name)) return false;
+  if (command.scope !== "data" || command.mayReplicate !== true) return false;
   return keyspace === null || !callsNoWritesScript({ command, args }, keyspace);
 }

@@ -58,6 +58,11 @@ test.each(["n1", "n2"])(
       ["INCR a", "QUEUED"],
       ["MULTI", "-ERR MULTI calls can not be nested"],
       ["EXEC", "[2]"],
+      // Only RESET itself is not queued.
+      ["MULTI", "OK"],
+      ["SLOWLOG RESET", "QUEUED"],
+      ["LATENCY RESET", "QUEUED"],
+      ["EXEC", "[OK, 0]"],
       ["MULTI", "OK"],
       ["INCR a", "QUEUED"],
       ["INCR", "-ERR wrong number of arguments for 'incr' command"],

@@ -4,7 +4,7 @@
 // A command that a follower passes on is seen twice: its write is judged where the client is told, its read where the
 // leader answers the follower.
 
-import { usesAllShards } from "../../../src/commands/cross-shard/all-shard-changes.ts";
+import { usesAllShards } from "../../../src/commands/shard-facts.ts";
 import type { CommandTable } from "../../../src/commands/table.ts";
 import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.ts";
 import { slotOfCall } from "../../../src/commands/shard-entries/ownership.ts";

@@ -1,0 +1,27 @@
+// How SMOVE is divided among shards. Only the member travels.
+
+import { answerWith, type Conditional, runInstead } from "../cross-shard/conditions.ts";
+import { integerIn, isErrorReply } from "../cross-shard/encoded-replies.ts";
+import type { FoundCall } from "../cross-shard/named-keys.ts";
+import { type Layout, stepAt } from "../cross-shard/splits.ts";
+
+export function movingMember(call: FoundCall, layout: Layout): Conditional {
+  const [, source = "", destination = "", member = ""] = call.args;
+  return {
+    probes: [
+      stepAt(call, layout, source, ["scard", source]),
+      stepAt(call, layout, source, ["sismember", source, member]),
+      stepAt(call, layout, destination, ["scard", destination]),
+    ],
+    steps: [],
+    decide([size = "", isMember = "", otherSize = ""]) {
+      if (isErrorReply(size) || integerIn(size) === 0) return answerWith(size);
+      if (isErrorReply(otherSize)) return answerWith(otherSize);
+      if (integerIn(isMember) === 0) return answerWith(isMember);
+      return runInstead(
+        stepAt(call, layout, source, ["srem", source, member]),
+        stepAt(call, layout, destination, ["sadd", destination, member]),
+      );
+    },
+  };
+}

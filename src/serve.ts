@@ -10,7 +10,7 @@ import type { LineLogger } from "./base/line-logger.ts";
 import { featureLevel, redisVersion, vlotCommit, vlotVersion } from "./base/version.ts";
 import { messageOf } from "./base/message-of.ts";
 import { allCommands } from "./commands/all-commands.ts";
-import { CommandTable } from "./commands/table.ts";
+import { CommandTable } from "./engine/table.ts";
 import type { Config } from "./config/config.ts";
 import {
   commandExitStatus,

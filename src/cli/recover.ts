@@ -3,9 +3,9 @@
 // committed. The old files are kept. It is said before what may be lost, and nothing is done without a yes.
 
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
-import { leaveOthers } from "../commands/shard-entries/shard-entries.ts";
+import { leaveOthers } from "../sharding/entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
-import { CommandTable } from "../commands/table.ts";
+import { CommandTable } from "../engine/table.ts";
 import { commandExitStatus, ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { segmentSizeOf } from "../node/configured.ts";

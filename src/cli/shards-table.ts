@@ -1,6 +1,6 @@
 // A cluster of several shards on one screen: a line for each shard, and one for slots on their way.
 
-import { parseSlots, slotsOf } from "../shard-state/slots.ts";
+import { parseSlots, slotsOf } from "../sharding/state/slots.ts";
 import type { NodeView } from "../health/node-view.ts";
 import { bytesText } from "../health/phrases.ts";
 import { type ShardSummary, shardSummaries } from "../health/shard-summary.ts";

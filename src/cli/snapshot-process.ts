@@ -7,7 +7,7 @@
 
 import { messageOf } from "../base/message-of.ts";
 import { allCommands } from "../commands/all-commands.ts";
-import { CommandTable } from "../commands/table.ts";
+import { CommandTable } from "../engine/table.ts";
 import { ConfigError, damagedExitStatus, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { makeSnapshot, type SnapshotTask } from "../node/snapshots/snapshot-maker.ts";
 import type {

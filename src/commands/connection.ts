@@ -4,9 +4,9 @@
 import { redisVersion } from "../base/version.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../resp/errors.ts";
-import { defaultUserName } from "./acl/user.ts";
-import type { Command, LocalCommand } from "./command.ts";
-import type { LocalContext } from "./context.ts";
+import { defaultUserName } from "../engine/permissions/user.ts";
+import type { Command, LocalCommand } from "../engine/command.ts";
+import type { LocalContext } from "../engine/context.ts";
 import { readDatabaseIndex } from "./database-index.ts";
 import { writeModules } from "./server/built-in-modules.ts";
 

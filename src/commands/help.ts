@@ -1,7 +1,7 @@
 // The HELP subcommand that each container command has, in Redis' layout.
 
-import type { CommandGroup, LocalCommand } from "./command.ts";
-import type { LocalContext } from "./context.ts";
+import type { CommandGroup, LocalCommand } from "../engine/command.ts";
+import type { LocalContext } from "../engine/context.ts";
 
 export interface HelpFacts {
   /** The container's name, lower case. */

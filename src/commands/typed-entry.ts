@@ -6,7 +6,7 @@ import type { Collection } from "../values/collections/collection.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
 import { errors } from "../resp/errors.ts";
-import type { DataContext } from "./context.ts";
+import type { DataContext } from "../engine/context.ts";
 
 export type TypedEntry<Value> = KeyEntry & { readonly value: Value };
 

@@ -10,7 +10,7 @@ import {
   rangesOf,
   slotCount,
   type SlotRange,
-} from "../shard-state/slots.ts";
+} from "../sharding/state/slots.ts";
 import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import type { Finding } from "./finding.ts";

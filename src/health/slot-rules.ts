@@ -1,6 +1,13 @@
 // What is wrong with how shards share the slots.
 
-import { formatSlots, hasSlot, rangesOf, slotCount, type SlotRange, slotsOf } from "../shard-state/slots.ts";
+import {
+  formatSlots,
+  hasSlot,
+  rangesOf,
+  slotCount,
+  type SlotRange,
+  slotsOf,
+} from "../sharding/state/slots.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
 import { cliAddress } from "./phrases.ts";

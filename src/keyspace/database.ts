@@ -8,7 +8,7 @@
 // How the keys lie in memory is the affair of `key-store.ts`; test/bench/keyspace.ts measures it.
 
 import type { ValueBytes } from "../base/value-bytes.ts";
-import type { Pins } from "../shard-state/pins.ts";
+import type { Pins } from "../sharding/state/pins.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import type { KeyChange } from "./change-events.ts";
 import { FrozenKeys, type Moment } from "./snapshots/frozen-keys.ts";

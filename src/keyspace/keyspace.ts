@@ -11,7 +11,7 @@
 import { assert } from "../base/assert.ts";
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import { featureLevel } from "../base/version.ts";
-import type { Pins } from "../shard-state/pins.ts";
+import type { Pins } from "../sharding/state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import type { ChangeEvents, ChangeSubscriber } from "./change-events.ts";
 import { MigrationChanges } from "./migration-changes.ts";
@@ -29,7 +29,7 @@ import { defaultLimits, type Limits } from "./limits.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
 import { someQueuesAreLong } from "./records/row-queue.ts";
-import type { Shard } from "../shard-state/shard.ts";
+import type { Shard } from "../sharding/state/shard.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";

@@ -7,7 +7,7 @@
 // A staging whose migration was not accepted is abandoned. Each log entry then removes some of its keys.
 
 import { bytesOf } from "../base/byte-strings.ts";
-import type { SlotRange } from "../shard-state/slots.ts";
+import type { SlotRange } from "../sharding/state/slots.ts";
 import { databaseCount } from "./database-count.ts";
 import type { Database } from "./database.ts";
 import { KeyDigest } from "./key-digest.ts";

@@ -3,7 +3,7 @@
 // member-parts.ts builds the larger parts, and member-reactions.ts passes events on to them.
 
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
-import type { ExecutionEvents } from "../commands/execution-events.ts";
+import type { ExecutionEvents } from "../engine/execution-events.ts";
 import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
 import { levelOf, type Member, type Message, type NodeId, noNode } from "../raft/types.ts";
@@ -48,7 +48,7 @@ import { Replica } from "./replica/replica.ts";
 import type { Request } from "./requests/request.ts";
 import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
-import { Sharding } from "./shard-coordination/sharding.ts";
+import { Sharding } from "../sharding/coordination/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";

@@ -3,27 +3,32 @@
 
 import { assert } from "../base/assert.ts";
 import { viewFor } from "../commands/cluster/members.ts";
-import type { ClusterNodeView, ClusterPort, LentSnapshot, SentElsewhere } from "../commands/cluster-port.ts";
-import type { PeerHello } from "../commands/context.ts";
-import type { HaltPort } from "../commands/raft/halt.ts";
+import type { PeerHello } from "../engine/ports/client-port.ts";
+import type {
+  ClusterNodeView,
+  ClusterPort,
+  LentSnapshot,
+  SentElsewhere,
+} from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
+import type { HaltPort } from "../engine/ports/halt-port.ts";
 import { stateDigest } from "../keyspace/snapshots/snapshot.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
 import { refusals } from "../peer/hello.ts";
 import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
-import { addressFor, announcedIn, type ClientLink } from "../shard-state/client-address.ts";
-import { noPins, type Pins } from "../shard-state/pins.ts";
-import type { ShardGossip } from "../shard-state/remote-shard.ts";
-import { Shard } from "../shard-state/shard.ts";
-import type { SlotRange } from "../shard-state/slots.ts";
+import { addressFor, announcedIn, type ClientLink } from "../sharding/state/client-address.ts";
+import { noPins, type Pins } from "../sharding/state/pins.ts";
+import type { ShardGossip } from "../sharding/state/remote-shard.ts";
+import { Shard } from "../sharding/state/shard.ts";
+import type { SlotRange } from "../sharding/state/slots.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { AddResult } from "./membership/administration.ts";
 import { clusterNodeViews } from "./membership/cluster-view.ts";
-import type { Coordinator } from "./cross-shard/coordinator.ts";
+import type { Coordinator } from "../sharding/coordination/cross-shard/coordinator.ts";
 import { ClusterMember } from "./cluster-member.ts";
-import type { SlottedCall } from "../commands/shard-entries/ownership.ts";
+import type { SlottedCall } from "../engine/slots/ownership.ts";
 import { askLeader, askNode } from "./requests/leader-call.ts";
 import { noMajority } from "./membership/majority.ts";
 import type { MemberDisposition } from "./member-options.ts";
@@ -31,10 +36,10 @@ import type { ClusterNodeOptions } from "./node-options.ts";
 import { type CommandsElsewhere, sendElsewhere } from "./requests/commands-elsewhere.ts";
 import { askAs, writeAs } from "./requests/own-call.ts";
 import { executeOn } from "./own-data.ts";
-import { gossipOfMember } from "./shard-coordination/shard-gossip.ts";
-import type { RemoteShardProxy } from "./shard-coordination/remote-shard-proxy.ts";
-import { pushUsers } from "./shard-coordination/definition-push.ts";
-import { isForOwnSlot, slotRefusal } from "./shard-coordination/slot-admission.ts";
+import { gossipOfMember } from "../sharding/coordination/shard-gossip.ts";
+import type { RemoteShardProxy } from "../sharding/coordination/remote-shard-proxy.ts";
+import { pushUsers } from "../sharding/coordination/definition-push.ts";
+import { isForOwnSlot, slotRefusal } from "../sharding/coordination/slot-admission.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
 import type { Done, Request, Requester } from "./requests/request.ts";

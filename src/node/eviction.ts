@@ -2,7 +2,7 @@
 // data are beyond the limit, chooses keys, and has the log remove them on all nodes. Clients' writes are not held up for that: the
 // removal goes into the log with those that come next, so the data are beyond the limit by what one or two entries bring.
 //
-// Where that is too much, the replicas evict by themselves (commands/memory-guard.ts).
+// Where that is too much, the replicas evict by themselves (engine/limits/memory-guard.ts).
 //
 // One removal is under way at a time, and the next is chosen when it has been applied: no key is chosen twice.
 

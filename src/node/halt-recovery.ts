@@ -10,15 +10,10 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import {
-  type ApplyState,
-  applyStateOf,
-  type HaltPort,
-  skipArgs,
-  type SkipRequest,
-} from "../commands/raft/halt.ts";
+import { applyStateOf, skipArgs } from "../commands/raft/halt.ts";
 import type { Config } from "../config/config.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import type { ApplyState, HaltPort, SkipRequest } from "../engine/ports/halt-port.ts";
 import type { Network } from "../peer/connection.ts";
 import { isAfter, type LogIndex, type Member, type NodeId } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";

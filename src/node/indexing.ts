@@ -4,11 +4,11 @@
 // indexed keys are held while the indexes are far behind, which bounds what a query waits for.
 
 import type { Clock, Timer } from "../base/clock.ts";
-import type { Invocation } from "../commands/call-refusal.ts";
-import { foundCalls, isTransaction } from "../commands/cross-shard/footprint.ts";
-import { keysTouched } from "../commands/shard-entries/ownership.ts";
-import type { CommandTable } from "../commands/table.ts";
-import { transactionOf } from "../commands/transactions/execute.ts";
+import type { Invocation } from "../engine/call-refusal.ts";
+import { foundCalls, isTransaction } from "../engine/slots/footprint.ts";
+import { keysTouched } from "../engine/slots/ownership.ts";
+import type { CommandTable } from "../engine/table.ts";
+import { transactionOf } from "../engine/transactions/codec.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { hasFencedSlots } from "../search/index-view.ts";
 import { indexesOf } from "../search/indexes.ts";

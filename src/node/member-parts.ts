@@ -1,7 +1,7 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
-import { usersOf } from "../commands/acl/users.ts";
+import { usersOf } from "../engine/permissions/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
 import { noNode } from "../raft/types.ts";

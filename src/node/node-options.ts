@@ -3,11 +3,11 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
-import type { CommandTable } from "../commands/table.ts";
+import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { Network } from "../peer/connection.ts";
 import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
-import type { SlotRange } from "../shard-state/slots.ts";
+import type { SlotRange } from "../sharding/state/slots.ts";
 import type { Disk } from "../storage/disk/disk.ts";
 import type { ClusterMemberOptions, MemberEvents } from "./member-options.ts";
 import type { Advertised } from "./membership/relocation.ts";

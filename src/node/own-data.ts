@@ -1,8 +1,8 @@
 // What a node does with the data that it has itself, past the log, for diagnosis.
 
 import type { Clock } from "../base/clock.ts";
-import { nobody } from "../commands/call.ts";
-import type { CommandTable } from "../commands/table.ts";
+import { nobody } from "../engine/call.ts";
+import type { CommandTable } from "../engine/table.ts";
 import { errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { StateMachine } from "./replica/state-machine.ts";

@@ -2,7 +2,7 @@
 // only these records.
 
 import type { ArchiveStatus } from "./archiving/archive-progress.ts";
-import type { CrossShardStatus } from "./cross-shard/status.ts";
+import type { CrossShardStatus } from "../sharding/coordination/cross-shard/status.ts";
 import type { LeaderHistory } from "./leader-history.ts";
 import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";

@@ -4,12 +4,12 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import { refusalOfCalls } from "../commands/call-refusal.ts";
-import type { Call } from "../commands/call.ts";
-import type { ScriptStops } from "../commands/execution-events.ts";
+import { refusalOfCalls } from "../engine/call-refusal.ts";
+import type { Call } from "../engine/call.ts";
+import type { ScriptStops } from "../engine/execution-events.ts";
 import { refusedAfterStopMs } from "../commands/scripting/run.ts";
 import { scriptIdOf } from "../commands/scripting/script-id.ts";
-import type { CommandTable } from "../commands/table.ts";
+import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { scriptErrors } from "../resp/script-errors.ts";

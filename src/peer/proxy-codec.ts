@@ -33,7 +33,7 @@ export interface ProxyRequest {
   readonly noTouch: boolean;
   /** As `Caller.seesOneServer`. */
   readonly seesOneServer?: true | undefined;
-  /** What the sender wants to be told before the reply (commands/call-report.ts); nothing when left out. */
+  /** What the sender wants to be told before the reply (engine/call-report.ts); nothing when left out. */
   readonly report?: "denials" | "reads" | undefined;
   /** The name of the user whose permissions count; a byte string below 65,536 bytes. */
   readonly user: string;

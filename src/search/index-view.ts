@@ -2,7 +2,7 @@
 
 import type { Budget } from "../base/budget.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { isPinned, slotOfKey } from "../shard-state/pins.ts";
+import { isPinned, slotOfKey } from "../sharding/state/pins.ts";
 import { shown } from "./arguments.ts";
 import { Document } from "./document.ts";
 import { elementsOf } from "./fields/field-index.ts";

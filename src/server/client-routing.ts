@@ -1,10 +1,10 @@
 // What `follower-mode` means for one client: whether its commands are forwarded or redirected, and what a node in `standalone` mode
 // refuses because one standalone Redis would not answer so.
 
-import type { LocalCommand } from "../commands/command.ts";
-import type { SlottedCall } from "../commands/shard-entries/ownership.ts";
-import { usesAllShards } from "../commands/shard-facts.ts";
-import type { FoundCommand, LookupError } from "../commands/table.ts";
+import type { LocalCommand } from "../engine/command.ts";
+import type { SlottedCall } from "../engine/slots/ownership.ts";
+import { usesAllShards } from "../engine/shard-facts.ts";
+import type { FoundCommand, LookupError } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { OptionValue } from "../config/options.ts";
 import type { ClusterNode, Disposition } from "../node/cluster-node.ts";

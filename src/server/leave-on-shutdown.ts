@@ -3,7 +3,7 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import type { ClusterPort } from "../commands/cluster-port.ts";
+import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { Config } from "../config/config.ts";
 
 export interface LeavingOptions {

@@ -2,9 +2,9 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import type { ClusterPort } from "../commands/cluster-port.ts";
-import type { PeerHello } from "../commands/context.ts";
-import type { CommandTable } from "../commands/table.ts";
+import type { PeerHello } from "../engine/ports/client-port.ts";
+import type { ClusterPort } from "../engine/ports/cluster-port.ts";
+import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { KeyspaceObserver } from "../keyspace/keyspace-observer.ts";
 import type { StatusSource } from "../node/status.ts";

@@ -4,24 +4,24 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
+import type { LocalContext } from "../engine/context.ts";
+import type { ClientPort, PeerHello } from "../engine/ports/client-port.ts";
+import type { CommandDurations, LatencyPort, SlowLogPort } from "../engine/ports/diagnosis-ports.ts";
+import type { RedisReplicaPort, SyncRequest } from "../engine/ports/redis-replicas.ts";
+import type { BufferLimits } from "../config/option.ts";
+import { formatAddress } from "../config/parse-value.ts";
 import type {
-  ClientPort,
-  LocalContext,
-  PeerHello,
   MemoryFigures,
   ServerPort,
   ShutdownRequest,
   SubscriptionsPort,
-} from "../commands/context.ts";
-import type { CommandDurations, LatencyPort, SlowLogPort } from "../commands/diagnosis/ports.ts";
-import type { RedisReplicaPort, SyncRequest } from "../commands/server/redis-replicas.ts";
-import type { BufferLimits } from "../config/option.ts";
-import { formatAddress } from "../config/parse-value.ts";
+} from "../engine/ports/server-port.ts";
+import type { DatabaseFigures } from "../engine/ports/shards-port.ts";
 import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
 import type { Request } from "../node/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
-import type { ClientLink } from "../shard-state/client-address.ts";
+import type { ClientLink } from "../sharding/state/client-address.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
 import { Acceptor } from "./acceptor.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -41,7 +41,6 @@ import { GarbageLimit } from "./garbage-limit.ts";
 import { type Memory, type MemoryUsage, processMemory } from "./metrics/memory-usage.ts";
 import type { ClientSocket, PeerConnection } from "./client/peer-connection.ts";
 import { SlowCommands } from "./metrics/slow-commands.ts";
-import type { DatabaseFigures } from "../commands/cross-shard/other-shards.ts";
 import { Messaging } from "./messaging/messaging.ts";
 import { PlainRedirects } from "./metrics/plain-redirects.ts";
 import { WorkloadHistory } from "./metrics/workload-history.ts";

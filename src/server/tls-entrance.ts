@@ -5,7 +5,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket, SocketHandler } from "bun";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import type { Encryption } from "../commands/context.ts";
+import type { Encryption } from "../engine/ports/client-port.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import { acceptHandshake, handshakeFault, isTlsFault } from "../tls/accept.ts";
 import { acknowledgeNow } from "../peer/sockets/tcp-option.ts";

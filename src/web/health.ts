@@ -1,6 +1,6 @@
 // What load balancers and orchestrators ask: does the process answer, can this node do its part, does it lead.
 
-import type { ClusterPort } from "../commands/cluster-port.ts";
+import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { OptionValue } from "../config/options.ts";
 
 /** What it takes to judge a node. */

@@ -1,9 +1,9 @@
 // What a node shows to its operators, put together.
 
 import type { Logger } from "../base/logger.ts";
-import type { ClusterPort } from "../commands/cluster-port.ts";
-import type { ServerPort } from "../commands/context.ts";
+import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { Config } from "../config/config.ts";
+import type { ServerPort } from "../engine/ports/server-port.ts";
 import type { StatusSource } from "../node/status.ts";
 import { leadership, readiness } from "./health.ts";
 import { MetricsPage } from "./metrics/metrics-page.ts";

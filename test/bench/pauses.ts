@@ -3,10 +3,10 @@
 // is time of the processor on the main thread, where other work does not count; some systems tell it in steps of 4 ms. Of all
 // rounds the best counts.
 
-import { nobody } from "../../src/commands/call.ts";
-import { Execution } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/engine/call.ts";
+import { Execution } from "../../src/engine/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { MomentLostError } from "../../src/keyspace/snapshots/frozen-keys.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";

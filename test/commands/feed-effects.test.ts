@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { guaranteesLevel } from "../../src/base/version.ts";
-import { streamAt } from "../../src/commands/feeds/streams.ts";
+import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { matchesKey } from "../../src/keyspace/feeds/feed.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { noReply } from "../../src/resp/no-reply.ts";

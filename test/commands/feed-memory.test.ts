@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { guaranteesLevel } from "../../src/base/version.ts";
-import { streamAt } from "../../src/commands/feeds/streams.ts";
+import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { evictDownTo } from "../../src/keyspace/immediate-eviction.ts";
 import { usedMemory } from "../../src/keyspace/memory-limit.ts";
 import { feedErrors } from "../../src/resp/feed-errors.ts";

@@ -1,7 +1,7 @@
 // What the tests of change feeds share.
 
 import { expect } from "bun:test";
-import { streamAt } from "../../src/commands/feeds/streams.ts";
+import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { CommandHarness } from "./harness.ts";
 
 /** A harness that has run these lines without an error. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { guaranteesLevel } from "../../src/base/version.ts";
-import { streamAt } from "../../src/commands/feeds/streams.ts";
+import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { streamKeyIn } from "../../src/keyspace/feeds/stream-names.ts";
 import { keySlot } from "../../src/base/key-slot.ts";

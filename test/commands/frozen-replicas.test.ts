@@ -2,10 +2,10 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { nobody } from "../../src/commands/call.ts";
-import { Execution } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/engine/call.ts";
+import { Execution } from "../../src/engine/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { KeyspaceLoader } from "../../src/keyspace/snapshots/snapshot-loader.ts";

@@ -9,11 +9,11 @@
 
 import { assert } from "../../src/base/assert.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
-import { nobody } from "../../src/commands/call.ts";
-import { Execution } from "../../src/commands/execution.ts";
+import { nobody } from "../../src/engine/call.ts";
+import { Execution } from "../../src/engine/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import type { EffectRecorder } from "../../src/commands/effects/recorder.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import type { EffectRecorder } from "../../src/engine/effects/recorder.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";

@@ -2,13 +2,13 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { transactionArgs } from "../../src/commands/transactions/execute.ts";
-import { pinGuard } from "../../src/commands/transactions/watched-keys.ts";
+import { transactionArgs } from "../../src/engine/transactions/codec.ts";
+import { pinGuard } from "../../src/engine/transactions/watch-tokens.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { crossShardErrors } from "../../src/resp/cross-shard-errors.ts";
-import { Shard } from "../../src/shard-state/shard.ts";
+import { Shard } from "../../src/sharding/state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 /** Database 3 has the keys a and b. It is pinned, and then the slots of `gone` become another shard's. */

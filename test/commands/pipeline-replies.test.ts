@@ -2,10 +2,10 @@
 
 import { expect, test } from "bun:test";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { nobody } from "../../src/commands/call.ts";
-import { mayReplyTooMuch, runSeparately } from "../../src/commands/cross-shard/pipelines.ts";
-import { Execution } from "../../src/commands/execution.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { nobody } from "../../src/engine/call.ts";
+import { mayReplyTooMuch, runSeparately } from "../../src/sharding/entries/cross-shard/pipelines.ts";
+import { Execution } from "../../src/engine/execution.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { noReply } from "../../src/resp/no-reply.ts";

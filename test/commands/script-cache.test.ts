@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { featureLevel } from "../../src/base/version.ts";
 import { librariesOf } from "../../src/commands/scripting/libraries.ts";
-import { compiledBytes, knownScript, programOf } from "../../src/commands/scripting/programs.ts";
+import { compiledBytes, knownScript, programOf } from "../../src/engine/scripts/programs.ts";
 import { CommandHarness } from "./harness.ts";
 
 const megabytes = 1024 * 1024;

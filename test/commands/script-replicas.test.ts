@@ -4,11 +4,11 @@
 
 import { expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
-import { type Call, nobody } from "../../src/commands/call.ts";
-import { Execution } from "../../src/commands/execution.ts";
-import { noEvents } from "../../src/commands/execution-events.ts";
+import { type Call, nobody } from "../../src/engine/call.ts";
+import { Execution } from "../../src/engine/execution.ts";
+import { noEvents } from "../../src/engine/execution-events.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";

@@ -3,15 +3,15 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { crossShardLevel } from "../../src/base/version.ts";
-import { ArrivedKeys, pieceOf } from "../../src/commands/shard-entries/key-copies.ts";
+import { ArrivedKeys, pieceOf } from "../../src/sharding/entries/key-copies.ts";
 import { redis8Level } from "../../src/base/version.ts";
-import { needsOneShard } from "../../src/commands/shard-entries/ownership.ts";
-import type { DataCommand } from "../../src/commands/command.ts";
+import { needsOneShard } from "../../src/engine/slots/ownership.ts";
+import type { DataCommand } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { shardErrors } from "../../src/resp/shard-errors.ts";
-import { eventsOf } from "../../src/commands/key-events.ts";
-import { Shard } from "../../src/shard-state/shard.ts";
+import { eventsOf } from "../../src/engine/key-events.ts";
+import { Shard } from "../../src/sharding/state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 const other = { id: 9, address: "127.0.0.1:7000", tlsPort: 7443 };

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { redis8Level } from "../../src/base/version.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { CommandHarness, startMs } from "./harness.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import type { Command } from "../../src/commands/command.ts";
+import type { Command } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 
 const table = new CommandTable(allCommands);
 

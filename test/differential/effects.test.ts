@@ -2,8 +2,8 @@
 // SEED=n repeats a run, COUNT=n makes it longer, EVERY=1 compares after each entry, to find the one at fault.
 
 import { expect, test } from "bun:test";
-import type { Effect } from "../../src/commands/effects/effect.ts";
-import { foundCalls, namedKeysOf } from "../../src/commands/cross-shard/named-keys.ts";
+import type { Effect } from "../../src/engine/effects/effect.ts";
+import { foundCalls, namedKeysOf } from "../../src/engine/slots/named-keys.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { noReply } from "../../src/resp/no-reply.ts";

@@ -2,12 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { crossShardLevel, guaranteesLevel } from "../../src/base/version.ts";
-import { crossShardCommands } from "../../src/commands/cross-shard/commands.ts";
-import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/commands/command.ts";
-import { categoriesOf } from "../../src/commands/introspection/categories.ts";
-import { keysOf } from "../../src/commands/keys-of.ts";
+import { crossShardCommands } from "../../src/commands/raft/cross-shard.ts";
+import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/engine/command.ts";
+import { categoriesOf } from "../../src/engine/permissions/categories.ts";
+import { keysOf } from "../../src/engine/keys-of.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { CommandGenerator } from "./generator/generator.ts";
 import { bulkOf, elementsOf, integerOf } from "./comparison/reply-text.ts";
 import { comparableCommands, isAfter72, laterCommandsOf } from "./targets/oracle.ts";

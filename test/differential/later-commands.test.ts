@@ -2,7 +2,7 @@
 // random sequences, equal replies to the byte, equal state at the end. SEED=n repeats a run, COUNT=n makes it longer.
 
 import { expect, test } from "bun:test";
-import type { Command } from "../../src/commands/command.ts";
+import type { Command } from "../../src/engine/command.ts";
 import { Comparison } from "./comparison/comparison.ts";
 import { CommandGenerator, type Sample } from "./generator/generator.ts";
 import { InProcessTarget } from "./targets/in-process-target.ts";

@@ -2,7 +2,7 @@
 // run with which keys and channels.
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { type Command, fitsArity } from "../../src/commands/command.ts";
+import { type Command, fitsArity } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { Serving } from "../server/serving.ts";
 import { SocketTarget } from "./targets/socket-target.ts";

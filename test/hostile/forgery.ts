@@ -6,7 +6,7 @@ import type { SeededRandom } from "../../src/base/random.ts";
 import { type FrameType, frameType } from "../../src/peer/frame.ts";
 import type { HeaderField } from "../../src/peer/header-codec.ts";
 import { encodeMembership } from "../../src/storage/log/membership-codec.ts";
-import { nobody } from "../../src/commands/call.ts";
+import { nobody } from "../../src/engine/call.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
 import type { Membership } from "../../src/raft/types.ts";
 

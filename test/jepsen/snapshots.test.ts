@@ -4,8 +4,8 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
-import { nobody } from "../../src/commands/call.ts";
+import { CommandTable } from "../../src/engine/table.ts";
+import { nobody } from "../../src/engine/call.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
 import { makeSnapshot } from "../../src/node/snapshots/snapshot-maker.ts";

@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../src/base/logger.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
-import { unheardCalls } from "../../src/commands/inner-calls.ts";
+import { unheardCalls } from "../../src/engine/inner-calls.ts";
 import { Config } from "../../src/config/config.ts";
 import { limitBlocks } from "../../src/keyspace/records/blocks.ts";
 import { ClusterNode } from "../../src/node/cluster-node.ts";

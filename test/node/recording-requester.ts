@@ -1,7 +1,7 @@
 // A client's stand-in that notes what becomes of its requests.
 
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { Request, type Requester } from "../../src/node/requests/request.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 

@@ -2,7 +2,7 @@
 
 import { bytesOf, byteStringOf } from "../../src/base/byte-strings.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { keyspaceChunks, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
 import { forEachCommand } from "../../src/node/requests/batch.ts";

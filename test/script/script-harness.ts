@@ -1,7 +1,7 @@
 // Runs Lua on an engine with a few commands on a map of strings, and shows what it answers in one line.
 
 import { assert } from "../../src/base/assert.ts";
-import { engines } from "../../src/commands/scripting/programs.ts";
+import { engines } from "../../src/engine/scripts/programs.ts";
 import { type ScriptLimits, tightLimits } from "../../src/script/limits.ts";
 import { type Program, ScriptEngine, type ScriptHost } from "../../src/script/script-engine.ts";
 import type { ReplySink } from "../../src/script/value-reader.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { cursorBytesMax, cursorCountMax, cursorsOf } from "../../src/commands/search/open-cursors.ts";
-import { transactionArgs } from "../../src/commands/transactions/execute.ts";
+import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { decodeCells, encodeCells } from "../../src/search/aggregation/values.ts";
 import { sized } from "../support/long-tests.ts";
 import { NodeState } from "./node-state.ts";

@@ -1,10 +1,10 @@
 // A keyspace with its commands and a clock that the test moves. Reads run as reads, and replies are plain values.
 
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { nobody } from "../../src/commands/call.ts";
-import { Execution } from "../../src/commands/execution.ts";
-import { noEvents } from "../../src/commands/execution-events.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { nobody } from "../../src/engine/call.ts";
+import { Execution } from "../../src/engine/execution.ts";
+import { noEvents } from "../../src/engine/execution-events.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";

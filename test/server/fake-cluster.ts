@@ -1,19 +1,19 @@
 // A cluster of one node that leads, or whatever a test makes of it; it records what it is asked to do.
 
 import { sharedSettingsLevel } from "../../src/base/version.ts";
+import type { PeerHello } from "../../src/engine/ports/client-port.ts";
 import type {
   ClusterNodeView,
   ClusterPort,
   LentSnapshot,
   SentElsewhere,
-} from "../../src/commands/cluster-port.ts";
-import type { PeerHello } from "../../src/commands/context.ts";
+} from "../../src/engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";
-import { formatSlots, type SlotRange } from "../../src/shard-state/slots.ts";
+import { formatSlots, type SlotRange } from "../../src/sharding/state/slots.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { nothingAnnounced } from "../../src/shard-state/client-address.ts";
+import { nothingAnnounced } from "../../src/sharding/state/client-address.ts";
 
 export class FakeCluster implements ClusterPort, StatusSource {
   clusterId = "0123456789abcdef0123456789abcdef";

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
-import type { PeerHello } from "../../src/commands/context.ts";
+import type { PeerHello } from "../../src/engine/ports/client-port.ts";
 import type { PeerConnection } from "../../src/server/client/peer-connection.ts";
 import { encodeRequest } from "../../src/resp/request-encoder.ts";
 import { Serving } from "./serving.ts";

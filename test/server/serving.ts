@@ -3,9 +3,9 @@
 import { silentLogger } from "../../src/base/logger.ts";
 import type { Logger } from "../../src/base/logger.ts";
 import { Config } from "../../src/config/config.ts";
+import type { PeerHello } from "../../src/engine/ports/client-port.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import type { ConnectionHandlers } from "../../src/peer/connection.ts";
-import type { PeerHello } from "../../src/commands/context.ts";
 import type { Client } from "../../src/server/client/client.ts";
 import type { PeerConnection } from "../../src/server/client/peer-connection.ts";
 import { Pause } from "../../src/server/client/pause.ts";

@@ -1,13 +1,13 @@
 // Commands of one client that go to several shards: the order of their answers, and what comes back.
 
 import { describe, expect, test } from "bun:test";
-import type { DataCommand } from "../../src/commands/command.ts";
+import type { DataCommand } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { Request } from "../../src/node/requests/request.ts";
 import type { Client } from "../../src/server/client/client.ts";
-import { noPins } from "../../src/shard-state/pins.ts";
+import { noPins } from "../../src/sharding/state/pins.ts";
 import { ShardQueues } from "../../src/server/client/shard-queues.ts";
 
 const get = new CommandTable(allCommands).find("get") as DataCommand;

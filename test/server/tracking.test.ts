@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import type { DataCommand } from "../../src/commands/command.ts";
-import type { TrackingWish } from "../../src/commands/context.ts";
+import type { DataCommand } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { CommandTable } from "../../src/commands/table.ts";
+import type { TrackingWish } from "../../src/engine/ports/client-port.ts";
+import { CommandTable } from "../../src/engine/table.ts";
 import { Request, type Requester } from "../../src/node/requests/request.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";

@@ -7,9 +7,8 @@ test("rooms import only what the table lets them", () => {
 });
 
 test("no two modules may import each other", () => {
-  const mayUse = (name) => new Set(rooms[name].rooms.map((path) => path.split("/")[0]));
-  const names = Object.keys(rooms);
-  expect(names.filter((name) => [...mayUse(name)].some((other) => mayUse(other).has(name)))).toEqual([]);
+  const isMutual = (name) => rooms[name].rooms.some((other) => rooms[other]?.rooms.includes(name));
+  expect(Object.keys(rooms).filter(isMutual)).toEqual([]);
 });
 
 test("no files import each other in a cycle at run time", () => {
@@ -38,6 +37,10 @@ test.each([
   ["src/attic/x.ts", ""],
   ["src/node/requests/x.ts", 'import type { Replica } from "../replica/replica.ts";'],
   ["src/node/replica/x.ts", 'import type { ClusterMember } from "../cluster-member.ts";'],
+  ["src/engine/x.ts", 'import { exec } from "../commands/transactions/session.ts";'],
+  ["src/sharding/entries/x.ts", 'import { exec } from "../../commands/transactions/session.ts";'],
+  ["src/sharding/coordination/x.ts", 'import type { ClusterMember } from "../../node/cluster-member.ts";'],
+  ["src/node/replica/x.ts", 'import type { Sharding } from "../../sharding/coordination/sharding.ts";'],
   ["src/storage/disk/x.ts", 'import { Log } from "../log/log.ts";'],
 ])("the table keeps %s from %j", (path, text) => {
   expect(forbiddenImports(madeUp(path, text))).toHaveLength(1);

@@ -5,7 +5,7 @@ import { posix } from "node:path";
 import type { SourceFile } from "./source-text.ts";
 
 interface Room {
-  /** Rooms, or single files as `raft/types.ts`. */
+  /** Rooms, folders within them, or single files as `raft/types.ts`. */
   readonly rooms: readonly string[];
   /** Files of those rooms that stay out of reach all the same. */
   readonly except?: readonly string[];
@@ -18,6 +18,8 @@ const platform = ["platform/platform.ts"];
 /** The machine's own time and chance, for modules whose work is not replicated. */
 const system = [...platform, "platform/system-clock.ts", "platform/system-random.ts"];
 
+const belowEngine = ["base", "config", "resp", "sharding/state", "keyspace", "values", "rdb", "script"];
+
 const all = [
   "base",
   ...system,
@@ -27,14 +29,17 @@ const all = [
   "peer",
   "tls",
   "resp",
-  "shard-state",
+  "sharding/state",
   "keyspace",
   "values",
   "rdb",
   "script",
   "search",
+  "engine",
+  "sharding/entries",
   "commands",
   "node",
+  "sharding/coordination",
   "server",
   "health",
   "web",
@@ -53,7 +58,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   // The runtime has certificates and handshakes.
   tls: { rooms: ["base", "config"], modules: ["bun", "node:*"] },
   resp: { rooms: ["base"], modules: [] },
-  "shard-state": { rooms: ["base"], modules: [] },
+  "sharding/state": { rooms: ["base"], modules: [] },
   "object-store": {
     rooms: ["base", ...system],
     modules: ["bun", "node:*"],
@@ -63,12 +68,12 @@ export const rooms: Readonly<Record<string, Room>> = {
     modules: ["node:crypto", "node:fs"],
   },
   // Whose slots the keys are in is state that replicas share as well.
-  keyspace: { rooms: ["base", ...platform, "shard-state", "values"], modules: ["msgpackr/pack"] },
+  keyspace: { rooms: ["base", ...platform, "sharding/state", "values"], modules: ["msgpackr/pack"] },
   // A value type has its data structure, its encodings in snapshots and RDB files, and its size. It knows no key.
   values: { rooms: ["base"], modules: ["re2js"] },
   rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
   // Indexes and queries. It has no clock and writes no replies.
-  search: { rooms: ["base", "shard-state", "keyspace", "values"], modules: ["porter2"] },
+  search: { rooms: ["base", "sharding/state", "keyspace", "values"], modules: ["porter2"] },
   script: {
     rooms: ["base", ...platform],
     // The engine's binary, and the Lua that runs in it first.
@@ -79,9 +84,15 @@ export const rooms: Readonly<Record<string, Room>> = {
       "node:*",
     ],
   },
-  // DUMP and RESTORE speak Redis' format; of passwords only hashes are kept.
-  commands: {
-    rooms: ["base", "config", "resp", "shard-state", "keyspace", "values", "rdb", "script", "search"],
+  engine: { rooms: belowEngine, modules: [] },
+  "sharding/entries": { rooms: [...belowEngine, "engine"], modules: [] },
+  commands: { rooms: [...belowEngine, "engine", "sharding/entries", "search"], modules: [] },
+  "sharding/coordination": {
+    rooms: [
+      ...belowEngine,
+      ...["engine", "sharding/entries", "search", "commands", "raft", "peer", "archive/task.ts"],
+      ...["node/requests", "node/replica", "node/followers", "node/configured.ts"],
+    ],
     modules: [],
   },
   node: {
@@ -93,13 +104,16 @@ export const rooms: Readonly<Record<string, Room>> = {
       "raft",
       "storage",
       "peer",
-      "shard-state",
+      "sharding/state",
       "keyspace",
       "values",
       "rdb",
       "script",
       "search",
+      "engine",
+      "sharding/entries",
       "commands",
+      "sharding/coordination",
       "resp",
       "archive",
       "object-store/object-store.ts",
@@ -117,14 +131,16 @@ export const rooms: Readonly<Record<string, Room>> = {
       "resp",
       "keyspace",
       "values",
+      "engine",
       "commands",
       "node",
+      "sharding/coordination",
       "peer/connection.ts",
       "rdb/rdb-writer.ts",
       "peer/sockets/keep-alive.ts",
       "peer/sockets/tcp-option.ts",
-      "shard-state/client-address.ts",
-      "shard-state/pins.ts",
+      "sharding/state/client-address.ts",
+      "sharding/state/pins.ts",
       "tls",
     ],
     // Only `bun:jsc` collects garbage without throwing away compiled code.
@@ -137,7 +153,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "config/option.ts",
       "config/parse-value.ts",
       "resp/reply-parser.ts",
-      "shard-state/slots.ts",
+      "sharding/state/slots.ts",
     ],
     modules: [],
   },
@@ -151,10 +167,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/hello.ts",
       "node/status.ts",
       "node/requests/remote-call.ts",
-      "commands/cluster-port.ts",
-      "commands/context.ts",
+      "engine/ports",
       "commands/cluster/state.ts",
-      "commands/diagnosis/ports.ts",
       "server/bound-addresses.ts",
       "server/client/access-control.ts",
       "server/client/admission.ts",
@@ -174,11 +188,13 @@ export const rooms: Readonly<Record<string, Room>> = {
       "tls",
       "node",
       "storage",
+      "engine",
+      "sharding/entries",
       "commands",
       "keyspace",
       "values",
       "rdb",
-      "shard-state",
+      "sharding/state",
       "health",
       "host/host-link.ts",
       "object-store",
@@ -197,7 +213,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       ...system,
       "config",
       "storage",
-      "shard-state/slots.ts",
+      "sharding/state/slots.ts",
       "node/executable-memory.ts",
       "node/member-options.ts",
       "node/membership/new-node.ts",
@@ -234,16 +250,6 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/snapshots": ["requests", "replica"],
   "node/archiving": ["replica", "snapshots"],
   "node/membership": ["requests", "configured.ts"],
-  "node/cross-shard": ["requests", "cluster-member.ts", "member-options.ts"],
-  "node/shard-coordination": [
-    "cross-shard",
-    "requests",
-    "replica",
-    "followers",
-    "configured.ts",
-    "cluster-member.ts",
-    "member-options.ts",
-  ],
   "server/messaging": [],
   "server/metrics": ["messaging"],
   "server/client": ["messaging", "metrics", "replicas"],
@@ -299,9 +305,17 @@ function isAllowed(room: Room, name: string, from: string, path: string): boolea
   if (!target.endsWith(".ts") || target.startsWith("..") || target === "main.ts") return false;
   if (room.except?.includes(target) === true) return false;
   const targetRoom = roomOf(`src/${target}`);
+  // A room may use those parts of a higher one that are named for it, and they may not use it in turn.
+  const part = from.replace(/^src\//, "");
+  if (targetRoom !== name && isListed(rooms[targetRoom], part) && !rooms[targetRoom]?.rooms.includes(name))
+    return false;
   if (targetRoom === name && !isAllowedWithin(name, posix.dirname(from).replace(/^src\//, ""), target))
     return false;
-  return targetRoom === name || room.rooms.includes(targetRoom) || room.rooms.includes(target);
+  return targetRoom === name || isListed(room, target);
+}
+
+function isListed(room: Room | undefined, path: string): boolean {
+  return room?.rooms.some((each) => `${path}/`.startsWith(`${each}/`)) === true;
 }
 
 /** Whether a file in `folder` may use `target`, both in the room `name`. */
@@ -313,5 +327,6 @@ function isAllowedWithin(name: string, folder: string, target: string): boolean 
 }
 
 function roomOf(path: string): string {
-  return path.split("/")[1] ?? "";
+  const [, first = "", second] = path.split("/");
+  return `${first}/${second}` in rooms ? `${first}/${second}` : first;
 }

@@ -3,7 +3,7 @@
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { promiseOf } from "../../archive/task.ts";
 import { allCommands } from "../../commands/all-commands.ts";
-import { CommandTable } from "../../commands/table.ts";
+import { CommandTable } from "../../engine/table.ts";
 import { ConfigError, damagedExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { bodyOf } from "../../storage/log/record.ts";

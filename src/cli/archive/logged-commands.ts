@@ -1,12 +1,12 @@
 // The commands in a log entry as `vlot log` shows them: transactions unpacked, without passwords, and safe to print.
 
 import { matchesGlob } from "../../base/glob.ts";
-import { defaultUserName } from "../../commands/acl/user.ts";
-import { readOpening } from "../../commands/cross-shard/messages.ts";
-import { TextReader } from "../../commands/cross-shard/text-lists.ts";
-import { keysOf } from "../../commands/keys-of.ts";
-import type { CommandTable } from "../../commands/table.ts";
-import { callsIn, type InnerCall, transactionOf } from "../../commands/transactions/execute.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import { callsIn, type InnerCall, transactionOf } from "../../engine/transactions/codec.ts";
+import { readOpening } from "../../sharding/entries/cross-shard/messages.ts";
+import { TextReader } from "../../engine/slots/text-lists.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { forEachCommand } from "../../node/requests/batch.ts";
 import { shownArguments } from "../../server/messaging/shown-arguments.ts";
 

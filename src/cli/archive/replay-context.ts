@@ -2,7 +2,7 @@
 
 import { fullGC } from "bun:jsc";
 import { allCommands } from "../../commands/all-commands.ts";
-import { CommandTable } from "../../commands/table.ts";
+import { CommandTable } from "../../engine/table.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";

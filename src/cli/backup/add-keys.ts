@@ -3,7 +3,7 @@
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
-import { slotOfKey } from "../../shard-state/pins.ts";
+import { slotOfKey } from "../../sharding/state/pins.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { Progress } from "../progress.ts";

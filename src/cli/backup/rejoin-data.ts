@@ -1,12 +1,12 @@
 // The data with which the successor of a lost shard begins: of each of its slots, the keys in the newest snapshot that owns the slot.
 
-import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
+import { keepSlots } from "../../sharding/entries/shard-entries.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
-import { inheritTransactions } from "../../shard-state/in-doubt.ts";
-import { heirOf } from "../../shard-state/lost-shard.ts";
-import { Shard } from "../../shard-state/shard.ts";
-import type { ShardId } from "../../shard-state/slot-table.ts";
-import { rangesOf } from "../../shard-state/slots.ts";
+import { inheritTransactions } from "../../sharding/state/in-doubt.ts";
+import { heirOf } from "../../sharding/state/lost-shard.ts";
+import { Shard } from "../../sharding/state/shard.ts";
+import type { ShardId } from "../../sharding/state/slot-table.ts";
+import { rangesOf } from "../../sharding/state/slots.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { FoundingData } from "../founding.ts";

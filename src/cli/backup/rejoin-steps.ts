@@ -1,23 +1,23 @@
-// What `vlot restore --rejoin` says to the running shards (shard-state/takeover.ts). It knows no sockets and no files, so the simulator runs it too.
+// What `vlot restore --rejoin` says to the running shards (sharding/state/takeover.ts). It knows no sockets and no files, so the simulator runs it too.
 
-import { introductionIn } from "../../commands/shard-entries/introduction.ts";
-import { gossipArgs } from "../../commands/shard-entries/shard-entries.ts";
-import { barArgs, surveyIn, takeoverCommand } from "../../commands/shard-entries/takeover-entries.ts";
+import { introductionIn } from "../../commands/raft/introduction.ts";
+import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
+import { barArgs, surveyIn, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { type OpenTransaction, openTransactionsIn } from "../../shard-state/in-doubt.ts";
-import { heirOf, type LostShard } from "../../shard-state/lost-shard.ts";
-import type { ShardGossip, ShardNode } from "../../shard-state/remote-shard.ts";
-import { Shard } from "../../shard-state/shard.ts";
-import type { ShardId } from "../../shard-state/slot-table.ts";
+import { type OpenTransaction, openTransactionsIn } from "../../sharding/state/in-doubt.ts";
+import { heirOf, type LostShard } from "../../sharding/state/lost-shard.ts";
+import type { ShardGossip, ShardNode } from "../../sharding/state/remote-shard.ts";
+import { Shard } from "../../sharding/state/shard.ts";
+import type { ShardId } from "../../sharding/state/slot-table.ts";
 import {
   planTakeover,
   type SlotFate,
   slotsPlannedFor,
   type Survey,
   type TakeoverFacts,
-} from "../../shard-state/takeover-plan.ts";
+} from "../../sharding/state/takeover-plan.ts";
 
 /** The cluster is not as a takeover needs it. */
 export class RejoinError extends Error {}

@@ -1,17 +1,17 @@
 // `vlot restore --rejoin`: a restored shard takes the place of a lost one in its sharded cluster.
 
 import { takeoverLevel } from "../../base/version.ts";
-import { adoptDefinitions } from "../../commands/shard-entries/definition-entries.ts";
-import { keepSlots } from "../../commands/shard-entries/shard-entries.ts";
+import { adoptDefinitions } from "../../sharding/entries/definition-entries.ts";
+import { keepSlots } from "../../sharding/entries/shard-entries.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { linkEncryptionOf } from "../../config/link-encryption.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { credentialsOf } from "../../node/configured.ts";
-import { type Fate, fatesOf, inheritTransactions } from "../../shard-state/in-doubt.ts";
-import { heirOf } from "../../shard-state/lost-shard.ts";
-import { formatSlots, rangesOf } from "../../shard-state/slots.ts";
-import type { SlotFate } from "../../shard-state/takeover-plan.ts";
+import { type Fate, fatesOf, inheritTransactions } from "../../sharding/state/in-doubt.ts";
+import { heirOf } from "../../sharding/state/lost-shard.ts";
+import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
+import type { SlotFate } from "../../sharding/state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
 import { callNode } from "../ask-node.ts";
 import { isConfirmed } from "../confirmation.ts";

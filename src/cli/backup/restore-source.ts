@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { ArchiveSettings } from "../../archive/open-archive.ts";
-import { leaveOthers } from "../../commands/shard-entries/shard-entries.ts";
+import { leaveOthers } from "../../sharding/entries/shard-entries.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";

@@ -4,8 +4,8 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { definitionsIn, pinsIn, shardIn } from "../../keyspace/snapshots/shard-in-snapshot.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { storageErrorOf } from "../../node/replica/state-loader.ts";
-import type { Pins } from "../../shard-state/pins.ts";
-import { Shard } from "../../shard-state/shard.ts";
+import type { Pins } from "../../sharding/state/pins.ts";
+import { Shard } from "../../sharding/state/shard.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 

@@ -1,8 +1,8 @@
 // Which of several snapshots has the keys of a slot. Each is of another shard, and all were begun at one moment, but not at the same instant:
 // a slot that was handed over just then may be in two of them, of which the new owner's counts, or in none, and then they are of no use together.
 
-import type { Shard } from "../../shard-state/shard.ts";
-import { formatSlots, rangesOf, slotCount } from "../../shard-state/slots.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
+import { formatSlots, rangesOf, slotCount } from "../../sharding/state/slots.ts";
 
 /** For each slot the place of its snapshot among these; -1 for a slot that nobody owned. A text names slots that are in none. */
 export function slotSources(shards: readonly Shard[]): Int16Array | string {

@@ -1,6 +1,6 @@
 // The data of a whole cluster out of the snapshots of its shards.
 
-import { adoptPins } from "../../commands/shard-entries/definition-entries.ts";
+import { adoptPins } from "../../sharding/entries/definition-entries.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { definitionKinds, type Definitions } from "../../keyspace/definitions.ts";
 import { Editions } from "../../keyspace/editions.ts";

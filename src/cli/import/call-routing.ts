@@ -1,9 +1,9 @@
 // Which shard of the target gets a command of the source, and what has to change in the commands of one of several masters.
 
-import { keysOf } from "../../commands/keys-of.ts";
+import { keysOf } from "../../engine/keys-of.ts";
 import { allCommands } from "../../commands/all-commands.ts";
-import { CommandTable } from "../../commands/table.ts";
-import type { InnerCall } from "../../commands/transactions/execute.ts";
+import { CommandTable } from "../../engine/table.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { FollowError, StartOverError } from "./follow-error.ts";
 

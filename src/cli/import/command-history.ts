@@ -4,9 +4,9 @@
 // Redis drops the answers then. Here an error is noted: the command had an effect where it was logged, so that something is missing.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { Execution } from "../../commands/execution.ts";
+import { Execution } from "../../engine/execution.ts";
 import { allCommands } from "../../commands/all-commands.ts";
-import { CommandTable } from "../../commands/table.ts";
+import { CommandTable } from "../../engine/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { LoggedCommand } from "../../rdb/logged-commands.ts";

@@ -3,9 +3,9 @@
 
 import { randomHex } from "../../base/random.ts";
 import { followArgs } from "../../commands/raft/following.ts";
-import type { InnerCall } from "../../commands/transactions/execute.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { toolClientName } from "../../node/requests/remote-line.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { systemRandom } from "../../platform/system-random.ts";

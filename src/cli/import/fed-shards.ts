@@ -2,11 +2,11 @@
 // across them.
 
 import { keySlot } from "../../base/key-slot.ts";
-import type { InnerCall } from "../../commands/transactions/execute.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { slotCount } from "../../shard-state/slots.ts";
+import { slotCount } from "../../sharding/state/slots.ts";
 import { askNode } from "../ask-node.ts";
 import { fieldsOf, leaderOf } from "../backup/shard-backups.ts";
 import type { NodeTarget } from "../connection-flags.ts";

@@ -3,10 +3,10 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { featureLevel } from "../../base/version.ts";
 import { dependsOnData, knownCommands } from "../../commands/later-commands.ts";
-import { compiledLibrary } from "../../commands/scripting/programs.ts";
+import { compiledLibrary } from "../../engine/scripts/programs.ts";
 import { allCommands } from "../../commands/all-commands.ts";
-import { CommandTable } from "../../commands/table.ts";
-import type { InnerCall } from "../../commands/transactions/execute.ts";
+import { CommandTable } from "../../engine/table.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";

@@ -1,7 +1,7 @@
 // Replaces all data of the target with the keys of the source: from the RDB files of its servers, or by SCAN.
 
 import { randomHex } from "../../base/random.ts";
-import type { InnerCall } from "../../commands/transactions/execute.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { systemRandom } from "../../platform/system-random.ts";
 import { counted } from "../counted.ts";
 import type { Progress } from "../progress.ts";

@@ -1,7 +1,7 @@
 // The commands that clients of the source have called, by its INFO commandstats, and that vlot does not have.
 
 import { allCommands } from "../../commands/all-commands.ts";
-import { CommandTable } from "../../commands/table.ts";
+import { CommandTable } from "../../engine/table.ts";
 import { counted } from "../counted.ts";
 import type { SourceClient } from "./source-client.ts";
 

@@ -3,7 +3,7 @@
 
 import { featureLevel } from "../../base/version.ts";
 import { defineLibraries } from "../../commands/scripting/libraries.ts";
-import { compiledLibrary } from "../../commands/scripting/programs.ts";
+import { compiledLibrary } from "../../engine/scripts/programs.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import { systemClock } from "../../platform/system-clock.ts";

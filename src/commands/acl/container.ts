@@ -2,8 +2,8 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { userDefinitionCommands } from "./definition.ts";
 import { aclAdminFacts, aclFacts } from "./facts.ts";

@@ -5,18 +5,18 @@
 // ones would refuse what it has taken.
 
 import { rulesAt } from "../../base/level-rules.ts";
-import type { CommandTable } from "../table.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { documentsLevel, redis8Level } from "../../base/version.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { DataCommand, Forwarded } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { isErrorReply } from "../cross-shard/encoded-replies.ts";
+import type { DataCommand, Forwarded } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { aclAdminFacts } from "./facts.ts";
-import { passwordHash } from "./password.ts";
-import { defaultUserName, userNameProblem } from "./user.ts";
-import { usersOf } from "./users.ts";
+import { passwordHash } from "../../engine/permissions/password.ts";
+import { defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
+import { usersOf } from "../../engine/permissions/users.ts";
 
 const setUser: DataCommand = {
   ...aclAdminFacts,

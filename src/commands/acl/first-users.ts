@@ -13,11 +13,11 @@ import type {
   UserProblems,
 } from "../../config/user-lines.ts";
 import { allCommands } from "../all-commands.ts";
-import { CommandTable } from "../table.ts";
-import { CommandSet } from "./command-set.ts";
+import { CommandTable } from "../../engine/table.ts";
+import { CommandSet } from "../../engine/permissions/command-set.ts";
 import { isOfOtherServers } from "./other-servers.ts";
-import { passwordHash } from "./password.ts";
-import { defaultUserName, User, userNameProblem } from "./user.ts";
+import { passwordHash } from "../../engine/permissions/password.ts";
+import { defaultUserName, User, userNameProblem } from "../../engine/permissions/user.ts";
 
 /** Builds the users, or says all that is wrong with them. */
 export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {

@@ -1,10 +1,10 @@
 // For ACL DRYRUN: the permissions for keys that a command reaches through an index or a change feed. Such a command checks them itself
 // when it runs, because they depend on the definitions.
 
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { isFeedChangeDenied } from "../feeds/definition.ts";
 import { deniedIndexOf } from "../search/permissions.ts";
-import type { FoundCommand } from "../table.ts";
+import type { FoundCommand } from "../../engine/table.ts";
 
 /** What the user may not do, such as `access the keys of the 'books' index`; null if nothing is against the command. */
 export function indirectDenialOf(

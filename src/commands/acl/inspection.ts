@@ -3,14 +3,14 @@
 
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
-import { categoriesOf, categoryNames } from "../introspection/categories.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { categoriesOf, categoryNames } from "../../engine/permissions/categories.ts";
 import { fullName } from "../introspection/describe.ts";
 import { aclAdminFacts, aclFacts } from "./facts.ts";
 import { indirectDenialOf } from "./indirect-keys.ts";
-import { denialFor } from "./permission.ts";
-import type { Selector } from "./selector.ts";
+import { denialFor } from "../../engine/permissions/permission.ts";
+import type { Selector } from "../../engine/permissions/selector.ts";
 
 const userFacts = { ...aclAdminFacts, readsReplicated: (): boolean => true } as const;
 

@@ -5,9 +5,9 @@ import { piecesOf } from "../../values/string/string-bytes.ts";
 import { lengthOf, StringBuffer, type StringValue } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { keyRange, oneKey } from "../key-specs.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { keepBytes, readString } from "../strings/string-value.ts";
 import { combinesBits } from "../costs/strings.ts";
 

@@ -5,9 +5,9 @@ import { fieldMax, fitField, readField, writeField } from "../../values/string/b
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf, type StringBuffer } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findString, isStringEntry, keepBytes, readString } from "../strings/string-value.ts";
 import { editsString } from "../costs/strings.ts";
 import { type FieldOperation, readFieldOperations } from "./field-operations.ts";

@@ -1,6 +1,6 @@
 // CLIENT: the container, its help, and the list of what it holds.
 
-import type { Command } from "../command.ts";
+import type { Command } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { clientHoldingCommands } from "./holding.ts";
 import { clientIdentityCommands } from "./identity.ts";

@@ -1,11 +1,12 @@
 // The filters of CLIENT LIST and CLIENT KILL: those of Redis, and those that Valkey adds, of which most have a negation with `NOT-`.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { ClientPort, ClientType } from "../../engine/ports/client-port.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valkeyErrorFor } from "../../resp/valkey-errors.ts";
-import type { ArgumentSpec } from "../command.ts";
-import type { ClientPort, ClientType, LocalContext } from "../context.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 
 export type ClientFilter = (client: ClientPort) => boolean;
 

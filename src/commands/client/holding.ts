@@ -3,7 +3,7 @@
 
 import { parseInt64, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 
 const facts = {
   scope: "local",

@@ -2,7 +2,7 @@
 
 import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 import { isPrintableName } from "../connection.ts";
 
 const id: LocalCommand = {

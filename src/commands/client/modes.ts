@@ -1,7 +1,7 @@
 // How a connection wants to be treated: CLIENT REPLY, NO-EVICT, NO-TOUCH.
 
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, LocalCommand } from "../command.ts";
+import type { ArgumentSpec, LocalCommand } from "../../engine/command.ts";
 
 const onOff: ArgumentSpec = {
   name: "enabled",

@@ -1,9 +1,10 @@
 // Looking at other connections and closing them: CLIENT LIST and CLIENT KILL.
 
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
+import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, LocalCommand } from "../command.ts";
-import type { ClientPort, LocalContext } from "../context.ts";
+import type { ArgumentSpec, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { filteredClients, isFilterName, typeTokens, valkeyFilterArguments } from "./filters.ts";
 
 const skipMe: ArgumentSpec = {

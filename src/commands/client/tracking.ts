@@ -2,9 +2,10 @@
 // options mean is in the server; here they are read, and refused where they contradict each other.
 
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
+import type { TrackingPort, TrackingWish } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
-import type { LocalContext, TrackingPort, TrackingWish } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 
 const tracking: LocalCommand = {
   name: "tracking",

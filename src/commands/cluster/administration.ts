@@ -4,7 +4,7 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { steeringFacts } from "./members.ts";
 import { refuse } from "./refused.ts";

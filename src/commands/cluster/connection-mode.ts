@@ -2,8 +2,8 @@
 // answer its reads from the data that they have, which may be a little old (node/followers/stale-reads.ts).
 
 import type { Reply } from "../../resp/reply.ts";
-import type { LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 
 /** One of them. */
 function connectionMode(

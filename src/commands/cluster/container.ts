@@ -2,7 +2,7 @@
 // master of each is its Raft leader, its replicas are the other nodes. While no leader is known the last one stands in for it.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { clusterAdministrationCommands } from "./administration.ts";
 import { leavingCommands } from "./leaving.ts";

@@ -3,14 +3,14 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type RemoteShard } from "../../shard-state/remote-shard.ts";
-import type { Shard } from "../../shard-state/shard.ts";
-import { isAlone, mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
-import type { LocalCommand } from "../command.ts";
-import type { ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import { addressParts, type RemoteShard } from "../../sharding/state/remote-shard.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
+import { isAlone, mayLeave, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { shardedClusterCommand } from "../shard-entries/sharded-cluster-entries.ts";
+import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
 import { memberNamed, nameIn, nodeIdArgument, nodeName, shardIdOf, steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;

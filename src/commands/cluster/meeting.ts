@@ -6,10 +6,10 @@ import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Address } from "../../config/option.ts";
-import type { LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { introductionEntry, introductionIn, introductionOf } from "../shard-entries/introduction.ts";
+import { introductionEntry, introductionIn, introductionOf } from "../raft/introduction.ts";
 import { shardIdOf, steeringFacts } from "./members.ts";
 import { type Done, unite } from "./merging.ts";
 

@@ -1,9 +1,9 @@
 // What the subcommands of CLUSTER share: their common facts, and the members under the names that cluster clients know.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
-import { addressFor, type ClientLink } from "../../shard-state/client-address.ts";
+import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { addressFor, type ClientLink } from "../../sharding/state/client-address.ts";
 
 export const slotCount = 16384;
 const nodeIdHexDigits = 8;

@@ -1,17 +1,17 @@
 // Makes two clusters that know each other shards of one sharded cluster, whichever of the two was asked. One of them joins the other's sharded cluster:
 //
 //   one without keys that owns no slots, or gives up those that it has      FOUND there, JOIN here
-//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the sharded cluster's founder, ENTER here (shard-state/sharded-cluster.ts)
+//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the sharded cluster's founder, ENTER here (sharding/state/sharded-cluster.ts)
 //
 // Each step may be given again: whoever is left half way goes on from there at the next CLUSTER MEET.
 
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type ShardGossip, type ShardNode } from "../../shard-state/remote-shard.ts";
-import { slotCount, slotsOf } from "../../shard-state/slots.ts";
-import type { Introduction } from "../shard-entries/introduction.ts";
-import { gossipArgs } from "../shard-entries/shard-entries.ts";
+import { addressParts, type ShardGossip, type ShardNode } from "../../sharding/state/remote-shard.ts";
+import { slotCount, slotsOf } from "../../sharding/state/slots.ts";
+import type { Introduction } from "../raft/introduction.ts";
+import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
 
 export type Done = (error: string | null) => void;
 /** `mayBeOld`: the error follows from the introductions alone, and each is what one node has heard of its cluster. */

@@ -2,10 +2,10 @@
 // is one job, and several moves if there are many keys: each has the job's id with its number and their count behind it, so that
 // either shard can tell when the last has come.
 
-import type { Arrival } from "../../shard-state/move.ts";
-import { parseProgress } from "../../shard-state/progress.ts";
-import type { Shard } from "../../shard-state/shard.ts";
-import type { SlotRange } from "../../shard-state/slots.ts";
+import type { Arrival } from "../../sharding/state/move.ts";
+import { parseProgress } from "../../sharding/state/progress.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
+import type { SlotRange } from "../../sharding/state/slots.ts";
 
 /** How far a move has come; until it is done its two shards see different things. */
 type MovePhase =

@@ -1,9 +1,9 @@
 // The nodes of the cluster one by one: CLUSTER NODES and what looks at some of them or at the links between them.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { CommandFacts, LocalCommand } from "../command.ts";
-import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import type { CommandFacts, LocalCommand } from "../../engine/command.ts";
+import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, memberNamed, membersOf, nameIn, nodeIdArgument, nodeName } from "./members.ts";
 import { shardsOf, type ShardView } from "./shard-views.ts";
 

@@ -7,12 +7,12 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { isPinned, pinnedSlot, toggled } from "../../shard-state/pins.ts";
-import type { DataCommand, LocalCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { type Conditional, unlessOneObjects } from "../cross-shard/conditions.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import type { Layout } from "../cross-shard/splits.ts";
+import { isPinned, pinnedSlot, toggled } from "../../sharding/state/pins.ts";
+import type { DataCommand, LocalCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import type { Layout } from "../../engine/slots/splits.ts";
 import { clusterFacts } from "./members.ts";
 
 const changeFacts = {

@@ -2,8 +2,8 @@
 // with the reason, so that a script made for Redis Cluster says what it stumbled over.
 
 import { errorFor } from "../../resp/errors.ts";
-import type { ArgumentSpec, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { ArgumentSpec, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { steeringFacts } from "./members.ts";
 
 const slotsAreOwned = "a slot cannot be unassigned; migrate it with CLUSTER SETSLOT or MIGRATESLOTS";

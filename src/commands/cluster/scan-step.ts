@@ -6,8 +6,8 @@ import type { Database } from "../../keyspace/database.ts";
 import type { ScanStep } from "../../keyspace/key-entry.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
-import type { Shard } from "../../shard-state/shard.ts";
-import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
+import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import { valueTypeNames } from "../../values/table.ts";
 import { readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import {

@@ -3,9 +3,9 @@
 import { matchesGlob } from "../../base/glob.ts";
 import { redis8Level } from "../../base/version.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Command, DataCommand } from "../command.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
 import { scansSlots } from "../costs/scans.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { cursorText } from "./scan-cursor.ts";
 import { planScan, stepOf } from "./scan-step.ts";
 

@@ -1,11 +1,11 @@
 // The shards as cluster clients are shown them, whichever of their nodes is asked: this one as its members know it, the others by what
 // they have said of themselves.
 
-import { announcedIn, type ClientLink } from "../../shard-state/client-address.ts";
-import { addressParts } from "../../shard-state/remote-shard.ts";
-import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
-import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import { announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
+import { addressParts } from "../../sharding/state/remote-shard.ts";
+import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { membersOf, nameIn, viewFor } from "./members.ts";
 
 export interface ShardView {

@@ -3,7 +3,7 @@
 import { keySlot } from "../../base/key-slot.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 import { clusterFacts, slotCount } from "./members.ts";
 
 const slotOfKey: LocalCommand = {

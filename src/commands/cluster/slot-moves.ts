@@ -1,11 +1,11 @@
 // Slots on their way from one shard to another: CLUSTER MIGRATESLOTS and its kin as in Valkey 9, and CLUSTER SETSLOT, which is the whole
-// move of one slot. Where the slots are decides each shard's log (shard-state/shard.ts).
+// move of one slot. Where the slots are decides each shard's log (sharding/state/shard.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../shard-state/remote-shard.ts";
-import type { Shard } from "../../shard-state/shard.ts";
+import { addressParts } from "../../sharding/state/remote-shard.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
 import {
   formatSlots,
   rangesIn,
@@ -13,12 +13,12 @@ import {
   slotCount,
   type SlotRange,
   slotsOf,
-} from "../../shard-state/slots.ts";
-import type { LocalCommand } from "../command.ts";
-import type { ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+} from "../../sharding/state/slots.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { moveCommand } from "../shard-entries/move-entries.ts";
+import { moveCommand } from "../../sharding/entries/move-entries.ts";
 import { steeringFacts } from "./members.ts";
 import { type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
 import { leaderName, shardWithNode } from "./shard-views.ts";

@@ -1,9 +1,9 @@
 // The state of the cluster and the names of this node and its shard.
 
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
-import type { ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, nameIn, shardIdOf, slotCount } from "./members.ts";
 import { shardsAround } from "./shard-views.ts";
 

@@ -1,9 +1,9 @@
 // The cluster in the two forms from which clients learn where to send what: CLUSTER SLOTS and CLUSTER SHARDS. Neither is
 // ever empty: a client that is shown no node drops all its connections or gives up.
 
-import type { LocalCommand } from "../command.ts";
-import type { ClusterNodeView, ClusterPort } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, nameIn } from "./members.ts";
 import { shardsOf } from "./shard-views.ts";
 

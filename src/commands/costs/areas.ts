@@ -5,8 +5,8 @@ import { positionOf } from "../geo/geohash.ts";
 import { distanceInside, rangesOf } from "../geo/search-area.ts";
 import { type SearchForm, SearchReader, type SearchRequest } from "../geo/search-arguments.ts";
 import { orderSteps, stepsPerScoredInsertion } from "./elements.ts";
-import type { WorkMeter } from "./meter.ts";
-import { copiedByte, plainWith, type Work } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { copiedByte, plainWith, type Work } from "../../engine/limits/work.ts";
 
 const stepsPerCandidate = 80;
 const stepsPerVertex = 150;

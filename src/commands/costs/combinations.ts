@@ -5,8 +5,8 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { packedSearchSteps, stepsPerInsertion, stepsPerScoredInsertion, storedSteps } from "./elements.ts";
-import type { WorkMeter } from "./meter.ts";
-import { lookup, plainWith, scannedByte, type Work } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { lookup, plainWith, scannedByte, type Work } from "../../engine/limits/work.ts";
 
 type Input = SetValue | SortedSetValue;
 /** Missing keys are undefined. */

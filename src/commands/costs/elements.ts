@@ -3,7 +3,7 @@
 
 import type { Collection } from "../../values/collections/collection.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
-import type { WorkMeter } from "./meter.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
 import {
   bytesOfArguments,
   depthOf,
@@ -12,7 +12,7 @@ import {
   type ReplySize,
   scannedByte,
   type Work,
-} from "./work.ts";
+} from "../../engine/limits/work.ts";
 
 /** No listpack of these types has more elements, or longer ones. */
 const packedElementsMax = 512;

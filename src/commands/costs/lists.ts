@@ -1,8 +1,8 @@
 // The work of commands on lists. Both ends take constant time; a list counts how far a command walks into it.
 
 import { ListValue } from "../../values/list/list-value.ts";
-import type { WorkMeter } from "./meter.ts";
-import { plainWith } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { plainWith } from "../../engine/limits/work.ts";
 import { storesValue } from "./strings.ts";
 
 /** Elements come to an end of the list. */

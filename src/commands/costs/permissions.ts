@@ -1,9 +1,9 @@
 // What it costs to check a script's call against the permissions of a user who may not do everything.
 
-import type { User } from "../acl/user.ts";
-import { channelsOf } from "../acl/channels.ts";
-import { keysOf } from "../keys-of.ts";
-import type { FoundCommand } from "../table.ts";
+import type { User } from "../../engine/permissions/user.ts";
+import { channelsOf } from "../../engine/permissions/channels.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import type { FoundCommand } from "../../engine/table.ts";
 import { globCost, type GlobCost, globSteps } from "./glob.ts";
 
 const stepsPerCheck = 30;

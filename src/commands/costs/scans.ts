@@ -8,8 +8,8 @@ import { stepFrom } from "../positions.ts";
 import { listedCount, planScan } from "../cluster/scan-step.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { globCost, type GlobCost, globSteps } from "./glob.ts";
-import type { WorkMeter } from "./meter.ts";
-import { lookup, plainWith, scannedByte } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { lookup, plainWith, scannedByte } from "../../engine/limits/work.ts";
 
 /** For coming to a key or an element, with and without making a string of its name. */
 const stepsPerName = 18;

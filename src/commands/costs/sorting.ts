@@ -8,8 +8,8 @@ import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { readSortOptions, type SortOptions, type SortPattern } from "../keys/sort-options.ts";
 import { elementsFrom, limits, type Sortable } from "../keys/sort-order.ts";
 import { packedSearchSteps } from "./elements.ts";
-import type { WorkMeter } from "./meter.ts";
-import { copiedByte, depthOf, plainWith, scannedByte } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { copiedByte, depthOf, plainWith, scannedByte } from "../../engine/limits/work.ts";
 
 const stepsPerElement = 30;
 const stepsPerComparison = 4;

@@ -9,8 +9,8 @@ import { readDeletionOptions } from "../streams/deletion-arguments.ts";
 import { parseRange } from "../streams/ids.ts";
 import { placeOfStreams, readReadOptions } from "../streams/read-arguments.ts";
 import { readTrimOptions } from "../streams/trim-arguments.ts";
-import type { WorkMeter } from "./meter.ts";
-import { bytesOfArguments, copiedByte, plainWith, scannedByte, type Work } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { bytesOfArguments, copiedByte, plainWith, scannedByte, type Work } from "../../engine/limits/work.ts";
 
 const stepsPerEntryValue = 20;
 /** For a consumer or a pending entry that is passed. */

@@ -11,8 +11,8 @@ import { stringOf } from "../../values/string/string-value.ts";
 import { isString, stringBytesMax } from "../../values/value.ts";
 import { tableBytes } from "../strings/longest-common-subsequence.ts";
 import { packedSearchSteps } from "./elements.ts";
-import type { WorkMeter } from "./meter.ts";
-import { copiedByte, movedByte, plainWith, type ReplySize, scannedByte } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { copiedByte, movedByte, plainWith, type ReplySize, scannedByte } from "../../engine/limits/work.ts";
 
 /** A byte that is counted, searched or combined as part of a word. */
 const wordByte = 1 / 16;

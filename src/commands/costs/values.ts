@@ -7,8 +7,8 @@ import { JsonValue } from "../../values/json/json-value.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { orderSteps, packedSearchSteps } from "./elements.ts";
 import { globCost, globSteps } from "./glob.ts";
-import type { WorkMeter } from "./meter.ts";
-import { copiedByte, plainWith, scannedByte } from "./work.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { copiedByte, plainWith, scannedByte } from "../../engine/limits/work.ts";
 
 const stepsPerEmptyDatabase = 1500;
 /** For an object that stands for a field's expiry time, a consumer or a pending entry. */

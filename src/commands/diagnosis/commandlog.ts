@@ -4,10 +4,10 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { valkeyErrors } from "../../resp/valkey-errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import type { SlowLogPort } from "./ports.ts";
+import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 import { answerCalls } from "./slowlog.ts";
 
 const facts = {

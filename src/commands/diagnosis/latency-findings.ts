@@ -1,6 +1,6 @@
 // What LATENCY DOCTOR says: the events that held up this node in figures, and for each what usually helps.
 
-import type { LatencyEvent } from "./ports.ts";
+import type { LatencyEvent } from "../../engine/ports/diagnosis-ports.ts";
 
 export interface LatencySettings {
   /** latency-monitor-threshold. */

@@ -8,7 +8,7 @@
 //     1111198764321$          to be read downwards: 14s, 13s, 12s, ...
 //     43210ssssssss$
 
-import type { LatencyEvent } from "./ports.ts";
+import type { LatencyEvent } from "../../engine/ports/diagnosis-ports.ts";
 
 const columns = 80;
 const rows = 4;

@@ -1,7 +1,7 @@
 // LATENCY: when something held up this node, and how long each command takes.
 
 import { errorFor } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { latencyFindings } from "./latency-findings.ts";
 import { latencyGraph } from "./latency-graph.ts";

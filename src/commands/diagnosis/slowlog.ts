@@ -3,9 +3,9 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Command, LocalCommand } from "../command.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import type { SlowLogPort } from "./ports.ts";
+import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 
 const facts = {
   group: "server",

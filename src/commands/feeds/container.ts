@@ -1,7 +1,7 @@
 // CHANGEFEED, and the commands that shards send each other for it.
 
 import { effectsLevel } from "../../base/version.ts";
-import type { Command } from "../command.ts";
+import type { Command } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { feedCheckCommand, feedDefinitionCommands } from "./definition.ts";
 import { feedListCommand, feedReportCommand } from "./listing.ts";

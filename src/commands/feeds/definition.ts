@@ -10,14 +10,14 @@ import { hasNumberTag } from "../../keyspace/feeds/stream-names.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
-import { indirectDenial } from "../call-report.ts";
+import { indirectDenial } from "../../engine/call-report.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
-import type { DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { globCost } from "../costs/glob.ts";
-import { type Conditional, unlessOneObjects } from "../cross-shard/conditions.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import type { Layout } from "../cross-shard/splits.ts";
+import { type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import type { Layout } from "../../engine/slots/splits.ts";
 import { denialOfChange } from "./permissions.ts";
 
 // Every write pays for each feed, on every replica. Changing these needs a feature level.

@@ -4,11 +4,11 @@
 import type { FeedDefinition } from "../../keyspace/feeds/feed.ts";
 import { withTag } from "../../keyspace/feeds/stream-names.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
-import { selectorsAllowing } from "../acl/permission.ts";
-import type { KeyUse, Selector } from "../acl/selector.ts";
-import { defaultUserName } from "../acl/user.ts";
-import { restrictedUser, usersOf } from "../acl/users.ts";
-import type { DataContext, LocalContext } from "../context.ts";
+import { selectorsAllowing } from "../../engine/permissions/permission.ts";
+import type { KeyUse, Selector } from "../../engine/permissions/selector.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
+import type { DataContext, LocalContext } from "../../engine/context.ts";
 
 const reading: KeyUse = { reads: true, writes: false };
 const writing: KeyUse = { reads: false, writes: true };

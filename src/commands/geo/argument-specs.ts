@@ -1,6 +1,6 @@
 // The arguments that commands on positions share, as COMMAND DOCS describes them.
 
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 
 export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 export const longitude: ArgumentSpec = { name: "longitude", type: "double" };

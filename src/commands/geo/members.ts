@@ -3,9 +3,9 @@
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { applyScores, plainRules } from "../sorted-sets/score-changes.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsPositions, setsPositions } from "../costs/elements.ts";

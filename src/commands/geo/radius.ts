@@ -1,8 +1,8 @@
 // The older commands that search: GEORADIUS and GEORADIUSBYMEMBER, which may store what they find and so are writes, and the
 // forms of both that only read.
 
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { searchesArea } from "../costs/areas.ts";
 import {
   count,

@@ -1,7 +1,7 @@
 // Searching a sorted set for the members of an area, and what becomes of them: an answer or another sorted set.
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { readCollection } from "../typed-entry.ts";
 import { answerPosition } from "./answer-position.ts";
 import { type Position, positionOf } from "./geohash.ts";

@@ -1,7 +1,7 @@
 // GEOSEARCH and GEOSEARCHSTORE: the members of a circle, a box or a polygon.
 
-import type { Command, DataCommand } from "../command.ts";
-import { oneKey } from "../key-specs.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { searchesArea } from "../costs/areas.ts";
 import { area, count, details, key, order } from "./argument-specs.ts";
 import { search } from "./search.ts";

@@ -10,12 +10,12 @@ import {
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
 import { setsFields } from "../costs/elements.ts";
 import { addsFloatToField } from "../costs/strings.ts";
-import { addFields } from "../effects/rewrites.ts";
+import { addFields } from "../../engine/effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const field: ArgumentSpec = { name: "field", type: "string" };

@@ -4,14 +4,14 @@ import { redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { readsAndChangesFields, setsExpiringFields } from "../costs/elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { expirationArgument } from "../strings/deadline.ts";
 import { findCollection } from "../typed-entry.ts";
 import { type AccessOptions, fieldsArgument, readAccessOptions, readFields } from "./field-arguments.ts";
-import { addFieldExpiry, addFields } from "../effects/rewrites.ts";
+import { addFieldExpiry, addFields } from "../../engine/effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

@@ -3,7 +3,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 import type { DeadlineScale } from "../deadline.ts";
 import { isDeadlineUnit, scaleOf } from "../strings/deadline.ts";
 

@@ -3,10 +3,10 @@
 
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import type { DeadlineScale } from "../deadline.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { changesElements, findsElements } from "../costs/elements.ts";
@@ -17,7 +17,7 @@ import {
   readFields,
   readOrderedExpiryOptions,
 } from "./field-arguments.ts";
-import { addFieldExpiry } from "../effects/rewrites.ts";
+import { addFieldExpiry } from "../../engine/effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

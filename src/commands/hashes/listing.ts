@@ -1,7 +1,7 @@
 // All fields of a hash, a walk over them, and some at random: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
 
 import { HashValue } from "../../values/hash/hash-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import {
   type PickedElements,
   pickElements,
@@ -9,11 +9,11 @@ import {
   walkArguments,
   type WalkedElements,
 } from "../elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { scansElements } from "../costs/scans.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

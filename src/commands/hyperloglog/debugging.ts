@@ -6,9 +6,9 @@ import { testHyperLogLog } from "../../values/hyperloglog/self-test.ts";
 import { describeRuns } from "../../values/hyperloglog/sparse-runs.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, DataCommand, LocalCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { Command, DataCommand, LocalCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findString, keepBytes, type StringEntry } from "../strings/string-value.ts";
 import { rewritesHyperLogLog } from "../costs/strings.ts";
 

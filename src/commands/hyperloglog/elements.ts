@@ -21,9 +21,9 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import type { StringBuffer } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { keyRange, oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { findString, keepBytes, readString, type StringEntry } from "../strings/string-value.ts";
 import { addsToHyperLogLog, estimatesHyperLogLogs, rewritesHyperLogLog } from "../costs/strings.ts";
 

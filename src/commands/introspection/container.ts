@@ -3,14 +3,14 @@
 import type { Budget } from "../../base/budget.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, fitsArity, type LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import { type Command, fitsArity, type LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { categoriesOf } from "./categories.ts";
+import { categoriesOf } from "../../engine/permissions/categories.ts";
 import { describeCommand, fullName } from "./describe.ts";
 import { documentCommand } from "./docs.ts";
-import { type KeyAccess, keyAccesses } from "./key-access.ts";
-import { answerWithinBudget } from "../costs/command-budget.ts";
+import { type KeyAccess, keyAccesses } from "../../engine/key-access.ts";
+import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
 
 /** What all of them have in common. */
 const shared = {

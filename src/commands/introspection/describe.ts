@@ -1,8 +1,8 @@
 // One command as COMMAND and COMMAND INFO show it, and its first, last and step of keys as old clients know them.
 
 import type { Reply } from "../../resp/reply.ts";
-import { type Command, commandFlags, type KeySpec } from "../command.ts";
-import { categoriesOf } from "./categories.ts";
+import { type Command, commandFlags, type KeySpec } from "../../engine/command.ts";
+import { categoriesOf } from "../../engine/permissions/categories.ts";
 
 /** Key positions in the form of Redis 2.8: first key, last key (negative: from the end), step; all 0 without keys. */
 interface KeyRange {

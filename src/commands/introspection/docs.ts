@@ -1,7 +1,7 @@
 // One command as COMMAND DOCS shows it.
 
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command } from "../command.ts";
+import type { ArgumentSpec, Command } from "../../engine/command.ts";
 import { fullName, writePairs } from "./describe.ts";
 
 /** Writes a command's name and the map that documents it: one pair of the answer's map. */

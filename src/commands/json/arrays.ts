@@ -7,8 +7,8 @@ import { depthOf, type Json, JsonError } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import type { Match } from "../../values/json/path-selection.ts";
 import { Size } from "../../values/json/sizes.ts";
-import type { ArgumentSpec, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { jsonCommand, key, legacyRoot, path, value } from "./definition.ts";
 import { answerEach, changeValues, indexArgument } from "./selected-values.ts";
 

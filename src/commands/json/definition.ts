@@ -7,11 +7,11 @@ import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Edit } from "../../values/json/editing.ts";
 import { JsonValue, packedBytesMax } from "../../values/json/json-value.ts";
 import { JsonError } from "../../values/json/json.ts";
-import type { ArgumentSpec, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import type { WorkMeter } from "../costs/meter.ts";
-import { copiedByte, plainWith, scannedByte, type Work } from "../costs/work.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { copiedByte, plainWith, scannedByte, type Work } from "../../engine/limits/work.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { holds, type TypedEntry } from "../typed-entry.ts";
 
 export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };

@@ -17,9 +17,9 @@ import { isNumber, type Json, JsonError, type JsonNumber, numericOf } from "../.
 import { selectMatches, selectValues } from "../../values/json/path-selection.ts";
 import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
 import { sizeOf } from "../../values/json/sizes.ts";
-import type { ArgumentSpec, DataCommand } from "../command.ts";
-import { listingKeys } from "../cross-shard/splits.ts";
-import { keyRange } from "../key-specs.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import { listingKeys } from "../../engine/slots/splits.ts";
+import { keyRange } from "../../engine/key-specs.ts";
 import {
   allowForDocuments,
   jsonCommand,

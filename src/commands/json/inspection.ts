@@ -11,10 +11,10 @@ import { parseWithin } from "../../values/json/parse.ts";
 import { budgetStepsPerStep, selectValues } from "../../values/json/path-selection.ts";
 import { parsePath } from "../../values/json/path-syntax.ts";
 import { nameSizeOf, sizeOf } from "../../values/json/sizes.ts";
-import type { Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { nearestIn } from "./arrays.ts";
 import {
   existing,

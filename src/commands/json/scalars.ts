@@ -16,7 +16,7 @@ import {
 } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import { Size } from "../../values/json/sizes.ts";
-import type { DataCommand } from "../command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import { jsonCommand, key, legacyRoot, optionalPath, path, value } from "./definition.ts";
 import { answerNumber } from "./getting.ts";
 import { answerEach, changeValues } from "./selected-values.ts";

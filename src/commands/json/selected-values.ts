@@ -9,7 +9,7 @@ import { Edit, innermostFirst } from "../../values/json/editing.ts";
 import { type Json, JsonError } from "../../values/json/json.ts";
 import type { Match } from "../../values/json/path-selection.ts";
 import { parsePath } from "../../values/json/path-syntax.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { existing, findDocument, keepEdit } from "./definition.ts";
 
 export type TypedMatch<Value extends Json> = Match & { readonly value: Value };

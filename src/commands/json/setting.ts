@@ -20,9 +20,9 @@ import { type Parsed, parseWithin } from "../../values/json/parse.ts";
 import type { Match } from "../../values/json/path-selection.ts";
 import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
 import { nameSizeOf } from "../../values/json/sizes.ts";
-import type { DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { keyRangeWithStep } from "../key-specs.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { keyRangeWithStep } from "../../engine/key-specs.ts";
 import {
   allowForDocuments,
   existing,

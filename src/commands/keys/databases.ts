@@ -11,10 +11,10 @@ import {
   type CommandFacts,
   type DataCommand,
   unlessSpanning,
-} from "../command.ts";
+} from "../../engine/command.ts";
 import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
-import { plain } from "../costs/work.ts";
-import { firstErrorOrFirst, onEveryShard } from "../cross-shard/splits.ts";
+import { plain } from "../../engine/limits/work.ts";
+import { firstErrorOrFirst, onEveryShard } from "../../engine/slots/splits.ts";
 import { dropIndexesByFlush } from "../search/definition-changes.ts";
 
 const flushType: ArgumentSpec = {

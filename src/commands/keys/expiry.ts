@@ -4,13 +4,13 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { deadlineOf, type DeadlineScale } from "../deadline.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
-import { plain } from "../costs/work.ts";
-import { addExpiry } from "../effects/rewrites.ts";
+import { plain } from "../../engine/limits/work.ts";
+import { addExpiry } from "../../engine/effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

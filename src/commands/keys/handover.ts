@@ -6,8 +6,8 @@ import { sharedSettingsLevel } from "../../base/version.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import type { Command, DataCommand } from "../command.ts";
-import { keyRange, keyRangeWithStep } from "../key-specs.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import { keyRange, keyRangeWithStep } from "../../engine/key-specs.ts";
 
 const facts = {
   scope: "data",

@@ -7,16 +7,16 @@ import { matchesGlob } from "../../base/glob.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { stagedCount } from "../../keyspace/staging-upkeep.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, type DataCommand, unlessSpanning } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { arrayReply, elementsIn, isErrorReply, isNilReply } from "../cross-shard/encoded-replies.ts";
-import { mergeScans, scanArgs } from "../cross-shard/scan.ts";
-import { onEveryShard, sumOfReplies } from "../cross-shard/splits.ts";
+import { type Command, type DataCommand, unlessSpanning } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { arrayReply, elementsIn, isErrorReply, isNilReply } from "../../engine/slots/encoded-replies.ts";
+import { mergeScans, scanArgs } from "./shard-scan.ts";
+import { onEveryShard, sumOfReplies } from "../../engine/slots/splits.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
-import { plain } from "../costs/work.ts";
-import { countInSlots, namesInSlots, slotsOfPart } from "../cross-shard/key-counts.ts";
-import { answerTexts } from "../cross-shard/parts.ts";
+import { plain } from "../../engine/limits/work.ts";
+import { countInSlots, namesInSlots, slotsOfPart } from "./shard-counts.ts";
+import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 
 const keys = {
   name: "keys",

@@ -5,10 +5,11 @@
 //   copies of the keys ──► RESTORE there ──acknowledged──► deleted here if unchanged ──► the changed ones once more
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { LaterReply } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
-import type { ClusterPort, SentElsewhere } from "../cluster-port.ts";
-import type { LaterReply, LocalContext } from "../context.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
+import type { ClusterPort, SentElsewhere } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { changedSince, copiesArgs, copiesIn, handoverArgs, type KeyCopy } from "./handover.ts";
 
 const defaultTimeoutMs = 1000;

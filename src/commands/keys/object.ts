@@ -4,11 +4,11 @@
 import { encodingOf, referenceCount } from "../../values/value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../key-specs.ts";
-import { plain } from "../costs/work.ts";
+import { oneKey } from "../../engine/key-specs.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

@@ -1,12 +1,12 @@
 // Whether keys are there, what they hold, and away with them: DEL, UNLINK, EXISTS, TOUCH, TYPE.
 
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { countingKeys } from "../cross-shard/splits.ts";
-import { keyRange, oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { countingKeys } from "../../engine/slots/splits.ts";
+import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
 import { valueTypes } from "../../values/table.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
 

@@ -6,10 +6,10 @@ import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { copyOf, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { readDatabaseIndex } from "../database-index.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys, copiesValue } from "../costs/values.ts";
 
 const rename = {

@@ -6,10 +6,10 @@ import { HashValue } from "../../values/hash/hash-value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { dumpOf, isIntact, restoredValue } from "../../rdb/dump.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { deadlineOf } from "../deadline.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { dumpsValue, restoresValue } from "../costs/values.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };

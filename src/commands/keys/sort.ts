@@ -1,6 +1,6 @@
 // SORT and SORT_RO: the elements of a list, a set or a sorted set in order, or what other keys hold for them.
 
-import { isPinned } from "../../shard-state/pins.ts";
+import { isPinned } from "../../sharding/state/pins.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
@@ -8,9 +8,9 @@ import type { Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { storeCollection } from "../typed-entry.ts";
 import { sortsElements } from "../costs/sorting.ts";
 import {

@@ -1,10 +1,10 @@
 // Asking for deadlines: TTL, PTTL, EXPIRETIME, PEXPIRETIME. -2 says that there is no key, -1 that it never expires.
 
 import { int64Max } from "../../base/numbers/parse-integer.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
-import { plain } from "../costs/work.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

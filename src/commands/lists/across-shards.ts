@@ -4,12 +4,12 @@ import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import type { Value } from "../../values/value.ts";
-import type { Invocation } from "../call-refusal.ts";
-import { answerWith, type Conditional, runInstead, unconditional } from "../cross-shard/conditions.ts";
-import { errorReply, isErrorReply, isNilReply, textIn } from "../cross-shard/encoded-replies.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import { firstErrorOrFirst, type Layout, stepAt } from "../cross-shard/splits.ts";
-import type { ShardFacts } from "../shard-facts.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
+import { answerWith, type Conditional, runInstead, unconditional } from "../../engine/slots/conditions.ts";
+import { errorReply, isErrorReply, isNilReply, textIn } from "../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import { firstErrorOrFirst, type Layout, stepAt } from "../../engine/slots/splits.ts";
+import type { ShardFacts } from "../../engine/shard-facts.ts";
 import { readDeadline } from "../waiting/timeout.ts";
 
 /** The facts of such a command. */

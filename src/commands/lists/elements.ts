@@ -4,12 +4,12 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { walksList } from "../costs/lists.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const index: ArgumentSpec = { name: "index", type: "integer" };

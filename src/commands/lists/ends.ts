@@ -1,7 +1,7 @@
 // The two ends of a list, as commands name them: LEFT is the front.
 
 import type { ListValue } from "../../values/list/list-value.ts";
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 
 export type ListEnd = "left" | "right";
 

@@ -4,9 +4,9 @@
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";

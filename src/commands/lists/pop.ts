@@ -3,11 +3,11 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { popFacts } from "../cross-shard/pops.ts";
-import { countedKeys, oneKey } from "../key-specs.ts";
-import { type PopArguments, readPopArguments } from "../pop-arguments.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { popFacts } from "../../engine/slots/pops.ts";
+import { countedKeys, oneKey } from "../../engine/key-specs.ts";
+import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
 import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, popNames } from "./ends.ts";

@@ -1,9 +1,9 @@
 // Elements that come to an end of a list: LPUSH, RPUSH, and their forms for lists that exist.
 
 import { ListValue } from "../../values/list/list-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
 import { pushesElements } from "../costs/lists.ts";
 import { type ListEnd, pushTo } from "./ends.ts";

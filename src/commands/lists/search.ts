@@ -4,9 +4,9 @@ import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integ
 import { soughtText } from "../../values/collections/listpack-entry.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { removesFromList, walksList } from "../costs/lists.ts";
 

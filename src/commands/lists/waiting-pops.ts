@@ -1,11 +1,11 @@
 // Elements that leave a list as soon as there is one: BLPOP, BRPOP and BLMPOP.
 
 import { ListValue } from "../../values/list/list-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { popFacts } from "../cross-shard/pops.ts";
-import { countedKeys, keyRange } from "../key-specs.ts";
-import { readPopArguments } from "../pop-arguments.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { popFacts } from "../../engine/slots/pops.ts";
+import { countedKeys, keyRange } from "../../engine/key-specs.ts";
+import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";

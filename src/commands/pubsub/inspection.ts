@@ -3,15 +3,17 @@
 
 import { matchesGlob } from "../../base/glob.ts";
 import { rulesAt } from "../../base/level-rules.ts";
+import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
+import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { type ArgumentSpec, type Command, type LocalCommand, unlessSpanning } from "../command.ts";
-import type { LocalContext, SubscriptionKind, SubscriptionsPort } from "../context.ts";
-import { askSubscribers, shardsFor } from "../cross-shard/other-shards.ts";
+import { type ArgumentSpec, type Command, type LocalCommand, unlessSpanning } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { askSubscribers, shardsFor } from "../server/other-shards.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { helpSubcommand } from "../help.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { answerWithinBudget } from "../costs/command-budget.ts";
+import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
 
 const pattern: ArgumentSpec = { name: "pattern", type: "pattern", optional: true };
 

@@ -2,8 +2,8 @@
 // message, in one order for all channels, and none is lost that was acknowledged. The reply counts the receivers on all nodes
 // of the shard; below feature level 10, those on the leader.
 
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { publishesMessage } from "../costs/values.ts";
 
 const message: ArgumentSpec = { name: "message", type: "string" };
@@ -26,6 +26,7 @@ export const publishCommand: DataCommand = {
   arguments: [{ name: "channel", type: "string" }, message],
   mayReplicate: true,
   channels: "first",
+  reachesAllShards: true,
   run(context, args) {
     send(context, args, false);
   },

@@ -4,7 +4,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
 
 /** `RAFT.SUBSCRIBERS node-id { kind name count } …` sets these counts of the node; without any, it clears all. */
 export const subscribersCommand: DataCommand = {

@@ -3,12 +3,13 @@
 // message a name, which the client gets whatever CLIENT REPLY says.
 
 import { keySlot } from "../../base/key-slot.ts";
+import type { ClientPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
-import type { ArgumentSpec, Command, KeySpec, LocalCommand } from "../command.ts";
-import type { ClientPort, LocalContext, SubscriptionKind } from "../context.ts";
-import { refusalOfSlot } from "../shard-entries/ownership.ts";
+import type { ArgumentSpec, Command, KeySpec, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { refusalOfSlot } from "../../engine/slots/ownership.ts";
 
 /** Shard channels count as keys, so that clients of a Redis cluster find the node that has them. */
 const shardChannels: KeySpec = {

@@ -2,7 +2,7 @@
 // them founds it. The protocol is told in `node/membership/bootstrap.ts`.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 import { isWord } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 

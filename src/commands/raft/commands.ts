@@ -1,6 +1,6 @@
 // The family of RAFT.* commands.
 
-import type { Command } from "../command.ts";
+import type { Command } from "../../engine/command.ts";
 import { bootstrapCommands } from "./bootstrap.ts";
 import { haltCommands } from "./halt.ts";
 import { inspectionCommands } from "./inspection.ts";

@@ -11,18 +11,18 @@
 // (keyspace/following.ts). Each of several shards follows by itself, and no slot migrates to or from it meanwhile.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
+import { appendCalls, callsIn, type InnerCall } from "../../engine/transactions/codec.ts";
 import type { Following } from "../../keyspace/following.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Shard } from "../../shard-state/shard.ts";
-import { restrictedCaller } from "../acl/users.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
+import { restrictedCaller } from "../../engine/permissions/users.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { dependsOnData, knownCommands } from "../later-commands.ts";
-import { appendCalls, callsIn, type InnerCall } from "../transactions/execute.ts";
 
 const importer: ArgumentSpec = { name: "importer", type: "string" };
 

@@ -2,7 +2,7 @@
 
 import type { Config } from "../../config/config.ts";
 import { linkEncryptionOf } from "../../config/link-encryption.ts";
-import type { ClientPort } from "../context.ts";
+import type { ClientPort } from "../../engine/ports/client-port.ts";
 
 /** Whether a node may come on the client's connection. */
 export function mayBeNode({ encryption }: ClientPort, config: Config): boolean {

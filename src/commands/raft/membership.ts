@@ -1,11 +1,12 @@
 // Who belongs to the cluster and who leads it: RAFT.CLUSTER, RAFT.NODE, RAFT.TRANSFER_LEADER, RAFT.TIMEOUT_NOW. Replies
 // and error texts are RedisRaft's; what they set off is the node's.
 
+import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 import { isPrintableName } from "../connection.ts";
-import type { ClusterPort } from "../cluster-port.ts";
-import type { ClientPort, LocalContext } from "../context.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { isWord, parseAddress, parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";

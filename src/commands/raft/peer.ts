@@ -2,9 +2,9 @@
 // after `+OK` both sides speak frames.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { PeerHello } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../command.ts";
-import type { PeerHello } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
 import { parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";

@@ -3,12 +3,12 @@
 
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { meetUntilDone } from "../cluster/meeting.ts";
 import { membersOf, nameIn } from "../cluster/members.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
+import { rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import { isWord, parseAddress } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 

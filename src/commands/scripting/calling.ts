@@ -1,11 +1,11 @@
 // FCALL and FCALL_RO: running a function of a library.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { callArguments, callFacts, callKeys } from "./evaluation.ts";
 import { functionNamed } from "./libraries.ts";
-import { programOf } from "./programs.ts";
+import { programOf } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
 
 const facts = {

@@ -11,16 +11,16 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { asksForResend } from "../../resp/unavailability.ts";
-import { denialFor } from "../acl/permission.ts";
-import type { User } from "../acl/user.ts";
-import { restrictedCaller } from "../acl/users.ts";
-import { type DataCommand, isForScripts } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import { denialFor } from "../../engine/permissions/permission.ts";
+import type { User } from "../../engine/permissions/user.ts";
+import { restrictedCaller } from "../../engine/permissions/users.ts";
+import { type DataCommand, isForScripts } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { answerFromCounts } from "../pubsub/inspection.ts";
-import type { FoundCommand } from "../table.ts";
-import { WorkMeter } from "../costs/meter.ts";
+import type { FoundCommand } from "../../engine/table.ts";
+import { WorkMeter } from "../../engine/limits/meter.ts";
 import { permissionSteps } from "../costs/permissions.ts";
-import { argumentSteps, plain, replySteps } from "../costs/work.ts";
+import { argumentSteps, plain, replySteps } from "../../engine/limits/work.ts";
 import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
 
 /** Each node knows only of its own reads: what is written must not follow from that. */

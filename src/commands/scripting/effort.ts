@@ -10,8 +10,8 @@
 import type { Database } from "../../keyspace/database.ts";
 import { lengthOf } from "../../values/string/string-value.ts";
 import { isString } from "../../values/value.ts";
-import { keysOf } from "../keys-of.ts";
-import type { FoundCommand } from "../table.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import type { FoundCommand } from "../../engine/table.ts";
 
 /**
  * `database`: every key; `members`: all members of all its keys; `fewest`: those of the smallest, in each of the others; `bytes`: of

@@ -6,10 +6,10 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { countedKeys } from "../key-specs.ts";
-import { compiledScript, knownScript, type Script } from "./programs.ts";
+import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { countedKeys } from "../../engine/key-specs.ts";
+import { compiledScript, knownScript, type Script } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
 
 /** Goes before the text of a script that came by EVAL; no script can begin with it. */

@@ -4,14 +4,14 @@ import { matchesGlob } from "../../base/glob.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { isIntactPayload, libraryPayload, librarySources } from "../../rdb/function-payload.ts";
-import type { Command, DataCommand, LocalCommand } from "../command.ts";
+import type { Command, DataCommand, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import { readLibraryText } from "./first-line.ts";
-import { scriptFlags } from "./flags.ts";
+import { readLibraryText } from "../../engine/scripts/first-line.ts";
+import { scriptFlags } from "../../engine/scripts/flags.ts";
 import { defineLibraries, librariesOf } from "./libraries.ts";
-import { type Library, newLibrary } from "./programs.ts";
+import { type Library, newLibrary } from "../../engine/scripts/programs.ts";
 import { flushArguments, isFlush } from "./scripts.ts";
-import { addAllLibraries } from "../effects/rewrites.ts";
+import { addAllLibraries } from "../../engine/effects/rewrites.ts";
 
 const facts = {
   scope: "data",

@@ -6,7 +6,7 @@ import { featureLevel } from "../../base/version.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { compiledLibrary, type Library, type LibraryFunction } from "./programs.ts";
+import { compiledLibrary, type Library, type LibraryFunction } from "../../engine/scripts/programs.ts";
 
 /** A function with the library that it belongs to. */
 export interface FoundFunction {

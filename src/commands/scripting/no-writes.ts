@@ -1,9 +1,9 @@
 // Whether a call runs a script or function that has declared `no-writes`. After READONLY a follower runs such a call as a read.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { Invocation } from "../call-refusal.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
 import { bodyOf } from "./evaluation.ts";
-import { readScriptText } from "./first-line.ts";
+import { readScriptText } from "../../engine/scripts/first-line.ts";
 import { functionNamed } from "./libraries.ts";
 
 /** False for other commands, and for a script or function that `keyspace` does not have. */

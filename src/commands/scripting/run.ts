@@ -7,10 +7,10 @@ import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { CommandHost } from "./command-host.ts";
-import type { ScriptFlag } from "./flags.ts";
-import { engines } from "./programs.ts";
+import type { ScriptFlag } from "../../engine/scripts/flags.ts";
+import { engines } from "../../engine/scripts/programs.ts";
 import { scriptId } from "./script-id.ts";
 
 /** EVAL, EVALSHA, FCALL and their kin: name, script, count of keys, keys, arguments. */

@@ -3,7 +3,7 @@
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
-import type { Invocation } from "../call-refusal.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
 import { functionNamed } from "./libraries.ts";
 
 /** The id of a script, or of a function in the library `sha`. */

@@ -10,12 +10,12 @@ import {
   type DataCommand,
   type LocalCommand,
   unlessSpanning,
-} from "../command.ts";
-import { arrayReply, elementsIn, integerReply, isErrorReply } from "../cross-shard/encoded-replies.ts";
-import { firstErrorOrFirst, onEveryShard } from "../cross-shard/splits.ts";
+} from "../../engine/command.ts";
+import { arrayReply, elementsIn, integerReply, isErrorReply } from "../../engine/slots/encoded-replies.ts";
+import { firstErrorOrFirst, onEveryShard } from "../../engine/slots/splits.ts";
 import { helpSubcommand } from "../help.ts";
 import { bodyOf } from "./evaluation.ts";
-import { compiledScript } from "./programs.ts";
+import { compiledScript } from "../../engine/scripts/programs.ts";
 
 /** ASYNC and SYNC, which make no difference here: what is dropped is freed by the runtime anyway. */
 export const flushArguments: readonly ArgumentSpec[] = [

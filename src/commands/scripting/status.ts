@@ -2,7 +2,7 @@
 
 import type { DefinitionKind, Definitions } from "../../keyspace/definitions.ts";
 import { librariesOf } from "./libraries.ts";
-import { compiledBytes } from "./programs.ts";
+import { compiledBytes } from "../../engine/scripts/programs.ts";
 
 export interface ScriptStatus {
   readonly scripts: number;

@@ -9,10 +9,10 @@ import { limitQueryTime, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
-import type { ArgumentSpec, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import type { WorkMeter } from "../costs/meter.ts";
-import { plainWith } from "../costs/work.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import type { WorkMeter } from "../../engine/limits/meter.ts";
+import { plainWith } from "../../engine/limits/work.ts";
 import { checkQuery } from "./permissions.ts";
 
 export const indexArgument: ArgumentSpec = { name: "index", type: "string" };

@@ -3,7 +3,7 @@
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { defaultTimeoutMs, expansionsMax, resultCountMax } from "../../search/limits.ts";
-import type { Command, LocalCommand } from "../command.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { defaultDialect } from "./query-options.ts";
 

@@ -7,12 +7,12 @@ import { type SearchKind, searchKinds } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { isOnlyShard } from "../cluster/pinning.ts";
-import type { DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { answerWith, type Conditional, unlessOneObjects } from "../cross-shard/conditions.ts";
-import { errorReply, isErrorReply } from "../cross-shard/encoded-replies.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import type { Layout } from "../cross-shard/splits.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { answerWith, type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
+import { errorReply, isErrorReply } from "../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import type { Layout } from "../../engine/slots/splits.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
 
 export interface Change {

@@ -15,9 +15,9 @@ import {
   SearchError,
 } from "../../search/limits.ts";
 import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/schema.ts";
-import { slotOfKey } from "../../shard-state/pins.ts";
-import type { ArgumentSpec, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import { slotOfKey } from "../../sharding/state/pins.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { indexArgument } from "./access.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
 import { checkChange } from "./permissions.ts";

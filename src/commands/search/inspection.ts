@@ -10,8 +10,8 @@ import { indexesOf } from "../../search/indexes.ts";
 import { defaultTimeoutMs, resultCountMax, SearchError } from "../../search/limits.ts";
 import { type Field, graphDefaults, type Schema } from "../../search/schema.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
-import type { DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { catchUp, findIndex, indexArgument, openIndex, searchCommand } from "./access.ts";
 import { isPermitted } from "./permissions.ts";
 

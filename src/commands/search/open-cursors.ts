@@ -1,7 +1,7 @@
 // The cursors of one node: results of FT.AGGREGATE that clients read page by page. They are in memory only, and not replicated.
 
+import type { ServerPort } from "../../engine/ports/server-port.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { ServerPort } from "../context.ts";
 
 export interface CursorOptions {
   readonly pageRows: number;

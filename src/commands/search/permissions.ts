@@ -7,12 +7,12 @@ import { searchErrors } from "../../resp/search-errors.ts";
 import { resolveName } from "../../search/indexes.ts";
 import { SearchError } from "../../search/limits.ts";
 import { type Schema, schemaOf } from "../../search/schema.ts";
-import { selectorsAllowing } from "../acl/permission.ts";
-import type { Selector } from "../acl/selector.ts";
-import { defaultUserName } from "../acl/user.ts";
-import { restrictedUser, usersOf } from "../acl/users.ts";
-import { indirectDenial } from "../call-report.ts";
-import type { DataContext, LocalContext } from "../context.ts";
+import { selectorsAllowing } from "../../engine/permissions/permission.ts";
+import type { Selector } from "../../engine/permissions/selector.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
+import { indirectDenial } from "../../engine/call-report.ts";
+import type { DataContext, LocalContext } from "../../engine/context.ts";
 
 type Asker = Pick<DataContext, "commands" | "isLogged" | "keyspace" | "user">;
 

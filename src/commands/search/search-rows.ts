@@ -4,7 +4,7 @@ import { searchErrors } from "../../resp/search-errors.ts";
 import type { IndexView, SlotFlags, SortKey } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import { findMatches, type Matches } from "../../search/query/executor.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { openIndex } from "./access.ts";
 import type { SearchRequest } from "./search-request.ts";
 

@@ -3,7 +3,7 @@
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { SortKey } from "../../search/index-view.ts";
-import type { DataCommand } from "../command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import { indexArgument, searchCommand } from "./access.ts";
 import { parseSearch, type SearchRequest } from "./search-request.ts";
 import { findRows, type SearchResult, type SearchRow } from "./search-rows.ts";

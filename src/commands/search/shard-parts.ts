@@ -11,11 +11,11 @@ import { encodeRows } from "../../search/aggregation/resources.ts";
 import { decodeCells } from "../../search/aggregation/values.ts";
 import { hasFencedSlots } from "../../search/index-view.ts";
 import { resolveName } from "../../search/indexes.ts";
-import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../shard-state/slots.ts";
-import type { DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { textsIn } from "../cross-shard/encoded-replies.ts";
-import { answerTexts, denialOf, readFacts } from "../cross-shard/parts.ts";
+import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { textsIn } from "../../engine/slots/encoded-replies.ts";
+import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 import { answeringErrors } from "./access.ts";
 import { type Records, shardReads } from "./shard-reads.ts";
 

@@ -10,7 +10,7 @@ import { bytesOf, type Cell, compareCells, type Row } from "../../search/aggrega
 import type { SlotFlags, SortKey } from "../../search/index-view.ts";
 import { limitQueryTime, resultBytesMax, resultCountMax, SearchError } from "../../search/limits.ts";
 import { schemaOf } from "../../search/schema.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { findIndex } from "./access.ts";
 import { findPart, writeResult } from "./aggregate.ts";
 import { parseAggregate } from "./aggregate-request.ts";

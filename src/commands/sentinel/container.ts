@@ -5,9 +5,9 @@
 // the application, and learns nothing that MOVED would not tell.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, CommandFacts, LocalCommand } from "../command.ts";
-import type { ClusterNodeView } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import type { ArgumentSpec, Command, CommandFacts, LocalCommand } from "../../engine/command.ts";
+import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { nodeName } from "../cluster/members.ts";
 import { helpSubcommand } from "../help.ts";
 import { outcomeLater } from "../outcome-later.ts";

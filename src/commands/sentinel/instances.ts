@@ -2,8 +2,8 @@
 // it last sent or heard what: nodes do not ping each other, and no client goes by it.
 
 import { formatAddress } from "../../config/parse-value.ts";
-import type { ClusterNodeView } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
+import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { nodeName } from "../cluster/members.ts";
 import { isDown, type WatchedMaster } from "./watched-master.ts";
 

@@ -1,8 +1,8 @@
 // CONFIG: looking at options and changing them. Which options there are, what they accept, whose they are and every error text
 // about them is the business of the option table.
 
-import type { Command, LocalCommand } from "../command.ts";
-import { shardsFor } from "../cross-shard/other-shards.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
+import { shardsFor } from "./other-shards.ts";
 import { helpSubcommand } from "../help.ts";
 import { forwardedSet, matchesShared, runSetOnAllShards, sharedOption } from "./settings.ts";
 

@@ -2,8 +2,8 @@
 // no other node does; so they are named here, and all replicas remove the same.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
-import type { Command, DataCommand } from "../command.ts";
-import { keyRange } from "../key-specs.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import { keyRange } from "../../engine/key-specs.ts";
 
 /** `RAFT.EVICT revision key …`: keys that have changed after that revision of the keyspace, at which they were chosen, are spared. */
 export const evictCommand: DataCommand = {

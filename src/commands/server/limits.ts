@@ -4,7 +4,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { replicatedLimitsLevel } from "../../base/version.ts";
 import { evictionScopes, type Limits } from "../../keyspace/limits.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
 
 /** `RAFT.LIMITS memory-bytes eviction-scope script-steps`. */
 export const limitsCommand: DataCommand = {

@@ -5,7 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { type Random, SeededRandom } from "../../base/random.ts";
 import { redisVersion } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
 
 const columnsMin = 24;
 const columnsMax = 200;

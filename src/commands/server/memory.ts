@@ -2,13 +2,13 @@
 // asked, so what Redis tells of its own has no counterpart here and is left out.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { MemoryFigures } from "../../engine/ports/server-port.ts";
 import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, ContainerCommand, DataCommand, LocalCommand } from "../command.ts";
-import type { MemoryFigures } from "../context.ts";
+import type { Command, ContainerCommand, DataCommand, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../key-specs.ts";
-import { plain } from "../costs/work.ts";
+import { oneKey } from "../../engine/key-specs.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 /** From here on DOCTOR looks closer, and complains. */
 const diagnosableBytes = 5 * 1024 * 1024;

@@ -1,6 +1,6 @@
 // MONITOR: what the clients of this node send.
 
-import type { Command } from "../command.ts";
+import type { Command } from "../../engine/command.ts";
 
 export const monitorCommands: readonly Command[] = [
   {

@@ -2,7 +2,7 @@
 // have a snapshot made, which shortens the log.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
 
 const facts = { group: "server", keySpecs: [], scope: "local" } as const;
 

@@ -13,9 +13,9 @@ import { functionsFile } from "../../rdb/function-payload.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { replicationErrors } from "../../resp/replication-errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
-import type { ReplicaHandshake, SyncRequest } from "./redis-replicas.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import type { ReplicaHandshake, SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { streamRenewalCommand } from "./stream-renewal.ts";
 
 const facts = { group: "server", keySpecs: [], scope: "local" } as const;

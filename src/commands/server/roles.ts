@@ -3,10 +3,10 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
-import type { ClusterNodeView } from "../cluster-port.ts";
-import type { LocalContext } from "../context.ts";
-import { memberOffset } from "./redis-replicas.ts";
+import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { memberOffset } from "../../engine/ports/redis-replicas.ts";
 
 const facts = { group: "server", complexity: "O(1)", keySpecs: [], scope: "local" } as const;
 

@@ -1,9 +1,9 @@
 // Commands about this process: INFO, TIME, SHUTDOWN.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
-import { askDatabases, shardsFor } from "../cross-shard/other-shards.ts";
+import type { Command, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { askDatabases, shardsFor } from "./other-shards.ts";
 
 const info: LocalCommand = {
   name: "info",

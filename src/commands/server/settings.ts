@@ -9,9 +9,9 @@ import { sharedSettingsLevel } from "../../base/version.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, DataCommand, Forwarded } from "../command.ts";
-import type { LocalContext } from "../context.ts";
-import { shardsFor } from "../cross-shard/other-shards.ts";
+import type { Command, DataCommand, Forwarded } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import { shardsFor } from "./other-shards.ts";
 import { outcomeLater } from "../outcome-later.ts";
 
 /** `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table. */

@@ -5,7 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { effectsLevel } from "../../base/version.ts";
 import { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";
 import { errors } from "../../resp/errors.ts";
-import type { DataCommand } from "../command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 
 /** Entries of one node come a little more or less than a period apart. */
 const pingTolerance = 0.9;

@@ -2,7 +2,7 @@
 // its work instead.
 
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
+import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { writeModules } from "./built-in-modules.ts";
 

@@ -1,9 +1,9 @@
 // How SMOVE is divided among shards. Only the member travels.
 
-import { answerWith, type Conditional, runInstead } from "../cross-shard/conditions.ts";
-import { integerIn, isErrorReply } from "../cross-shard/encoded-replies.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import { type Layout, stepAt } from "../cross-shard/splits.ts";
+import { answerWith, type Conditional, runInstead } from "../../engine/slots/conditions.ts";
+import { integerIn, isErrorReply } from "../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import { type Layout, stepAt } from "../../engine/slots/splits.ts";
 
 export function movingMember(call: FoundCall, layout: Layout): Conditional {
   const [, source = "", destination = "", member = ""] = call.args;

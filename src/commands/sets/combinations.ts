@@ -3,9 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { keyRange, oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { readCollection, storeCollection } from "../typed-entry.ts";
 import {
   countedIntersection,

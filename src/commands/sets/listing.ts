@@ -2,12 +2,12 @@
 
 import { SetValue } from "../../values/set/set-value.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import { scanElements, walkArguments, type WalkedElements } from "../elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { scansElements } from "../costs/scans.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

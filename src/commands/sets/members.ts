@@ -1,13 +1,13 @@
 // Members of a set by name: SADD, SREM, SMOVE, and whether they are there.
 
 import { SetValue } from "../../values/set/set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import { deleteElements } from "../elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
-import { plain } from "../costs/work.ts";
-import type { DataContext } from "../context.ts";
+import { plain } from "../../engine/limits/work.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { movingMember } from "./across-shards.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };

@@ -3,16 +3,16 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { type PickedElements, pickElements } from "../elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { distinctPicks } from "../positions.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { answerMembers } from "./listing.ts";
-import { addAll } from "../effects/rewrites.ts";
-import { batches } from "../effects/spelling.ts";
+import { addAll } from "../../engine/effects/rewrites.ts";
+import { batches } from "../../engine/effects/spelling.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

@@ -6,7 +6,7 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import type { Aggregate, Input } from "./combining.ts";
 
 export interface CombinationQuery {

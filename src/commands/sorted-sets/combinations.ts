@@ -1,8 +1,8 @@
 // Commands over several sorted sets at once: ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD.
 
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { countedKeys, oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { countedKeys, oneKey } from "../../engine/key-specs.ts";
 import { storeCollection } from "../typed-entry.ts";
 import {
   countedIntersection,

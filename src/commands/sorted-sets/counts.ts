@@ -2,12 +2,12 @@
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsRange } from "../costs/elements.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 import { parseRange, ranksOf } from "./member-range.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };

@@ -2,7 +2,7 @@
 
 import { formatDouble, formatLongDigits } from "../../base/numbers/format-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import {
   type PickedElements,
   pickElements,
@@ -10,7 +10,7 @@ import {
   walkArguments,
   type WalkedElements,
 } from "../elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { scansScores } from "../costs/scans.ts";

@@ -1,10 +1,10 @@
 // Members of a sorted set one by one: ZADD, ZINCRBY, ZREM, and their scores.
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { deleteElements } from "../elements.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsScores, removesMembers, setsScores } from "../costs/elements.ts";
 import { changeScores } from "./score-changes.ts";

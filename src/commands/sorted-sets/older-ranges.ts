@@ -1,7 +1,7 @@
 // The ranges of sorted sets that had commands of their own before ZRANGE learned all of them.
 
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findsRange } from "../costs/elements.ts";
 import { answerRange, type RangeForm } from "./range-query.ts";
 

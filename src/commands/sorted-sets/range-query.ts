@@ -3,7 +3,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { readCollection, storeCollection } from "../typed-entry.ts";
 import {
   type MemberRange,

@@ -1,8 +1,8 @@
 // Members of a sorted set in order: ZRANGE in all its forms, and ZRANGESTORE. The commands that ZRANGE has replaced are in
 // older-ranges.ts.
 
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findsRange, storesRange } from "../costs/elements.ts";
 import { answerRange, type RangeForm, storeRange } from "./range-query.ts";
 

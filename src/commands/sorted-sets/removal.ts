@@ -1,9 +1,9 @@
 // Ranges of members taken out of a sorted set: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
 import { removesRange } from "../costs/elements.ts";
 import { parseRange, type RangeOrder, ranksOf } from "./member-range.ts";

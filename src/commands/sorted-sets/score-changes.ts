@@ -3,7 +3,7 @@
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { findCollection, keepCollectionAs } from "../typed-entry.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 

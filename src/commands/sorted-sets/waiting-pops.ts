@@ -2,11 +2,11 @@
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { popFacts } from "../cross-shard/pops.ts";
-import { countedKeys, keyRange } from "../key-specs.ts";
-import { readPopArguments } from "../pop-arguments.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { popFacts } from "../../engine/slots/pops.ts";
+import { countedKeys, keyRange } from "../../engine/key-specs.ts";
+import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";

@@ -1,11 +1,11 @@
 // How XREAD and XREADGROUP are divided among shards, and into reads of one stream each.
 
-import type { Invocation } from "../call-refusal.ts";
-import { type Conditional, runInstead } from "../cross-shard/conditions.ts";
-import { bodyOf, isErrorReply, isNilReply } from "../cross-shard/encoded-replies.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import { firstErrorOrFirst, type Layout, type Split, stepAt } from "../cross-shard/splits.ts";
-import { keysOf } from "../keys-of.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
+import { type Conditional, runInstead } from "../../engine/slots/conditions.ts";
+import { bodyOf, isErrorReply, isNilReply } from "../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import { firstErrorOrFirst, type Layout, type Split, stepAt } from "../../engine/slots/splits.ts";
+import { keysOf } from "../../engine/keys-of.ts";
 import { parseId } from "./ids.ts";
 
 /** XREAD and XREADGROUP, one stream at a time. */

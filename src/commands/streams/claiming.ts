@@ -6,9 +6,9 @@ import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/st
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { claimsEntries, walksStream } from "../costs/streams.ts";
 import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";

@@ -3,7 +3,7 @@
 import { rulesAt } from "../../base/level-rules.ts";
 import { int64Max } from "../../base/numbers/parse-integer.ts";
 import { addToUint64 } from "../../base/numbers/uint64.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { type PendingEntry, StreamConsumer, type StreamGroup } from "../../values/stream/stream-group.ts";
 
 /** The consumer of that name in a group of the stream `key`, made if there was none; it is seen now. */

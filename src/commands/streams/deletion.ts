@@ -6,10 +6,10 @@ import { type ReferencePolicy, StreamRemovals } from "../../values/stream/stream
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { deletesEntries } from "../costs/streams.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
 import { readDeletionOptions } from "./deletion-arguments.ts";
 import { countedIdsArgument, parseIds } from "./ids.ts";

@@ -5,7 +5,7 @@ import type { PendingEntry, StreamConsumer, StreamGroup } from "../../values/str
 import { idAfter, type StreamId } from "../../values/stream/stream-id.ts";
 import { advanceTo } from "../../values/stream/stream-progress.ts";
 import type { StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { countDelivery } from "./consumers.ts";
 import { take } from "./entry-reply.ts";
 import type { ReadOptions } from "./read-arguments.ts";

@@ -5,12 +5,12 @@ import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { compareIds, idAfter, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
 import { addsEntry, walksStream } from "../costs/streams.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 import { answerId } from "./entry-reply.ts";
 import {
   contentIdOf,

@@ -10,11 +10,11 @@ import { idempotencyRecordsCeiling, idempotencySecondsCeiling } from "../../valu
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { walksStream } from "../costs/streams.ts";
 import { changesKeys } from "../costs/values.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
 import { parseId } from "./ids.ts";
 

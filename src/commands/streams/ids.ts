@@ -5,7 +5,7 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { type Uint64, uint64Max, uint64Of } from "../../base/numbers/uint64.ts";
 import { idAfter, idBefore, maxStreamId, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 
 const idLengthMax = 127;
 

@@ -3,9 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { walksStream } from "../costs/streams.ts";
 import { answerEntries, take } from "./entry-reply.ts";

@@ -4,7 +4,7 @@ import { rulesAt } from "../../base/level-rules.ts";
 import { int64Max, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 
 export interface ReadOptions {
   /** 0 = all. */

@@ -1,7 +1,7 @@
 // The options KEEPREF, DELREF and ACKED of the commands that delete entries.
 
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 
 export const policyArgument: ArgumentSpec = {
   name: "condition",

@@ -8,7 +8,7 @@ import {
   streamSettingValues,
 } from "../../values/stream/stream-settings.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
 
 export const streamSettingsCommand: DataCommand = {
   name: "raft.streamsettings",

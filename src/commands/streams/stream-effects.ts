@@ -5,9 +5,14 @@ import type { PendingEntry, StreamGroup } from "../../values/stream/stream-group
 import { compareIds, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import type { StreamRemovals } from "../../values/stream/stream-references.ts";
 import type { StreamTrim, StreamValue } from "../../values/stream/stream-value.ts";
-import type { DataContext } from "../context.ts";
-import { addAll } from "../effects/rewrites.ts";
-import { batches, int64Text, releasedConsumerName, streamCountersCommand } from "../effects/spelling.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { addAll } from "../../engine/effects/rewrites.ts";
+import {
+  batches,
+  int64Text,
+  releasedConsumerName,
+  streamCountersCommand,
+} from "../../engine/effects/spelling.ts";
 
 /** XCLAIM for those of `ids` that are pending: one for each run with the same consumer, time and count of deliveries. */
 export function addClaims(

@@ -6,8 +6,8 @@ import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { StreamTrim } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
-import type { ArgumentSpec } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { type OpenId, parseId, parseOpenId } from "./ids.ts";
 import { isPolicy } from "./reference-policy.ts";
 

@@ -7,11 +7,17 @@ import {
   ifExisting,
   runInstead,
   unconditional,
-} from "../cross-shard/conditions.ts";
-import { errorReply, integerReply } from "../cross-shard/encoded-replies.ts";
-import type { FoundCall } from "../cross-shard/named-keys.ts";
-import { firstErrorOrFirst, type Layout, type Split, stepAt, stepsByShard } from "../cross-shard/splits.ts";
-import { keysOf } from "../keys-of.ts";
+} from "../../engine/slots/conditions.ts";
+import { errorReply, integerReply } from "../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import {
+  firstErrorOrFirst,
+  type Layout,
+  type Split,
+  stepAt,
+  stepsByShard,
+} from "../../engine/slots/splits.ts";
+import { keysOf } from "../../engine/keys-of.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 
 /** MSET, with the pairs of the call. */

@@ -3,10 +3,10 @@
 import { redis8Level } from "../../base/version.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { deletesIfEqual, digestsString } from "../costs/strings.ts";
-import { oneKey } from "../key-specs.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { comparisonArguments, digestOf, isComparisonKind, meets } from "./comparison.ts";
 import { findString, isStringEntry, readString } from "./string-value.ts";
 

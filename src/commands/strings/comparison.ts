@@ -2,7 +2,7 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import { lengthOf, stringOf, type StringValue } from "../../values/string/string-value.ts";
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 
 /** The options by their names in lower case. */
 export type ComparisonKind = "ifeq" | "ifne" | "ifdeq" | "ifdne";

@@ -17,11 +17,11 @@ import {
   stringOf,
   type StringValue,
 } from "../../values/string/string-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { addsFloat } from "../costs/strings.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 import { findString, isStringEntry, type StringEntry } from "./string-value.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };

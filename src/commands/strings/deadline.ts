@@ -2,7 +2,7 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec } from "../command.ts";
+import type { ArgumentSpec } from "../../engine/command.ts";
 import { deadlineOf, type DeadlineScale } from "../deadline.ts";
 
 /** The options by their names in lower case: seconds or milliseconds, from now on or since 1970. */

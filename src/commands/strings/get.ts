@@ -1,14 +1,14 @@
 // Reading one string: GET, STRLEN, and the reads that also change the key's existence or expiry.
 
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
-import { plain } from "../costs/work.ts";
+import { plain } from "../../engine/limits/work.ts";
 import { type DeadlineUnit, expirationArgument, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { readString } from "./string-value.ts";
-import { addExpiry } from "../effects/rewrites.ts";
+import { addExpiry } from "../../engine/effects/rewrites.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

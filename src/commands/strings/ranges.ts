@@ -5,9 +5,9 @@ import { errors } from "../../resp/errors.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf, sliceOf, storedString } from "../../values/string/string-value.ts";
 import { stringBytesMax } from "../../values/value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { oneKey } from "../key-specs.ts";
+import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
 import { editsString, readsPart } from "../costs/strings.ts";
 import { findString, keepBytes, readString } from "./string-value.ts";
 

@@ -6,7 +6,7 @@ import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { editedValue } from "../../values/string/string-bytes.ts";
 import type { StringBuffer, StringValue } from "../../values/string/string-value.ts";
 import { isString } from "../../values/value.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 
 export type StringEntry = KeyEntry & { readonly value: StringValue };
 

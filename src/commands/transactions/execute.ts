@@ -1,48 +1,18 @@
 // A transaction as the log has it: one command that holds all of its commands, and the keys that must not have changed since
-// they were watched. Every replica comes to the same decision by the keys' tokens (watched-keys.ts), so neither a leader nor a session has to
+// they were watched. Every replica comes to the same decision by the keys' tokens (engine/transactions/watch-tokens.ts), so neither a leader nor a session has to
 // remember anything. A transaction that only reads is a read.
-//
-//   RAFT.EXEC watches { database token key } … { database count name argument … } …
 //
 // Only nodes send it; clients send EXEC.
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
+import { executeName, executeReadsName, transactionOf } from "../../engine/transactions/codec.ts";
+import { hasChanged, isPinGuard } from "../../engine/transactions/watch-tokens.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { denialFor } from "../acl/permission.ts";
-import { restrictedCaller } from "../acl/users.ts";
-import type { Command, DataCommand } from "../command.ts";
-import type { DataContext } from "../context.ts";
-import { TransactionBudget } from "../costs/limit.ts";
-import { hasChanged, isPinGuard, type WatchedKey } from "./watched-keys.ts";
-
-/** A command within a transaction. */
-export interface InnerCall {
-  readonly dbIndex: number;
-  /** Name and arguments. */
-  readonly args: readonly string[];
-}
-
-/** The arguments of the command that runs `calls` if the watched keys are as they were. */
-export function transactionArgs(
-  watched: readonly WatchedKey[],
-  calls: readonly InnerCall[],
-  isWrite: boolean,
-): string[] {
-  const args = [isWrite ? executeCommand.name : executeReadsCommand.name, String(watched.length)];
-  for (const { dbIndex, token, key } of watched) args.push(String(dbIndex), token, key);
-  appendCalls(args, calls);
-  return args;
-}
-
-/** Appends `calls` to the arguments of a command that runs them; see `callsIn`. */
-export function appendCalls(args: string[], calls: readonly InnerCall[]): void {
-  for (const call of calls) {
-    args.push(String(call.dbIndex), String(call.args.length));
-    for (const arg of call.args) args.push(arg);
-  }
-}
+import { denialFor } from "../../engine/permissions/permission.ts";
+import { restrictedCaller } from "../../engine/permissions/users.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { TransactionBudget } from "../../engine/limits/limit.ts";
 
 const facts = {
   scope: "data",
@@ -63,7 +33,7 @@ const facts = {
 
 const executeCommand: DataCommand = {
   ...facts,
-  name: "raft.exec",
+  name: executeName,
   summary: "Runs the commands of a transaction, all or none.",
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
   effects: "none",
@@ -71,7 +41,7 @@ const executeCommand: DataCommand = {
 
 const executeReadsCommand: DataCommand = {
   ...facts,
-  name: "raft.exec_ro",
+  name: executeReadsName,
   summary: "Runs the commands of a transaction that only reads.",
   flags: ["readonly", "noscript", "no_multi", "skip_slowlog"],
 };
@@ -103,48 +73,6 @@ function execute(context: DataContext, args: readonly string[]): void {
       reply.error(errorFor.permissionLost(denial.reason));
     } else budget.execute({ command, args: call.args }, call.dbIndex, reply);
   }
-}
-
-interface Transaction {
-  readonly watched: readonly WatchedKey[];
-  readonly calls: readonly InnerCall[];
-}
-
-/** What `transactionArgs` has made these arguments of; null when they are others. */
-export function transactionOf(args: readonly string[]): Transaction | null {
-  const watchCount = countAt(args, 1, args.length);
-  if (watchCount === null) return null;
-  const watched: WatchedKey[] = [];
-  let at = 2;
-  for (let count = 0; count < watchCount; count++) {
-    const dbIndex = countAt(args, at, databaseCount - 1);
-    const key = args[at + 2];
-    if (dbIndex === null || key === undefined) return null;
-    watched.push({ dbIndex, token: args[at + 1]!, key });
-    at += 3;
-  }
-  const calls = callsIn(args, at);
-  return calls === null ? null : { watched, calls };
-}
-
-/** What `appendCalls` has appended from position `from` on; null when it is something else. */
-export function callsIn(args: readonly string[], from: number): InnerCall[] | null {
-  const calls: InnerCall[] = [];
-  let at = from;
-  while (at < args.length) {
-    const dbIndex = countAt(args, at, databaseCount - 1);
-    const length = countAt(args, at + 1, args.length - at - 2);
-    if (dbIndex === null || length === null || length === 0) return null;
-    at += 2;
-    calls.push({ dbIndex, args: args.slice(at, at + length) });
-    at += length;
-  }
-  return calls;
-}
-
-function countAt(args: readonly string[], at: number, max: number): number | null {
-  const count = parseSafeInteger(args[at] ?? "");
-  return count !== null && count >= 0 && count <= max ? count : null;
 }
 
 export const transactionExecutionCommands: readonly Command[] = [executeCommand, executeReadsCommand];

@@ -4,10 +4,10 @@
 
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, Forwarded, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { Command, Forwarded, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import { elementsOf } from "../../resp/reply-elements.ts";
-import { keyRange } from "../key-specs.ts";
+import { keyRange } from "../../engine/key-specs.ts";
 import { tokenArgs, tokenCommands, tokensIn } from "./watched-keys.ts";
 
 const facts = {

@@ -5,7 +5,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../command.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
 
 /** `RAFT.GIVEBACK count text … command argument …`: so many texts of the answer, then the command that they were for. */
 export const giveBackCommand: DataCommand = {

@@ -3,7 +3,7 @@
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Wait } from "../../keyspace/waiters.ts";
-import type { DataContext } from "../context.ts";
+import type { DataContext } from "../../engine/context.ts";
 
 /** Redis counts milliseconds in 64 bits. */
 const millisecondsMax = 2 ** 63;

@@ -5,7 +5,7 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Command, DataCommand } from "../command.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
 
 /**
  * What the waiting command answers: null, as if its time were up; an error; nothing, as the node that leads has lost the way to

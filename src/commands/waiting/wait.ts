@@ -3,8 +3,8 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../command.ts";
-import type { LocalContext } from "../context.ts";
+import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 
 const replicas: ArgumentSpec = { name: "numreplicas", type: "integer" };
 const timeout: ArgumentSpec = { name: "timeout", type: "integer" };

@@ -3,7 +3,7 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import { lazily } from "../../base/lazily.ts";
-import { slotCount } from "../../shard-state/slots.ts";
+import { slotCount } from "../../sharding/state/slots.ts";
 
 const numberTag = /\{\d+\}/;
 

@@ -1,6 +1,6 @@
 // The pinned databases in snapshots and digests.
 
-import { formatPins, parsePins } from "../../shard-state/pins.ts";
+import { formatPins, parsePins } from "../../sharding/state/pins.ts";
 import {
   more,
   type PartReader,

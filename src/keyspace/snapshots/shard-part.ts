@@ -1,10 +1,10 @@
-// What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see shard-state/shard.ts.
+// What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see sharding/state/shard.ts.
 
-import { ChangeRecord } from "../../shard-state/change-record.ts";
-import type { ArrivalStage, DepartureStage } from "../../shard-state/move.ts";
-import { formatNodes, type ShardNode } from "../../shard-state/remote-shard.ts";
-import { Shard } from "../../shard-state/shard.ts";
-import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../shard-state/slots.ts";
+import { ChangeRecord } from "../../sharding/state/change-record.ts";
+import type { ArrivalStage, DepartureStage } from "../../sharding/state/move.ts";
+import { formatNodes, type ShardNode } from "../../sharding/state/remote-shard.ts";
+import { Shard } from "../../sharding/state/shard.ts";
+import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import type { PartReader, PartSteps, PartWriter } from "../../values/collections/collection.ts";
 import { anyInteger, more } from "../../values/collections/collection.ts";
 import type { Keyspace } from "../keyspace.ts";

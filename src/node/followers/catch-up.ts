@@ -6,7 +6,7 @@
 // to log in on a node that is cut off.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReadIndexAnswer } from "../../peer/read-index-codec.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";

@@ -11,10 +11,9 @@
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
-import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
+import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { ProxyRequest, ProxyResponse } from "../../peer/proxy-codec.ts";
 import { noNode, type NodeId, type Term } from "../../raft/types.ts";
-import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -24,7 +23,9 @@ import { Request, type Requester } from "../requests/request.ts";
 import type { PassedWrites, StateMachine } from "../replica/state-machine.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
 import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/waiting-call.ts";
-import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
+import { AbandonedPops } from "./abandoned-pops.ts";
+import { ForwardedUnblocks } from "./forwarded-unblocks.ts";
+import { type OriginClient, OriginClients, type Outstanding } from "./origin-clients.ts";
 import { decodeReport } from "./report-codec.ts";
 
 /** Where the log of another shard stood. */
@@ -53,81 +54,41 @@ export interface ProxyOriginOptions {
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
 }
 
-interface Outstanding {
-  readonly requestId: number;
-  readonly request: Request;
-  /** Infinity for one whose answer may take any time. */
-  readonly sentAtMs: number;
-  /** In which it can be executed; 0 when the log does not tell of it. */
-  term: Term;
-  /** In another shard's log, it comes after this entry. */
-  readonly index: number;
-  /** Its reply, by this node's own state; null while that has none. */
-  reply: Uint8Array | null;
-  /** Came back unexecuted. */
-  returned: boolean;
-  /** Its number in the state while it waits for a key; 0 while nothing is known of that. */
-  waiterId: number;
-}
-
-class OriginClient {
-  readonly requester: Requester;
-  clientId: number;
-  /** The leader to which its outstanding requests went. */
-  leader: NodeId = noNode;
-  /** A request came back unexecuted: wait until all are back, then go on under a new number. */
-  broken = false;
-  /** In the order of sending. */
-  outstanding: Outstanding[] = [];
-  /** How many of them came back unexecuted. */
-  returnedCount = 0;
-  /** How many of the oldest have been looked at when a write behind them ran here. */
-  seenCount = 0;
-  /** When the link to the leader was lost with requests on it. */
-  lostAtMs = 0;
-
-  constructor(requester: Requester, clientId: number) {
-    this.requester = requester;
-    this.clientId = clientId;
-  }
-}
-
 export class ProxyOrigin implements PassedWrites {
   readonly node: NodeId;
   readonly #options: ProxyOriginOptions;
-  readonly #clients = new Map<Requester, OriginClient>();
-  /** Whose each outstanding request is; in the order of sending, since ids ascend. */
-  readonly #clientByRequest = new Map<number, OriginClient>();
-  /** Questions to end the waiting of a client, by their number. */
-  readonly #unblocks = new Map<number, { leader: NodeId; done: (hasWaited: boolean) => void }>();
-  /** What clients that have gone had on its way and may take something, until the log tells; oldest first. */
-  readonly #left = new Map<number, { readonly request: Request; readonly atMs: number }>();
-  /** Those whose leader is lost, with requests on their way. */
-  readonly #lost = new Set<OriginClient>();
+  readonly #clients: OriginClients;
+  readonly #abandoned: AbandonedPops;
+  readonly #unblocks: ForwardedUnblocks;
   readonly #ownReply = new ReplyBuffer();
   #nextRequestId: number;
-  #nextClientId = 1;
   /** For INFO raft. */
   requests = 0;
   failedRequests = 0;
-  failedResponses = 0;
 
   constructor(options: ProxyOriginOptions) {
     this.#options = options;
     this.node = options.node;
+    this.#clients = new OriginClients(options);
+    this.#abandoned = new AbandonedPops(options);
+    this.#unblocks = new ForwardedUnblocks(options.send);
     this.#nextRequestId = options.firstId;
   }
 
+  get failedResponses(): number {
+    return this.#clients.unknownCount;
+  }
+
   get outstandingCount(): number {
-    return this.#clientByRequest.size;
+    return this.#clients.byRequest.size;
   }
 
   /** Takes a request for `leader`; false when it may not go yet. */
   submit(request: Request, leader: NodeId): boolean {
     const requester = request.requester;
-    const client = this.#clientOf(requester);
+    const client = this.#clients.clientOf(requester);
     if (client.outstanding.length > 0 && (client.broken || client.leader !== leader)) return false;
-    if (client.leader !== leader && client.leader !== noNode) this.#renumber(client);
+    if (client.leader !== leader && client.leader !== noNode) this.#clients.renumber(client);
     const requestId = this.#newRequestId();
     const position = this.#options.positionFor?.(request, leader);
     const term = position?.term ?? this.#options.term();
@@ -154,7 +115,7 @@ export class ProxyOrigin implements PassedWrites {
     client.leader = leader;
     const mayWait = request.command.waits?.(request.args) === true;
     const sentAtMs = mayWait ? Infinity : this.#options.clock.monotonicMs();
-    client.outstanding.push({
+    this.#clients.add(client, {
       requestId,
       request,
       sentAtMs,
@@ -164,8 +125,6 @@ export class ProxyOrigin implements PassedWrites {
       returned: false,
       waiterId: 0,
     });
-    this.#clientByRequest.set(requestId, client);
-    proxiedBegan(requester);
     this.requests++;
     return true;
   }
@@ -195,9 +154,9 @@ export class ProxyOrigin implements PassedWrites {
   }
 
   #keepReturned(request: Request): void {
-    const client = this.#clientOf(request.requester);
+    const client = this.#clients.clientOf(request.requester);
     const requestId = this.#newRequestId();
-    client.outstanding.push({
+    this.#clients.add(client, {
       requestId,
       request,
       sentAtMs: this.#options.clock.monotonicMs(),
@@ -209,43 +168,25 @@ export class ProxyOrigin implements PassedWrites {
     });
     client.returnedCount++;
     client.broken = true;
-    this.#clientByRequest.set(requestId, client);
-    proxiedBegan(request.requester);
   }
 
   /** Ends the waiting of the requester's command at the leader; `done` is told whether it has waited. */
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
-    const client = this.#clients.get(requester);
-    if (client === undefined || client.outstanding.length === 0) return done(false);
-    const requestId = this.#newRequestId();
-    const sent = this.#options.send(client.leader, {
-      kind: "request",
-      requestId,
-      clientId: client.clientId,
-      term: 0,
-      dbIndex: 0,
-      protocol: 2,
-      noTouch: false,
-      user: "",
-      // The leader knows the number of what waits.
-      args: [unblockCommand.name, "0", how],
-    });
-    if (sent) this.#unblocks.set(requestId, { leader: client.leader, done });
-    else done(false);
+    const client = this.#clients.byRequester.get(requester);
+    if (client === undefined || client.outstanding.length === 0) done(false);
+    else this.#unblocks.send(client, this.#newRequestId(), how, done);
   }
 
-  #endUnblock(requestId: number, response: ProxyResponse): void {
-    const unblock = this.#unblocks.get(requestId);
-    if (unblock === undefined) return;
-    this.#unblocks.delete(requestId);
-    unblock.done(response.kind === "reply" && Buffer.from(response.bytes).toString("latin1") === ":1\r\n");
+  /** The client has gone: nobody waits for its answers. */
+  forget(requester: Requester): void {
+    this.#clients.remove(requester, this.#abandoned.add);
   }
 
   /** Answers from node `from`; replies' bytes are used during the call only. */
   receive(from: NodeId, responses: readonly ProxyResponse[]): void {
     for (const response of responses) {
-      const client = this.#clientByRequest.get(response.requestId);
-      if (client === undefined) this.#endUnblock(response.requestId, response);
+      const client = this.#clients.byRequest.get(response.requestId);
+      if (client === undefined) this.#unblocks.receive(response);
       // Given up already: its client has been told that the outcome is unknown. Or never asked of that node.
       if (client === undefined || client.leader !== from) continue;
       if (response.kind === "notExecuted") this.#returned(client, response.requestId);
@@ -258,16 +199,12 @@ export class ProxyOrigin implements PassedWrites {
 
   /** The link to `leader` is lost with all that was on its way. */
   linkLost(leader: NodeId): void {
-    for (const [requestId, unblock] of [...this.#unblocks]) {
-      if (unblock.leader !== leader) continue;
-      this.#unblocks.delete(requestId);
-      unblock.done(false);
-    }
-    for (const client of [...this.#clients.values()]) {
+    this.#unblocks.linkLost(leader);
+    for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
       client.broken = true;
       client.lostAtMs = this.#options.clock.monotonicMs();
-      this.#lost.add(client);
+      this.#clients.lost.add(client);
       this.#resolve(client);
     }
   }
@@ -275,9 +212,9 @@ export class ProxyOrigin implements PassedWrites {
   // ── What the log tells ──────────────────────────────────────────────────────────────────────────────────────────
 
   replyTo(requestId: number): Reply {
-    const client = this.#clientByRequest.get(requestId);
+    const client = this.#clients.byRequest.get(requestId);
     // The leader has answered: so it is nearly always.
-    if (client === undefined) return this.#left.has(requestId) ? this.#ownReply : noReply;
+    if (client === undefined) return this.#abandoned.has(requestId) ? this.#ownReply : noReply;
     this.#ownReply.protocol = client.requester.reply.protocol;
     const { state, clock } = this.#options;
     const nowMs = clock.wallMs();
@@ -295,8 +232,8 @@ export class ProxyOrigin implements PassedWrites {
   }
 
   hasRun(requestId: number, waiterId: number): void {
-    const client = this.#clientByRequest.get(requestId);
-    if (client === undefined) return this.#leftHasRun(requestId, waiterId);
+    const client = this.#clients.byRequest.get(requestId);
+    if (client === undefined) return this.#abandoned.hasRun(requestId, waiterId, this.#ownReply);
     const reply = this.#ownReply.takeAll();
     const executed = client.outstanding[client.seenCount];
     if (executed?.requestId !== requestId) return;
@@ -307,23 +244,14 @@ export class ProxyOrigin implements PassedWrites {
     } else this.#adopt(client, requestId, { waiterId, args: this.#options.state.argsOfWaiter(waiterId) });
   }
 
-  #leftHasRun(requestId: number, waiterId: number): void {
-    const left = this.#left.get(requestId);
-    if (left === undefined) return;
-    this.#left.delete(requestId);
-    const reply = this.#ownReply.takeAll();
-    if (waiterId === 0) this.#options.unheard.add(left.request, reply);
-    else this.#watch(left.request, waiterId);
-  }
-
   /** Entries have been applied: they may tell what became of requests whose leader is lost. */
   applied(): void {
-    if (this.#lost.size > 0) for (const client of [...this.#lost]) this.#resolve(client);
+    if (this.#clients.lost.size > 0) for (const client of [...this.#clients.lost]) this.#resolve(client);
   }
 
   /** A snapshot has taken the place of entries: what was in them nobody here has seen. */
   restored(): void {
-    for (const client of this.#clients.values())
+    for (const client of this.#clients.byRequester.values())
       for (const outstanding of client.outstanding) outstanding.term = 0;
     this.applied();
   }
@@ -331,7 +259,7 @@ export class ProxyOrigin implements PassedWrites {
   /** Answers, or asks again, what a lost leader was asked, once it is certain what became of all of it. */
   #resolve(client: OriginClient): void {
     if (this.#isFirstWaiting(client)) return;
-    if (!client.outstanding.some(this.#isOpen)) this.#conclude(client, ({ term }) => term === 0);
+    if (!client.outstanding.some(this.#isOpen)) this.#clients.conclude(client, ({ term }) => term === 0);
   }
 
   readonly #isOpen = ({ request, returned, reply, term }: Outstanding): boolean =>
@@ -340,7 +268,7 @@ export class ProxyOrigin implements PassedWrites {
   /** By lost leader, the writes whose outcome is yet to be found out. */
   openWrites(): Map<NodeId, SentWrite[]> {
     const writes = new Map<NodeId, SentWrite[]>();
-    for (const { leader, outstanding } of this.#lost) {
+    for (const { leader, outstanding } of this.#clients.lost) {
       if (!writes.has(leader)) writes.set(leader, []);
       writes.get(leader)!.push(...outstanding.filter(this.#isOpen));
     }
@@ -349,7 +277,7 @@ export class ProxyOrigin implements PassedWrites {
 
   /** Another shard tells the reply to one of `openWrites`. `applied` is to follow. */
   wasExecuted(requestId: number, reply: Uint8Array): void {
-    const outstanding = this.#clientByRequest
+    const outstanding = this.#clients.byRequest
       .get(requestId)
       ?.outstanding.find((each) => each.requestId === requestId);
     if (outstanding !== undefined && this.#isOpen(outstanding)) outstanding.reply = reply;
@@ -357,11 +285,11 @@ export class ProxyOrigin implements PassedWrites {
 
   /** The same for one that never will be executed; `rest` are its arguments if it has waited. */
   wasNotExecuted(requestId: number, rest: readonly string[] | null): void {
-    const client = this.#clientByRequest.get(requestId);
+    const client = this.#clients.byRequest.get(requestId);
     const outstanding = client?.outstanding.find((each) => each.requestId === requestId);
     if (outstanding === undefined || !this.#isOpen(outstanding)) return;
     if (rest !== null) outstanding.request.args = rest;
-    this.#markReturned(client!, outstanding);
+    this.#clients.markReturned(client!, outstanding);
   }
 
   #isFirstWaiting({ outstanding }: OriginClient): boolean {
@@ -376,55 +304,15 @@ export class ProxyOrigin implements PassedWrites {
   checkTimeouts(responseMs: number, leaderWaitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const dueMs = nowMs - responseMs;
-    for (const client of this.#clientByRequest.values()) {
+    for (const client of this.#clients.byRequest.values()) {
       const oldest = client.outstanding[0];
       if (oldest?.sentAtMs === Infinity) continue;
       if (oldest === undefined || oldest.sentAtMs > dueMs) break;
       this.#giveUp(client);
     }
-    for (const client of this.#lost) if (client.lostAtMs <= nowMs - leaderWaitMs) this.#giveUp(client);
-    for (const [requestId, { atMs }] of this.#left) if (atMs <= dueMs) this.#left.delete(requestId);
-  }
-
-  /** The client has gone: nobody waits for its answers. */
-  forget(requester: Requester): void {
-    const client = this.#clients.get(requester);
-    if (client === undefined) return;
-    this.#clients.delete(requester);
-    this.#lost.delete(client);
-    // This may run while the client is being answered. No later answer may follow, or an element would be given back twice.
-    for (const outstanding of client.outstanding.splice(0)) {
-      const { requestId, waiterId } = outstanding;
-      this.#clientByRequest.delete(requestId);
-      if (waiterId !== 0) this.#options.waiting.release(waiterId);
-      if (outstanding.request.command.giveBack !== undefined) this.#leave(outstanding);
-    }
-    this.#announceClosed(client);
-  }
-
-  /** Whatever the leader takes for a client that has gone, before it hears of that, this node finds in the log and gives back. */
-  #leave({ request, requestId, reply, returned, term, waiterId }: Outstanding): void {
-    if (reply !== null) this.#options.unheard.add(request, reply);
-    else if (waiterId !== 0) this.#watch(request, waiterId);
-    else if (term !== 0 && !returned)
-      this.#left.set(requestId, { request, atMs: this.#options.clock.monotonicMs() });
-  }
-
-  #watch(request: Request, waiterId: number): void {
-    const { unheard, waiting } = this.#options;
-    const answered = (encoded: Uint8Array): void => unheard.add(request, encoded);
-    const stand = new AdoptedWait(2, answered, () => undefined, true);
-    const { command, args, dbIndex, isWrite } = request;
-    waiting.add(waiterId, new Request(stand, command, args, dbIndex, isWrite));
-  }
-
-  #clientOf(requester: Requester): OriginClient {
-    let client = this.#clients.get(requester);
-    if (client === undefined) {
-      client = new OriginClient(requester, this.#nextClientId++);
-      this.#clients.set(requester, client);
-    }
-    return client;
+    for (const client of this.#clients.lost)
+      if (client.lostAtMs <= nowMs - leaderWaitMs) this.#giveUp(client);
+    this.#abandoned.expire(dueMs);
   }
 
   #answer(client: OriginClient, response: ProxyResponse): void {
@@ -440,13 +328,13 @@ export class ProxyOrigin implements PassedWrites {
       oldest.reply = new Uint8Array(response.bytes);
       return;
     }
-    this.#takeOldest(client);
+    this.#clients.takeOldest(client);
     const { unheard } = this.#options;
     if (response.kind === "reply" && oldest.waiterId !== 0 && unheard.isUnheard(oldest.request))
       return unheard.add(oldest.request, response.bytes);
     if (response.kind === "reply") requester.answeredByLeader(oldest.request, response.bytes);
-    else this.#answerUnknown(client, oldest.request);
-    this.#settle(client);
+    else this.#clients.answerUnknown(client, oldest.request);
+    this.#clients.settle(client);
   }
 
   /** The command waits: this node's own state will say what becomes of it as well, and does so when the leader cannot. */
@@ -461,7 +349,7 @@ export class ProxyOrigin implements PassedWrites {
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;
     const answered = (encoded: Uint8Array): void => {
-      if (this.#clientByRequest.get(requestId) !== client) return;
+      if (this.#clients.byRequest.get(requestId) !== client) return;
       request.report ??= adopted.report;
       if (client.outstanding[0] === waiting)
         this.#answer(client, { kind: "reply", requestId, bytes: encoded });
@@ -469,7 +357,7 @@ export class ProxyOrigin implements PassedWrites {
     };
     const dropped = (rest: readonly string[]): void => {
       request.args = rest;
-      if (this.#clientByRequest.get(requestId) === client) this.#returned(client, requestId);
+      if (this.#clients.byRequest.get(requestId) === client) this.#returned(client, requestId);
     };
     const stand = new AdoptedWait(client.requester.reply.protocol, answered, dropped);
     const { command, args, dbIndex, isWrite } = request;
@@ -485,91 +373,14 @@ export class ProxyOrigin implements PassedWrites {
       // The leader may say so before this node has come as far.
       const rest = this.#options.state.argsOfWaiter(returned.waiterId);
       if (rest.length > 0) returned.request.args = rest;
-      this.#markReturned(client, returned);
+      this.#clients.markReturned(client, returned);
     }
-    this.#settle(client);
-  }
-
-  #markReturned(client: OriginClient, outstanding: Outstanding): void {
-    if (outstanding.returned) return;
-    outstanding.returned = true;
-    client.returnedCount++;
+    this.#clients.settle(client);
   }
 
   /** It takes too long to find out more. */
   #giveUp(client: OriginClient): void {
-    if (!this.#isFirstWaiting(client)) this.#conclude(client, () => true);
-  }
-
-  /**
-   * Answers what is known to have been executed, or may have been by `isUnknown`, and all that stands before; the rest is asked
-   * again.
-   */
-  #conclude(client: OriginClient, isUnknown: (outstanding: Outstanding) => boolean): void {
-    client.broken = true;
-    const last = client.outstanding.findLastIndex(
-      (outstanding) =>
-        outstanding.reply !== null ||
-        (outstanding.request.isWrite && !outstanding.returned && isUnknown(outstanding)),
-    );
-    // Before any answer: the last one may cause a new request, which is under way and must not count as returned.
-    for (const outstanding of client.outstanding.slice(last + 1)) this.#markReturned(client, outstanding);
-    this.#lost.delete(client);
-    for (let i = 0; i <= last && client.outstanding.length > 0; i++) {
-      const { request, reply } = this.#takeOldest(client);
-      if (reply === null) this.#answerUnknown(client, request);
-      else client.requester.answeredByLeader(request, reply);
-    }
-    this.#settle(client);
-  }
-
-  #answerUnknown(client: OriginClient, request: Request): void {
-    this.failedResponses++;
-    client.requester.reply.error(errors.timeoutNoReply);
-    client.requester.answered(request);
-  }
-
-  #takeOldest(client: OriginClient): Outstanding {
-    const oldest = client.outstanding.shift();
-    assert(oldest !== undefined, "a client with a request under way");
-    this.#clientByRequest.delete(oldest.requestId);
-    if (oldest.returned) client.returnedCount--;
-    if (client.seenCount > 0) client.seenCount--;
-    if (oldest.waiterId !== 0) this.#options.waiting.release(oldest.waiterId);
-    proxiedEnded(client.requester);
-    return oldest;
-  }
-
-  /**
-   * Hands back what came back, once all of it is here: what is handed back goes before anything newer, so a request
-   * that came later would pass those before it. Then the client gets its new number.
-   */
-  #settle(client: OriginClient): void {
-    if (!client.broken || client.outstanding.length > client.returnedCount) return;
-    const { outstanding } = client;
-    this.#lost.delete(client);
-    client.outstanding = [];
-    client.returnedCount = 0;
-    client.seenCount = 0;
-    client.broken = false;
-    this.#renumber(client);
-    for (const { requestId, request, waiterId } of outstanding) {
-      this.#clientByRequest.delete(requestId);
-      if (waiterId !== 0) this.#options.waiting.release(waiterId);
-      proxiedEnded(client.requester);
-      client.requester.takeBack(request);
-    }
-  }
-
-  /** The client goes on under a new number: whoever knows the old one may forget it. */
-  #renumber(client: OriginClient): void {
-    this.#announceClosed(client);
-    client.clientId = this.#nextClientId++;
-    client.leader = noNode;
-  }
-
-  #announceClosed(client: OriginClient): void {
-    if (client.leader !== noNode) this.#options.closeClient(client.leader, client.clientId);
+    if (!this.#isFirstWaiting(client)) this.#clients.conclude(client, () => true);
   }
 }
 

@@ -5,11 +5,11 @@
 // would return at once.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { answerTexts } from "../../commands/cross-shard/parts.ts";
-import { denialFor } from "../../commands/acl/permission.ts";
-import { restrictedUser, type Users } from "../../commands/acl/users.ts";
-import { CallReport, reportDenial } from "../../commands/call-report.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
+import { denialFor } from "../../engine/permissions/permission.ts";
+import { restrictedUser, type Users } from "../../engine/permissions/users.ts";
+import { CallReport, reportDenial } from "../../engine/call-report.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { isUnblocking, type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";

@@ -1,4 +1,4 @@
-// A call's report (commands/call-report.ts) on its way to the node of the client: a RESP array of the words
+// A call's report (engine/call-report.ts) on its way to the node of the client: a RESP array of the words
 //
 //   { "published" shard index } …   denials { kind context object count } …   current rewritten   key …
 //
@@ -6,7 +6,7 @@
 // take a report with the first part for none.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { CallReport } from "../../commands/call-report.ts";
+import { CallReport } from "../../engine/call-report.ts";
 import { ReplyParser } from "../../resp/reply-parser.ts";
 import { encodeRequest } from "../../resp/request-encoder.ts";
 

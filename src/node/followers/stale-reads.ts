@@ -9,7 +9,7 @@
 // hold up what was said, until the link is given up. What came while this node stood still does not count (ticks.ts).
 
 import type { Clock } from "../../base/clock.ts";
-import { hasHiddenKeys, keysOf } from "../../commands/keys-of.ts";
+import { hasHiddenKeys, keysOf } from "../../engine/keys-of.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Message } from "../../raft/types.ts";
 import type { Request } from "../requests/request.ts";

@@ -1,12 +1,12 @@
 // The members as cluster clients are shown them.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterNodeView } from "../../commands/cluster-port.ts";
+import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
-import { announcedIn } from "../../shard-state/client-address.ts";
+import { announcedIn } from "../../sharding/state/client-address.ts";
 import { announcedOf, tlsPortOf } from "../configured.ts";
 import type { Onlooker } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";

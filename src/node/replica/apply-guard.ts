@@ -7,7 +7,7 @@
 // The halt ends when a skip of the command is committed, or when a snapshot that covers the entry arrives (node/halt-recovery.ts).
 
 import type { Logger } from "../../base/logger.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { type CommandPosition, isAfter, type LogIndex, type MembershipRecord } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";

@@ -3,10 +3,10 @@
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { messageOf } from "../../base/message-of.ts";
-import { defaultUserName } from "../../commands/acl/user.ts";
-import { keysOf } from "../../commands/keys-of.ts";
-import type { CommandTable } from "../../commands/table.ts";
-import { transactionOf } from "../../commands/transactions/execute.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { CommandPosition } from "../../raft/types.ts";
 import type { LoggedCall } from "../requests/batch.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";

@@ -2,7 +2,7 @@
 // answered, the node led the cluster and had applied everything that was acknowledged before.
 
 import { assert } from "../../base/assert.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Replica } from "./replica.ts";

@@ -6,7 +6,7 @@
 // Reads behind writes that are still open then wait in the intake, so that they hold up nobody else's.
 
 import type { Clock } from "../../base/clock.ts";
-import { hasHiddenKeys, keysOf } from "../../commands/keys-of.ts";
+import { hasHiddenKeys, keysOf } from "../../engine/keys-of.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";

@@ -3,14 +3,14 @@
 // the same state bit for bit. It knows no clients: whoever wants a reply says where it goes.
 
 import { assert } from "../../base/assert.ts";
-import type { Call, ReadOptions } from "../../commands/call.ts";
-import { Execution } from "../../commands/execution.ts";
-import { type ExecutionEvents, noEvents } from "../../commands/execution-events.ts";
-import type { Invocation } from "../../commands/call-refusal.ts";
-import { isLocked } from "../../commands/cross-shard/footprint.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { Call, ReadOptions } from "../../engine/call.ts";
+import { Execution } from "../../engine/execution.ts";
+import { type ExecutionEvents, noEvents } from "../../engine/execution-events.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
+import { isLocked } from "../../engine/slots/footprint.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
-import { isFutureWaiter } from "../../commands/waiting/waiter-ids.ts";
+import { isFutureWaiter } from "../../engine/waiting/waiter-ids.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";

@@ -1,6 +1,6 @@
 // Writes the effects of each step into the replication stream, while there is one.
 
-import type { Effect, EffectConsumer } from "../../commands/effects/effect.ts";
+import type { Effect, EffectConsumer } from "../../engine/effects/effect.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 
 const multi = ["MULTI"];

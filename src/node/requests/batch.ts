@@ -14,8 +14,8 @@ import { assert } from "../../base/assert.ts";
 import { giveBack } from "../../base/give-back.ts";
 import { RecentArguments } from "../../base/recent-arguments.ts";
 import { argumentsOf, ValueBytes, valueBytesMax, valueBytesMin } from "../../base/value-bytes.ts";
-import { type Call, nobody } from "../../commands/call.ts";
-import type { CommandHead } from "../../commands/table.ts";
+import { type Call, nobody } from "../../engine/call.ts";
+import type { CommandHead } from "../../engine/table.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { NodeId } from "../../raft/types.ts";
 

@@ -2,8 +2,8 @@
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
 import type { Clock } from "../../base/clock.ts";
-import { type DeniedCall, reportDenial } from "../../commands/call-report.ts";
-import type { WaitingAnswers } from "../../commands/execution-events.ts";
+import { type DeniedCall, reportDenial } from "../../engine/call-report.ts";
+import type { WaitingAnswers } from "../../engine/execution-events.ts";
 import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";

@@ -1,7 +1,7 @@
 // Commands for a server that is no node of the cluster, and its answers. They go one behind the other, without waiting for answers.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { SentElsewhere } from "../../commands/cluster-port.ts";
+import type { SentElsewhere } from "../../engine/ports/cluster-port.ts";
 import type { Address } from "../../config/option.ts";
 import type { Connection, Network } from "../../peer/connection.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";

@@ -7,7 +7,7 @@
 // that a later one could be answered first.
 
 import { recordHeaderBytes } from "../../storage/log/record.ts";
-import { commandsPerEntryMax } from "../../commands/waiting/waiter-ids.ts";
+import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import { BatchBuilder } from "./batch.ts";
 import type { Request, Requester } from "./request.ts";
 import { readBegan, readsBecameWrites, writeBegan } from "./pending-work.ts";
@@ -26,7 +26,7 @@ export interface Batch {
  * one command: what many clients were made to hold back may come in within one turn.
  */
 export const batchBytesMax = 64 * 1024 * 1024;
-/** The same for commands; an entry can number twice as many (commands/execution.ts). */
+/** The same for commands; an entry can number twice as many (engine/execution.ts). */
 const batchCommandsMax = commandsPerEntryMax / 2;
 
 /** The intake of one replica; all operations are O(1) but those that move reads, which are O(reads of the turn). */

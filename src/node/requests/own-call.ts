@@ -1,7 +1,7 @@
 // A command that the node gives by itself, as a client would: it goes the same way, and its answer comes back here.
 
 import { assert } from "../../base/assert.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { type Done, Request, type Requester } from "./request.ts";

@@ -2,13 +2,13 @@
 // no such error.
 
 import { keySlot } from "../../base/key-slot.ts";
-import { keysOf } from "../../commands/keys-of.ts";
-import type { SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import type { SlottedCall } from "../../engine/slots/ownership.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
+import { type Pins, slotOfKey } from "../../sharding/state/pins.ts";
 
 /** The error reply. It names the true slot of the first key: some clients note the new owner for that one alone. */
 export function redirection(

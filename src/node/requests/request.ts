@@ -1,13 +1,13 @@
 // One command of one client on its way through the node, and the little that the node needs to know of who asked.
 
 import { takeArguments, type ValueBytes } from "../../base/value-bytes.ts";
-import type { CallReport } from "../../commands/call-report.ts";
-import type { DataCommand } from "../../commands/command.ts";
-import { type Call, nobody } from "../../commands/call.ts";
-import type { CallSlot } from "../../commands/shard-entries/ownership.ts";
+import type { CallReport } from "../../engine/call-report.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import { type Call, nobody } from "../../engine/call.ts";
+import type { CallSlot } from "../../engine/slots/ownership.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { noPins, type Pins } from "../../shard-state/pins.ts";
+import { noPins, type Pins } from "../../sharding/state/pins.ts";
 import type { PassedFrom } from "./batch.ts";
 import type { LongWait } from "./long-waits.ts";
 

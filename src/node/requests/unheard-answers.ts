@@ -4,7 +4,7 @@
 // ever given to two.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
-import { popArgsWith } from "../../commands/cross-shard/pops.ts";
+import { popArgsWith } from "../../engine/slots/pops.ts";
 import { giveBackArgs, giveBackCommand } from "../../commands/waiting/give-back.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { OwnCall } from "./own-call.ts";

@@ -4,11 +4,11 @@
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { redis8Level } from "../../base/version.ts";
-import { defaultUserName } from "../../commands/acl/user.ts";
-import { refusalOfCalls } from "../../commands/call-refusal.ts";
-import { needsMemory } from "../../commands/memory-guard.ts";
-import type { CommandTable } from "../../commands/table.ts";
-import { transactionOf } from "../../commands/transactions/execute.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import { refusalOfCalls } from "../../engine/call-refusal.ts";
+import { needsMemory } from "../../engine/limits/memory-guard.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { errorFor, errors } from "../../resp/errors.ts";

@@ -5,7 +5,7 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { LentSnapshot } from "../../commands/cluster-port.ts";
+import type { LentSnapshot } from "../../engine/ports/cluster-port.ts";
 import type { Connection, ConnectionHandlers } from "../../peer/connection.ts";
 import type { SnapshotLending } from "./snapshot-lending.ts";
 

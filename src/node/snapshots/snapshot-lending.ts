@@ -11,8 +11,8 @@
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { LentSnapshot } from "../../commands/cluster-port.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { LentSnapshot } from "../../engine/ports/cluster-port.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";

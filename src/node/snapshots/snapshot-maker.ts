@@ -2,7 +2,7 @@
 // the node, in a process of its own (snapshot-process.ts), so the node never stops for it; the code that applies is the
 // node's own, so a snapshot holds what every replica has at that entry. The same state can be written as an RDB file.
 
-import type { CommandTable } from "../../commands/table.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
 import { emptyMembership, type LogIndex, type Membership, type MembershipRecord } from "../../raft/types.ts";

@@ -1,4 +1,4 @@
-// Who may do what on this node. Users are replicated (commands/acl/users.ts); what a node adds of its own is
+// Who may do what on this node. Users are replicated (engine/permissions/users.ts); what a node adds of its own is
 //
 //   requirepass                     a password of the user `default`, until ACL SETUSER says something about its passwords
 //   cluster-user, cluster-password  whoever knows both may do what nodes ask of each other, whatever the users are: a node that has
@@ -7,13 +7,14 @@
 // and the log of what was refused here.
 
 import type { Logger } from "../../base/logger.ts";
-import { type DeniedAttempt, DenialLog } from "../../commands/acl/denial-log.ts";
-import { passwordHash } from "../../commands/acl/password.ts";
-import { type Denial, denialFor } from "../../commands/acl/permission.ts";
-import { defaultUserName, User } from "../../commands/acl/user.ts";
-import { usersOf } from "../../commands/acl/users.ts";
-import type { AccessPort, ClientPort, Login } from "../../commands/context.ts";
-import type { CommandTable, FoundCommand } from "../../commands/table.ts";
+import { type DeniedAttempt, DenialLog } from "../../engine/permissions/denial-log.ts";
+import { passwordHash } from "../../engine/permissions/password.ts";
+import { type Denial, denialFor } from "../../engine/permissions/permission.ts";
+import { defaultUserName, User } from "../../engine/permissions/user.ts";
+import { usersOf } from "../../engine/permissions/users.ts";
+import type { ClientPort, Login } from "../../engine/ports/client-port.ts";
+import type { AccessPort } from "../../engine/ports/server-port.ts";
+import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
 import type { Statistics } from "../metrics/statistics.ts";

@@ -1,9 +1,9 @@
 // What one client's commands count for: the statistics of this node, and what MONITOR shows.
 
-import type { RunnableCommand } from "../../commands/command.ts";
+import type { RunnableCommand } from "../../engine/command.ts";
 import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
-import { noPins } from "../../shard-state/pins.ts";
+import { noPins } from "../../sharding/state/pins.ts";
 import { requestBytesOf } from "../metrics/traffic.ts";
 import type { Client } from "./client.ts";
 import type { ClientHost } from "./client-host.ts";

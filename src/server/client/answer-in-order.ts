@@ -1,7 +1,7 @@
 // The answers of several commands as one client gets them, such as those of a transaction: some come encoded from the leader,
 // others are written by commands that run here, and may take their time.
 
-import type { LaterReply, PlacedCommand } from "../../commands/context.ts";
+import type { LaterReply, PlacedCommand } from "../../engine/ports/client-port.ts";
 import { needsCatchUp } from "./catch-up-waits.ts";
 import type { Client } from "./client.ts";
 

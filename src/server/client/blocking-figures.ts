@@ -1,6 +1,6 @@
 // What INFO tells of the keys that clients of this node are blocked on.
 
-import { keyAccesses } from "../../commands/introspection/key-access.ts";
+import { keyAccesses } from "../../engine/key-access.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Client } from "./client.ts";
 

@@ -6,9 +6,9 @@
 // Data commands that a follower permits need none of this: the leader checks those that are passed on, and reads that wait for a read
 // index are checked again when the users change.
 
-import type { LocalCommand } from "../../commands/command.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { LocalContext } from "../../commands/context.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import type { Client } from "./client.ts";
 
 /** The clients of one node that wait for it to catch up. */

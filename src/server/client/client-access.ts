@@ -1,11 +1,11 @@
 // Who a connection is and what it may do: whom its certificate names, else `default` until it logs in, and nothing at all while that needs
 // a password.
 
-import type { Denial } from "../../commands/acl/permission.ts";
-import { defaultUserName } from "../../commands/acl/user.ts";
-import type { ReportedDenial } from "../../commands/call-report.ts";
-import type { ClientAccessPort, Login } from "../../commands/context.ts";
-import type { FoundCommand } from "../../commands/table.ts";
+import type { Denial } from "../../engine/permissions/permission.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import type { ReportedDenial } from "../../engine/call-report.ts";
+import type { ClientAccessPort, Login } from "../../engine/ports/client-port.ts";
+import type { FoundCommand } from "../../engine/table.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { AccessControl, ClientIdentity } from "./access-control.ts";
 import type { Client } from "./client.ts";

@@ -3,8 +3,9 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { ValueBytes } from "../../base/value-bytes.ts";
-import type { LocalContext, PeerHello } from "../../commands/context.ts";
-import type { SyncRequest } from "../../commands/server/redis-replicas.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import type { PeerHello } from "../../engine/ports/client-port.ts";
+import type { SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import type { BufferLimits } from "../../config/option.ts";
 import type { ConnectionHandlers } from "../../peer/connection.ts";
 import type { RequestLimits } from "../../resp/request-parser.ts";

@@ -1,7 +1,7 @@
 // How a client is connected, which decides the addresses of nodes that it is shown.
 
 import { toolClientName } from "../../node/requests/remote-line.ts";
-import type { ClientLink } from "../../shard-state/client-address.ts";
+import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { Client } from "./client.ts";
 
 /** Follows the client's name, by which vlot's own tools ask for the addresses that nodes use. */

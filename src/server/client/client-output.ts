@@ -1,13 +1,13 @@
 // The outgoing half of a client: where its replies go (to the buffer, or nowhere, as CLIENT REPLY says), what of them
 // the socket has taken, and when too many are left unread.
 
-import type { ReplyMode } from "../../commands/context.ts";
 import type { BufferLimits, ClientClass } from "../../config/option.ts";
+import type { ReplyMode } from "../../engine/ports/client-port.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { isUnavailable } from "../../resp/unavailability.ts";
-import type { ClientLink } from "../../shard-state/client-address.ts";
+import type { ClientLink } from "../../sharding/state/client-address.ts";
 import { OutputLimit } from "./output-limit.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import type { Statistics } from "../metrics/statistics.ts";

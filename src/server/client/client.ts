@@ -1,19 +1,19 @@
 // One client's session: what it has selected and set, its transaction, and its requests under way. Commands see it as a `ClientPort`,
 // the node as a `Requester`. Reading and writing its socket is the job of client-connection.ts.
 
-import type { Forwarded, LocalCommand } from "../../commands/command.ts";
+import type { Forwarded, LocalCommand } from "../../engine/command.ts";
+import type { LocalContext } from "../../engine/context.ts";
 import type {
   ClientPort,
   ClientType,
   Encryption,
   LaterReply,
-  LocalContext,
   PeerHello,
   PlacedCommand,
   ReplyMode,
-} from "../../commands/context.ts";
-import { newHandshake, type SyncRequest } from "../../commands/server/redis-replicas.ts";
-import { Transaction } from "../../commands/transactions/transaction.ts";
+} from "../../engine/ports/client-port.ts";
+import { newHandshake, type SyncRequest } from "../../engine/ports/redis-replicas.ts";
+import { Transaction } from "../../engine/transactions/transaction.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";

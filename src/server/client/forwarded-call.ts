@@ -1,8 +1,8 @@
 // A command that a client's command stands for (`LocalCommand.forward`): the node answers this requester, which makes the
 // client's answer of it. The client waits meanwhile, so nothing of it can come in between.
 
-import type { Forwarded, RunnableCommand } from "../../commands/command.ts";
-import type { LaterReply } from "../../commands/context.ts";
+import type { Forwarded, RunnableCommand } from "../../engine/command.ts";
+import type { LaterReply } from "../../engine/ports/client-port.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Client } from "./client.ts";

@@ -1,8 +1,8 @@
 // What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
 // may hold in a cache, what others send. Also what such a client may still send itself.
 
-import type { InboxPort, TrackingWish } from "../../commands/context.ts";
-import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
+import type { InboxPort, TrackingWish } from "../../engine/ports/client-port.ts";
+import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -13,7 +13,7 @@ import type { Messaging } from "../messaging/messaging.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
-import { shardsFor } from "../../commands/cross-shard/other-shards.ts";
+import { shardsFor } from "../../commands/server/other-shards.ts";
 
 /** What asks for each kind of channels. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;

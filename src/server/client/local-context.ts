@@ -1,8 +1,9 @@
 // What local commands see of the client that has sent them, and of the server around it.
 
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { LocalContext, ServerPort } from "../../commands/context.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { LocalContext } from "../../engine/context.ts";
+import type { ServerPort } from "../../engine/ports/server-port.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { Client } from "./client.ts";
 

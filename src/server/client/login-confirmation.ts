@@ -3,7 +3,7 @@
 //
 // AUTH waits for the node to catch up (catch-up-waits.ts). Any other login, and an AUTH whose wait has timed out, is confirmed afterwards.
 
-import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 
 export type UsersSource = Pick<ClusterPort, "catchUp" | "leading">;
 

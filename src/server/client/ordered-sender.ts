@@ -5,10 +5,14 @@
 //   SET a  SET b  SET c  SET a     one transaction
 
 import type { Clock } from "../../base/clock.ts";
-import { pipelinedKeysOf } from "../../commands/cross-shard/pipelines.ts";
+import { pipelinedKeysOf } from "../../sharding/entries/cross-shard/pipelines.ts";
 import { publishCommand } from "../../commands/pubsub/publishing.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import { batchBytesMax, batchCallsMax, type PipelinedCall } from "../../node/cross-shard/pipeline-batches.ts";
+import {
+  batchBytesMax,
+  batchCallsMax,
+  type PipelinedCall,
+} from "../../sharding/coordination/cross-shard/pipeline-batches.ts";
 import type { Client } from "./client.ts";
 import type { Place } from "./shard-place.ts";
 

@@ -3,7 +3,7 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import { callsNoWritesScript } from "../../commands/scripting/no-writes.ts";
 import { exec } from "../../commands/transactions/session.ts";
-import type { QueuedCommand } from "../../commands/transactions/transaction.ts";
+import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Client } from "./client.ts";
 

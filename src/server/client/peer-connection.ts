@@ -1,7 +1,7 @@
 // A client's socket in the hands of the node's transport, once RAFT.PEER has turned it into a link.
 
-import type { Encryption } from "../../commands/context.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import type { Encryption } from "../../engine/ports/client-port.ts";
 import { type Connection, unknownHost } from "../../peer/connection.ts";
 import { plainAddress } from "./admission.ts";
 

@@ -8,7 +8,7 @@
 // When a request comes back unexecuted, so does everything after it, and the client has seen no reply to any of that. The
 // connection's transaction is then put back as it was before that request, and the commands are dispatched again.
 
-import type { QueuedCommand, Transaction } from "../../commands/transactions/transaction.ts";
+import type { QueuedCommand, Transaction } from "../../engine/transactions/transaction.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 

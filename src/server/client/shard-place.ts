@@ -1,6 +1,6 @@
 // One command of a client that uses several shards, from when it is taken until its reply has its turn.
 
-import type { SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import type { SlottedCall } from "../../engine/slots/ownership.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Client } from "./client.ts";
 import type { ForwardedCall } from "./forwarded-call.ts";

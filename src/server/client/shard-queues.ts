@@ -16,13 +16,13 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import { shaOf } from "../../node/cross-shard/scripts.ts";
+import { shaOf } from "../../sharding/coordination/cross-shard/scripts.ts";
 import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
-import { isNoScript } from "../../node/shard-coordination/remote-shard-proxy.ts";
-import { CallReport } from "../../commands/call-report.ts";
-import { slotsOfCall, type SlottedCall } from "../../commands/shard-entries/ownership.ts";
+import { isNoScript } from "../../sharding/coordination/remote-shard-proxy.ts";
+import { CallReport } from "../../engine/call-report.ts";
+import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";

@@ -2,7 +2,7 @@
 // only garble it.
 
 import type { Socket } from "bun";
-import type { Encryption } from "../../commands/context.ts";
+import type { Encryption } from "../../engine/ports/client-port.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 
 type EncryptedSocket = Socket<unknown> & { readonly fd?: number };

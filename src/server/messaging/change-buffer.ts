@@ -4,7 +4,8 @@
 // and gets no change twice.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { type ChangeBatch, type ChangeCursor, pollWaitMs } from "../../commands/cross-shard/changes.ts";
+import { pollWaitMs } from "../../commands/raft/changes.ts";
+import type { ChangeBatch, ChangeCursor } from "../../engine/ports/changes-port.ts";
 
 export interface ChangeBufferOptions {
   readonly clock: Clock;

@@ -1,14 +1,9 @@
 // Polls one node of every other shard for one kind of changes (change-buffer.ts), while clients of this node want them.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import {
-  batchIn,
-  changesArgs,
-  type ChangeCursor,
-  type ChangeKind,
-  pollWaitMs,
-} from "../../commands/cross-shard/changes.ts";
+import type { ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import { batchIn, changesArgs, pollWaitMs } from "../../commands/raft/changes.ts";
 import type { Config } from "../../config/config.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 

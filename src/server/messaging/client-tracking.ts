@@ -5,10 +5,10 @@
 // what has changed since is told of once more, behind the answer. So are keys of other shards whose changes this node does not hear of.
 // What scripts, transactions and SORT_RO have read is in their reports; without one the client has to empty its cache.
 
-import { CallReport, readsIndirectly, type ReportedReads } from "../../commands/call-report.ts";
-import type { DataCommand } from "../../commands/command.ts";
-import type { TrackingPort, TrackingWish } from "../../commands/context.ts";
-import { keysOf } from "../../commands/keys-of.ts";
+import { CallReport, readsIndirectly, type ReportedReads } from "../../engine/call-report.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import type { TrackingPort, TrackingWish } from "../../engine/ports/client-port.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Tracking, TrackingClient } from "./tracking.ts";
 

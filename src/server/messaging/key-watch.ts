@@ -5,7 +5,7 @@ import { type ChangeEvent, isVisibleToClients } from "../../keyspace/change-even
 import type { ChangingCommand, KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { ChangeBuffer } from "./change-buffer.ts";
-import { eventsOf } from "../../commands/key-events.ts";
+import { eventsOf } from "../../engine/key-events.ts";
 import type { Tracking } from "./tracking.ts";
 
 export interface KeyWatchOptions {

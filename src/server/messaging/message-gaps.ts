@@ -1,8 +1,8 @@
 // Disconnects this node's subscribers when they have missed messages, as Redis does with one that falls too far behind. They would
 // otherwise never know.
 
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { ClientPort, SubscriptionKind } from "../../commands/context.ts";
+import type { ClientPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 

@@ -3,8 +3,8 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { keySlot } from "../../base/key-slot.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { ClientPort } from "../../commands/context.ts";
+import type { ClientPort } from "../../engine/ports/client-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";

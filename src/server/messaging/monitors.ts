@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { quoted } from "../../config/quoting.ts";
-import type { CommandFacts } from "../../commands/command.ts";
+import type { CommandFacts } from "../../engine/command.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 import { shownArguments } from "./shown-arguments.ts";
 

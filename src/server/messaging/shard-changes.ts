@@ -3,14 +3,9 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { SubscriptionKind } from "../../commands/context.ts";
-import type {
-  ChangeBatch,
-  ChangeCursor,
-  ChangeKind,
-  ChangesPort,
-} from "../../commands/cross-shard/changes.ts";
+import type { ChangeBatch, ChangeCursor, ChangeKind, ChangesPort } from "../../engine/ports/changes-port.ts";
+import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";
 import { ChangeBuffer } from "./change-buffer.ts";

@@ -2,8 +2,9 @@
 // this has an end.
 
 import { keySlot } from "../../base/key-slot.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { ClientPort, SubscriptionsPort } from "../../commands/context.ts";
+import type { ClientPort } from "../../engine/ports/client-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 
 export interface ShardChannelsOptions {

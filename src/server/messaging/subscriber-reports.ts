@@ -6,9 +6,10 @@
 // without that when there is no leader, or after a second: messages are delivered either way.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
+import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
+import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
 import { type SubscriberCounts, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 
 export interface SubscriberReportsOptions {

@@ -1,6 +1,6 @@
 // What one client listens to. A client that listens to nothing, as most, holds no more than this object.
 
-import type { SubscriberPort, SubscriptionKind } from "../../commands/context.ts";
+import type { SubscriberPort, SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { MessageTarget } from "./push-message.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 

@@ -2,8 +2,9 @@
 // cluster comes by here, in the order of the log, and is encoded once however many listen.
 
 import { matchesGlob } from "../../base/glob.ts";
-import type { SubscriptionKind, SubscriptionsPort } from "../../commands/context.ts";
-import type { ClientLink } from "../../shard-state/client-address.ts";
+import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
+import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
+import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { Outbox } from "./outbox.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 

@@ -1,12 +1,12 @@
 // What each command has been called for, what it cost and how often it failed: INFO's Commandstats, Latencystats and
 // Errorstats.
 
-import type { Invocation } from "../../commands/call-refusal.ts";
-import { type Command, isBetweenNodes } from "../../commands/command.ts";
-import { hasOneKeyAtMost } from "../../commands/keys-of.ts";
-import { needsOneShard } from "../../commands/shard-entries/ownership.ts";
-import type { CommandDurations } from "../../commands/diagnosis/ports.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
+import { type Command, isBetweenNodes } from "../../engine/command.ts";
+import { hasOneKeyAtMost } from "../../engine/keys-of.ts";
+import { needsOneShard } from "../../engine/slots/ownership.ts";
+import type { CommandDurations } from "../../engine/ports/diagnosis-ports.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
 /** The counters of one command, under the name that INFO shows. */

@@ -1,6 +1,6 @@
 // INFO's section about commands that use several shards.
 
-import type { CrossShardStatus } from "../../node/cross-shard/status.ts";
+import type { CrossShardStatus } from "../../sharding/coordination/cross-shard/status.ts";
 import type { Field, Section } from "./info-section.ts";
 
 /** The section is left out while the cluster has one shard, for which `status` is null. */

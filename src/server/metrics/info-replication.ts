@@ -1,8 +1,8 @@
 // The Replication section of INFO: Raft members and Redis replicas in the words of Redis' replication. Offsets are those of the
 // replication stream while there is one, and otherwise positions in the Raft log.
 
-import type { ClusterNodeView } from "../../commands/cluster-port.ts";
-import { memberOffset, type RedisReplicaPort } from "../../commands/server/redis-replicas.ts";
+import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
+import { memberOffset, type RedisReplicaPort } from "../../engine/ports/redis-replicas.ts";
 import type { Address } from "../../config/option.ts";
 import type { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";
 import type { PeerStatus, RaftStatus } from "../../node/status.ts";

@@ -4,7 +4,7 @@
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { arch, release, totalmem, type as systemName } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
-import type { ClusterNodeView } from "../../commands/cluster-port.ts";
+import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";

@@ -2,8 +2,8 @@
 // command that runs it. An error that such a call has raised, and which then ends the script, is one error and not two.
 
 import type { Clock } from "../../base/clock.ts";
-import type { RunnableCommand } from "../../commands/command.ts";
-import type { InnerCalls } from "../../commands/inner-calls.ts";
+import type { RunnableCommand } from "../../engine/command.ts";
+import type { InnerCalls } from "../../engine/inner-calls.ts";
 import type { Monitors } from "../messaging/monitors.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Statistics } from "./statistics.ts";

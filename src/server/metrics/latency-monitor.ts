@@ -1,6 +1,6 @@
 // What has held up this node for long, event by event, for LATENCY: as much as Redis keeps of it.
 
-import type { LatencyEvent, LatencyPort, LatencySample } from "../../commands/diagnosis/ports.ts";
+import type { LatencyEvent, LatencyPort, LatencySample } from "../../engine/ports/diagnosis-ports.ts";
 
 /** Of one event; older ones are forgotten. */
 const samplesMax = 160;

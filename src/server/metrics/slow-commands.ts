@@ -1,8 +1,8 @@
 // Which commands took long enough to be remembered. Every command passes here, and all that the quick ones cost is one
 // comparison with `thresholdMs`, the least duration that SLOWLOG or LATENCY wants to know of.
 
-import { isBetweenNodes, type RunnableCommand } from "../../commands/command.ts";
-import type { Invocation } from "../../commands/call-refusal.ts";
+import { isBetweenNodes, type RunnableCommand } from "../../engine/command.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
 import type { Config } from "../../config/config.ts";
 import type { LongWait } from "../../node/requests/long-waits.ts";
 import { LatencyMonitor } from "./latency-monitor.ts";

@@ -1,7 +1,7 @@
 // The commands that took longest to execute on this node, for SLOWLOG: the newest of those past slowlog-log-slower-than.
 
 import { shortened } from "../../base/byte-strings.ts";
-import type { SlowCall, SlowLogPort } from "../../commands/diagnosis/ports.ts";
+import type { SlowCall, SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 import { shownArguments } from "../messaging/shown-arguments.ts";
 
 /** What is kept of a call's arguments, as in Redis: a slow call must not hold on to much memory. */

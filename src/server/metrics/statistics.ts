@@ -1,8 +1,8 @@
 // The server's counters: INFO's Stats section, and the rates in it, which are averages over the last samples.
 
-import type { DenialKind } from "../../commands/acl/denial-log.ts";
-import type { CommandTable } from "../../commands/table.ts";
-import type { RunnableCommand } from "../../commands/command.ts";
+import type { DenialKind } from "../../engine/permissions/denial-log.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import type { RunnableCommand } from "../../engine/command.ts";
 import type { Request } from "../../node/requests/request.ts";
 import { CommandLedger } from "./command-statistics.ts";
 import type { SlowCommands } from "./slow-commands.ts";

@@ -2,12 +2,12 @@
 // are switched off, a command costs one look at `isOn`.
 
 import { slotCount } from "../../commands/cluster/members.ts";
-import type { DataCommand } from "../../commands/command.ts";
-import type { SlotTraffic, TrafficPort } from "../../commands/diagnosis/ports.ts";
-import { slotOfCall } from "../../commands/shard-entries/ownership.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-ports.ts";
+import { slotOfCall } from "../../engine/slots/ownership.ts";
+import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
-import type { Pins } from "../../shard-state/pins.ts";
+import type { Pins } from "../../sharding/state/pins.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 
 const optionNames = [

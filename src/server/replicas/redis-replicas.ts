@@ -5,7 +5,7 @@
 // any node that the replica has read from before, and a node without a majority accepts no replica.
 
 import type { Timer } from "../../base/clock.ts";
-import type { SyncRequest } from "../../commands/server/redis-replicas.ts";
+import type { SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { renewalArgs } from "../../commands/server/stream-renewal.ts";
 import type { ReplicationStream, StreamReaders } from "../../keyspace/replication/replication-stream.ts";
 import type { Client } from "../client/client.ts";

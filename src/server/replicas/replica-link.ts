@@ -8,8 +8,8 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { ClusterPort, LentSnapshot } from "../../commands/cluster-port.ts";
-import type { RedisReplicaPort, SyncRequest } from "../../commands/server/redis-replicas.ts";
+import type { ClusterPort, LentSnapshot } from "../../engine/ports/cluster-port.ts";
+import type { RedisReplicaPort, SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import type { Config } from "../../config/config.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";

@@ -1,7 +1,7 @@
 // Which cluster and shard a node belongs to, and CLUSTER INFO under the names that redis_exporter gives it.
 
 import { clusterFields } from "../../commands/cluster/state.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { MetricText } from "./metric-text.ts";
 
 const helpByField: ReadonlyMap<string, string> = new Map([

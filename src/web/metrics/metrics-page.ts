@@ -2,8 +2,8 @@
 // second at most.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterPort } from "../../commands/cluster-port.ts";
-import type { ServerPort } from "../../commands/context.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { ServerPort } from "../../engine/ports/server-port.ts";
 import type { StatusSource } from "../../node/status.ts";
 import { InfoSections } from "../../health/info-fields.ts";
 import { addArchiveMetrics } from "./archive-metrics.ts";

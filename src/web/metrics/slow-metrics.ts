@@ -1,6 +1,6 @@
 // The slow log in numbers, under the names that redis_exporter gives them.
 
-import type { SlowLogPort } from "../../commands/diagnosis/ports.ts";
+import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 import type { MetricText } from "./metric-text.ts";
 
 export function addSlowCommands(text: MetricText, slowLog: SlowLogPort): void {

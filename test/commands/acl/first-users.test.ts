@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { firstUsers } from "../../../src/commands/acl/first-users.ts";
-import { passwordHash } from "../../../src/commands/acl/password.ts";
-import { User } from "../../../src/commands/acl/user.ts";
+import { passwordHash } from "../../../src/engine/permissions/password.ts";
+import { User } from "../../../src/engine/permissions/user.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import type { DeclaredAccess, FirstUsers } from "../../../src/config/user-lines.ts";
 
 /** Lines as in a configuration: `user` or `rename-command` with what follows. */

@@ -1,11 +1,11 @@
 // The form in which replicas keep a user must say all that there is to say, for good and for every build: it is part of the state.
 
 import { expect, test } from "bun:test";
-import { denialFor } from "../../../src/commands/acl/permission.ts";
-import { User } from "../../../src/commands/acl/user.ts";
-import { restrictedUser, Users } from "../../../src/commands/acl/users.ts";
+import { denialFor } from "../../../src/engine/permissions/permission.ts";
+import { User } from "../../../src/engine/permissions/user.ts";
+import { restrictedUser, Users } from "../../../src/engine/permissions/users.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { Definitions } from "../../../src/keyspace/definitions.ts";
 
 const table = new CommandTable(allCommands);

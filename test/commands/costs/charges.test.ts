@@ -2,10 +2,10 @@
 
 import { describe, expect, test } from "bun:test";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
+import { transactionArgs } from "../../../src/engine/transactions/codec.ts";
 import { defaultLimits } from "../../../src/keyspace/limits.ts";
 import { workErrors } from "../../../src/resp/work-errors.ts";
-import { transactionArgs } from "../../../src/commands/transactions/execute.ts";
 import { CommandHarness } from "../harness.ts";
 import { chargesOf, prepare } from "./loops.ts";
 

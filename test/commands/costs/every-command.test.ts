@@ -8,7 +8,7 @@
 //     SCALE=20 STEPS=1e8 TABLE=1 ONLY=SCAN npx bun test test/commands/costs/every-command.test.ts
 
 import { beforeAll, expect, test } from "bun:test";
-import { isForScripts } from "../../../src/commands/command.ts";
+import { isForScripts } from "../../../src/engine/command.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 // Collects the garbage of scripts, as a server does.
 import "../../../src/server/metrics/young-garbage.ts";

@@ -1,10 +1,10 @@
 // Turns a case of cases.ts into data and an endless script.
 
-import { Execution } from "../../../src/commands/execution.ts";
+import { Execution } from "../../../src/engine/execution.ts";
 import { CommandHost } from "../../../src/commands/scripting/command-host.ts";
-import { compiledScript, engines } from "../../../src/commands/scripting/programs.ts";
+import { compiledScript, engines } from "../../../src/engine/scripts/programs.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader } from "../../../src/keyspace/snapshots/snapshot.ts";

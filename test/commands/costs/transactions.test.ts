@@ -1,7 +1,7 @@
 // The limit on a transaction's work must be reached at the same command on every replica, whoever reads the reply.
 
 import { expect, test } from "bun:test";
-import { TransactionBudget } from "../../../src/commands/costs/limit.ts";
+import { TransactionBudget } from "../../../src/engine/limits/limit.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { workErrors } from "../../../src/resp/work-errors.ts";
 import { startMs } from "../harness.ts";

@@ -2,7 +2,7 @@
 // `used_memory` does not count. Both are measured in a process of their own, by counts that do not depend on the load of the machine.
 
 import { describe, expect, test } from "bun:test";
-import { isBetweenNodes } from "../../../src/commands/command.ts";
+import { isBetweenNodes } from "../../../src/engine/command.ts";
 import { valueTypeNames } from "../../../src/values/table.ts";
 import { sized } from "../../support/long-tests.ts";
 import { exempt, inherent, refused } from "./exceptions.ts";

@@ -6,7 +6,7 @@
 // The cost is the steps and bytes of counting.ts; allocated bytes are an upper bound of peak memory. Without the preload, it is CPU time.
 
 import { Budget } from "../../../src/base/budget.ts";
-import { fitsArity, isBetweenNodes } from "../../../src/commands/command.ts";
+import { fitsArity, isBetweenNodes } from "../../../src/engine/command.ts";
 import { exempt, inherent } from "./exceptions.ts";
 import { ProbedNode, requestOf } from "./probed-node.ts";
 import { commands, probesOf } from "./probes.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Transaction } from "../../../src/commands/transactions/transaction.ts";
+import { Transaction } from "../../../src/engine/transactions/transaction.ts";
 import { expectTimeBelow } from "../../support/time-limits.ts";
 
 test("Transaction keeps the first token of a key watched twice, in each database", () => {

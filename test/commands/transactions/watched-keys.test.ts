@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { transactionArgs } from "../../../src/commands/transactions/execute.ts";
+import { transactionArgs } from "../../../src/engine/transactions/codec.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { reloaded } from "../../keyspace/reloaded.ts";
 import { markOf, mayHaveChanged } from "../../../src/keyspace/key-marks.ts";

@@ -1,11 +1,11 @@
 // Commands that wait, as the state machine knows them: who is served, when it ends, and that all replicas do the same.
 
 import { describe, expect, test } from "bun:test";
-import { type Call, nobody } from "../../../src/commands/call.ts";
-import { Execution } from "../../../src/commands/execution.ts";
-import { type ExecutionEvents, noEvents } from "../../../src/commands/execution-events.ts";
+import { type Call, nobody } from "../../../src/engine/call.ts";
+import { Execution } from "../../../src/engine/execution.ts";
+import { type ExecutionEvents, noEvents } from "../../../src/engine/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../../src/keyspace/waiters.ts";

@@ -1,10 +1,10 @@
 // What a command has taken for a client that had gone comes back, whatever has become of the key.
 
 import { expect, test } from "bun:test";
-import { nobody } from "../../../src/commands/call.ts";
-import { Execution } from "../../../src/commands/execution.ts";
+import { nobody } from "../../../src/engine/call.ts";
+import { Execution } from "../../../src/engine/execution.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";

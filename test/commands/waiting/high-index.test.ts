@@ -1,12 +1,12 @@
 // Waiter ids and random seeds at log indexes where `index * 2^20 + ordinal` is no longer exact.
 
 import { expect, test } from "bun:test";
-import { nobody } from "../../../src/commands/call.ts";
-import { Execution } from "../../../src/commands/execution.ts";
-import { isFutureWaiter } from "../../../src/commands/waiting/waiter-ids.ts";
-import { noEvents } from "../../../src/commands/execution-events.ts";
+import { nobody } from "../../../src/engine/call.ts";
+import { Execution } from "../../../src/engine/execution.ts";
+import { isFutureWaiter } from "../../../src/engine/waiting/waiter-ids.ts";
+import { noEvents } from "../../../src/engine/execution-events.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";

@@ -1,7 +1,7 @@
 // The part of a keyspace that effects have to reproduce, read from vlot and from a real server.
 
 import { parseInteger } from "../../../src/base/numbers/parse-integer.ts";
-import { releasedConsumerName } from "../../../src/commands/effects/spelling.ts";
+import { releasedConsumerName } from "../../../src/engine/effects/spelling.ts";
 import type { KeyEntry } from "../../../src/keyspace/key-entry.ts";
 import { contentOf, type ValueContent } from "../../support/value-content.ts";
 import { bulkOf, elementsOf } from "../comparison/reply-text.ts";

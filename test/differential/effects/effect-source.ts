@@ -1,10 +1,10 @@
 // A keyspace that applies commands by a clock of its own and keeps their effects.
 
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import type { Effect } from "../../../src/commands/effects/effect.ts";
-import { nobody } from "../../../src/commands/call.ts";
-import { Execution } from "../../../src/commands/execution.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import type { Effect } from "../../../src/engine/effects/effect.ts";
+import { nobody } from "../../../src/engine/call.ts";
+import { Execution } from "../../../src/engine/execution.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { Reply } from "../../../src/resp/reply.ts";

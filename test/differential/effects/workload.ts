@@ -3,10 +3,10 @@
 
 import { SeededRandom } from "../../../src/base/random.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import type { Command } from "../../../src/commands/command.ts";
+import type { Command } from "../../../src/engine/command.ts";
 import { evictionOf } from "../../../src/commands/server/eviction.ts";
-import { transactionArgs } from "../../../src/commands/transactions/execute.ts";
 import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";
+import { transactionArgs } from "../../../src/engine/transactions/codec.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { dumpOf } from "../../../src/rdb/dump.ts";
 import { HashValue } from "../../../src/values/hash/hash-value.ts";

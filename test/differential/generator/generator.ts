@@ -2,7 +2,7 @@
 // then damaged, so that errors are reached as well. Equal seeds give equal sequences.
 
 import { SeededRandom } from "../../../src/base/random.ts";
-import type { ArgumentSpec, Command, CommandGroup, DataCommand } from "../../../src/commands/command.ts";
+import type { ArgumentSpec, Command, CommandGroup, DataCommand } from "../../../src/engine/command.ts";
 import { parseDouble } from "../../../src/base/numbers/parse-double.ts";
 import { placeOfBlock } from "../../../src/commands/streams/read-arguments.ts";
 import { hasNoReference, laterPreparations } from "./later-calls.ts";

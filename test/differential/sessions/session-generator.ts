@@ -2,7 +2,7 @@
 // parts of a session can be left out to find the ones that matter.
 
 import { SeededRandom } from "../../../src/base/random.ts";
-import type { Command } from "../../../src/commands/command.ts";
+import type { Command } from "../../../src/engine/command.ts";
 import { CommandGenerator } from "../generator/generator.ts";
 import {
   connectionCall,

@@ -1,6 +1,6 @@
 // Which real server each command and option is compared with. It follows from the `since` in their facts.
 
-import type { ArgumentSpec, Command, CommandFacts } from "../../../src/commands/command.ts";
+import type { ArgumentSpec, Command, CommandFacts } from "../../../src/engine/command.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { Release } from "./real-servers.ts";
 

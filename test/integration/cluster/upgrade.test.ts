@@ -5,7 +5,7 @@ import { expect } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { featureLevel, oldestLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
-import type { CommandGroup } from "../../../src/commands/command.ts";
+import type { CommandGroup } from "../../../src/engine/command.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { comparableCommands } from "../../differential/targets/oracle.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";

@@ -3,7 +3,7 @@
 
 import { expect } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import type { Command } from "../../../src/commands/command.ts";
+import type { Command } from "../../../src/engine/command.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { comparableCommands, laterCommandsOf } from "../../differential/targets/oracle.ts";
 import type { Release } from "../../differential/targets/real-servers.ts";

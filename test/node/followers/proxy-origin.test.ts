@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { BlockedRequests } from "../../../src/node/requests/blocked-requests.ts";
 import { ProxyOrigin } from "../../../src/node/followers/proxy-origin.ts";
-import type { Call } from "../../../src/commands/call.ts";
+import type { Call } from "../../../src/engine/call.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 import type { Request } from "../../../src/node/requests/request.ts";
 import type { ProxyRequest, ProxyResponse } from "../../../src/peer/proxy-codec.ts";

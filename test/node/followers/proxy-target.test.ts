@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Definitions } from "../../../src/keyspace/definitions.ts";
-import { Users } from "../../../src/commands/acl/users.ts";
+import { Users } from "../../../src/engine/permissions/users.ts";
 import { ProxyTarget } from "../../../src/node/followers/proxy-target.ts";
 import type { Request } from "../../../src/node/requests/request.ts";
 import type { ProxySession } from "../../../src/peer/incoming-link.ts";

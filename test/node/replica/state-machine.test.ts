@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { type Call, nobody } from "../../../src/commands/call.ts";
+import { type Call, nobody } from "../../../src/engine/call.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../../src/node/requests/batch.ts";
 import { type EntryHead, StateMachine } from "../../../src/node/replica/state-machine.ts";

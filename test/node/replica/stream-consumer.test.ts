@@ -2,10 +2,10 @@
 
 import { expect, test } from "bun:test";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import type { DataCommand } from "../../../src/commands/command.ts";
-import { nobody } from "../../../src/commands/call.ts";
+import type { DataCommand } from "../../../src/engine/command.ts";
+import { nobody } from "../../../src/engine/call.ts";
 import { renewalArgs } from "../../../src/commands/server/stream-renewal.ts";
-import { CommandTable, type FoundCommand } from "../../../src/commands/table.ts";
+import { CommandTable, type FoundCommand } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { argumentsOf, takeArguments, valueBytesMax, valueBytesMin } from "../../../src/base/value-bytes.ts";
-import { nobody } from "../../../src/commands/call.ts";
+import { nobody } from "../../../src/engine/call.ts";
 import { limitsArgs } from "../../../src/commands/server/limits.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { keyspaceChunks, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";

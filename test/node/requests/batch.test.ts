@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { nobody } from "../../../src/commands/call.ts";
+import { nobody } from "../../../src/engine/call.ts";
 import { BatchBuilder, forEachCommand } from "../../../src/node/requests/batch.ts";
 
 const headerBytes = 48;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { forEachCommand } from "../../../src/node/requests/batch.ts";
 import { type Batch, batchBytesMax, Intake } from "../../../src/node/requests/intake.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { replicatedLimitsLevel, oldestLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
-import { nobody } from "../../../src/commands/call.ts";
+import { nobody } from "../../../src/engine/call.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { refusalOfWrite } from "../../../src/node/requests/write-admission.ts";
 import { commands, RecordingRequester } from "../recording-requester.ts";

@@ -2,7 +2,7 @@
 // no child processes. An end of the process is the end of this too; it may also end alone, between any two steps.
 
 import type { Clock } from "../../../src/base/clock.ts";
-import type { CommandTable } from "../../../src/commands/table.ts";
+import type { CommandTable } from "../../../src/engine/table.ts";
 import { makeSnapshot, type SnapshotTask } from "../../../src/node/snapshots/snapshot-maker.ts";
 import type {
   SnapshotJob,

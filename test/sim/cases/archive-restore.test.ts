@@ -1,7 +1,7 @@
 // What the subcommands make of the archive of one shard: older snapshots, digests, and an archive that still grows.
 
 import { expect, spyOn, test } from "bun:test";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { PointInTime } from "../../../src/cli/archive/point-in-time.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";

@@ -3,10 +3,10 @@
 
 import { describe, expect, test } from "bun:test";
 import { oldestLevel } from "../../../src/base/version.ts";
-import type { DataCommand } from "../../../src/commands/command.ts";
+import type { DataCommand } from "../../../src/engine/command.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
-import { plain } from "../../../src/commands/costs/work.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
+import { plain } from "../../../src/engine/limits/work.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import { virtualPort } from "../world/virtual-process.ts";

@@ -4,14 +4,14 @@
 // A command that a follower passes on is seen twice: its write is judged where the client is told, its read where the
 // leader answers the follower.
 
-import { usesAllShards } from "../../../src/commands/shard-facts.ts";
-import type { CommandTable } from "../../../src/commands/table.ts";
+import { usesAllShards } from "../../../src/engine/shard-facts.ts";
+import type { CommandTable } from "../../../src/engine/table.ts";
 import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.ts";
-import { slotOfCall } from "../../../src/commands/shard-entries/ownership.ts";
+import { slotOfCall } from "../../../src/engine/slots/ownership.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { RequestParser } from "../../../src/resp/request-parser.ts";
-import { noPins } from "../../../src/shard-state/pins.ts";
+import { noPins } from "../../../src/sharding/state/pins.ts";
 import type { ClientTap } from "../world/virtual-network.ts";
 import type { VirtualEnd } from "../world/virtual-stream.ts";
 import type { ReferenceState } from "./reference-state.ts";

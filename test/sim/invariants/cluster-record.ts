@@ -1,6 +1,6 @@
 // All that is known of one cluster, whichever of its nodes has shown it, and kept whatever becomes of them.
 
-import type { CommandTable } from "../../../src/commands/table.ts";
+import type { CommandTable } from "../../../src/engine/table.ts";
 import { ClusterInvariants, type Inspected } from "../../../src/raft/invariants.ts";
 import type { LogIndex, NodeId, Term } from "../../../src/raft/types.ts";
 import { KnownLog } from "./known-log.ts";

@@ -4,7 +4,7 @@
 //
 // A digest costs as much as there is data, so with more data fewer places are compared: O(1) an entry, amortised.
 
-import type { CommandTable } from "../../../src/commands/table.ts";
+import type { CommandTable } from "../../../src/engine/table.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { forEachCommand } from "../../../src/node/requests/batch.ts";
 import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
@@ -14,8 +14,8 @@ import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";
 import { Violation } from "./violation.ts";
-import { readPrepare } from "../../../src/commands/cross-shard/messages.ts";
-import { TextReader } from "../../../src/commands/cross-shard/text-lists.ts";
+import { readPrepare } from "../../../src/sharding/entries/cross-shard/messages.ts";
+import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 
 /** Keys for which every place is compared; with twice as many, every second one. */
 const keysPerComparison = 32;

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 import { ClientWatch } from "./client-watch.ts";

@@ -14,7 +14,7 @@
 // It costs as much as has changed since the last look, and nothing that happens depends on it.
 
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { planForSkips } from "../../../src/node/replica/skipped-commands.ts";
 import type { ClusterMember } from "../../../src/node/cluster-member.ts";

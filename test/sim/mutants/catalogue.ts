@@ -283,7 +283,7 @@ const answers: readonly Mutant[] = [
     edits: [
       {
         file: "node/followers/proxy-origin.ts",
-        find: "      this.#lost.add(client);\n      this.#resolve(client);\n",
+        find: "      this.#clients.lost.add(client);\n      this.#resolve(client);\n",
         replace:
           "      for (const { requestId } of [...client.outstanding]) this.#returned(client, requestId);",
       },
@@ -363,7 +363,7 @@ const sessions: readonly Mutant[] = [
     summary: "who waited at a leader that is gone still waits under the next one",
     edits: [
       {
-        file: "commands/execution.ts",
+        file: "engine/waiting/blocked-commands.ts",
         find: "      for (const waiter of [...waiters.shared()]) this.#drop(waiter);\n",
         replace: nothing,
       },
@@ -374,9 +374,9 @@ const sessions: readonly Mutant[] = [
     summary: "who has waited and got an element gets the next one too",
     edits: [
       {
-        file: "commands/execution.ts",
-        find: "    this.keyspace.waiters.remove(waiter);\n    this.#events.waiting.resolved(waiter.id);\n",
-        replace: "    this.#events.waiting.resolved(waiter.id);\n",
+        file: "engine/waiting/blocked-commands.ts",
+        find: "    this.keyspace.waiters.remove(waiter);\n    this.#events.resolved(waiter.id);\n",
+        replace: "    this.#events.resolved(waiter.id);\n",
       },
     ],
   },

@@ -9,7 +9,7 @@ export const feeds: readonly Mutant[] = [
       "keys that expire at the start of an entry are appended with the next command, which a snapshot forgets",
     edits: [
       {
-        file: "commands/execution.ts",
+        file: "engine/execution.ts",
         find: "this.keyspace.beginEntry(stampMs);\n    if (this.feedWriter.isOn) this.feedWriter.write(null);",
         replace: "this.keyspace.beginEntry(stampMs);",
       },
@@ -31,7 +31,13 @@ export const feeds: readonly Mutant[] = [
     name: "feed-misses-gathered-writes",
     summary: "a shard does not record what the home of a transaction has done to its keys",
     histories: "crossShard",
-    edits: [{ file: "commands/cross-shard/decisions.ts", find: "keyspace.feeds.add(events);", replace: ";" }],
+    edits: [
+      {
+        file: "sharding/entries/cross-shard/decisions.ts",
+        find: "keyspace.feeds.add(events);",
+        replace: ";",
+      },
+    ],
   },
   {
     name: "feed-loses-locked-entries",
@@ -40,7 +46,7 @@ export const feeds: readonly Mutant[] = [
     histories: "crossShard",
     edits: [
       {
-        file: "commands/cross-shard/decisions.ts",
+        file: "sharding/entries/cross-shard/decisions.ts",
         find: "context.feedWriter.keepEntriesOf(part.keys);",
         replace: ";",
       },

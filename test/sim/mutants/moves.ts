@@ -10,7 +10,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "shard-state/next-step.ts",
+        file: "sharding/state/next-step.ts",
         find: 'it may have accepted just now.\n      if (told === null) return tell("prepare");',
         replace: 'it may have accepted just now.\n      if (told === null) return log("lift");',
       },
@@ -22,17 +22,17 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "shard-state/shard.ts",
+        file: "sharding/state/shard.ts",
         find: 'if (known.stage === "staging") this.#settle(known, "refused");',
         replace: 'if (known.stage === "staging") known.stage = "refused";',
       },
       {
-        file: "shard-state/shard.ts",
+        file: "sharding/state/shard.ts",
         find: 'assert(arrival?.stage === "staging", "a move that is not decided yet");',
         replace: 'assert(arrival !== undefined, "a move");',
       },
       {
-        file: "commands/shard-entries/move-entries.ts",
+        file: "sharding/entries/move-entries.ts",
         find: 'if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount',
         replace:
           'if (arrival === undefined || arrival.stage === "accepted" || arrival.pieces.length !== pieceCount',
@@ -57,12 +57,12 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "commands/shard-entries/key-copies.ts",
+        file: "sharding/entries/key-copies.ts",
         find: "else if (entry === undefined) piece.addGone(dbIndex, key);",
         replace: "else if (entry === undefined) piece.count++;",
       },
       {
-        file: "commands/shard-entries/move-entries.ts",
+        file: "sharding/entries/move-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -74,12 +74,12 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "node/shard-coordination/departing-keys.ts",
+        file: "sharding/coordination/departing-keys.ts",
         find: 'return count === 0 ? "nothing" : "little";',
         replace: 'return "nothing";',
       },
       {
-        file: "commands/shard-entries/move-entries.ts",
+        file: "sharding/entries/move-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -91,8 +91,8 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "commands/execution.ts",
-        find: "const refusal = this.#shardRefusal(call) ?? ",
+        file: "engine/execution.ts",
+        find: "const refusal = slotRefusalOf(this, call) ?? ",
         replace: "const refusal = ",
       },
     ],
@@ -104,7 +104,7 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "node/shard-coordination/migration-driver.ts",
+        file: "sharding/coordination/migration-driver.ts",
         find: "!isLast || pieceCount <= this.#doubtfulCount ||",
         replace: "!isLast ||",
       },
@@ -116,12 +116,12 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "shard-state/shard.ts",
+        file: "sharding/state/shard.ts",
         find: " || arrival.pieces.length !== pieceCount) return;",
         replace: ") return;",
       },
       {
-        file: "commands/shard-entries/move-entries.ts",
+        file: "sharding/entries/move-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -146,8 +146,8 @@ export const moves: readonly Mutant[] = [
     edits: [
       {
         file: "node/followers/proxy-origin.ts",
-        find: "this.#conclude(client, ({ term }) => term === 0)",
-        replace: "this.#conclude(client, () => false)",
+        find: "this.#clients.conclude(client, ({ term }) => term === 0)",
+        replace: "this.#clients.conclude(client, () => false)",
       },
     ],
   },
@@ -157,7 +157,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "commands/shard-entries/definition-entries.ts",
+        file: "sharding/entries/definition-entries.ts",
         find: "  if (!editions.isNewer(kind, name, told)) return;\n",
         replace: "",
       },

@@ -4,7 +4,7 @@
 
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { streamAt } from "../../../src/commands/feeds/streams.ts";
+import { streamAt } from "../../../src/engine/feeds/streams.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { compareIds } from "../../../src/values/stream/stream-id.ts";
 import type { StreamEntry } from "../../../src/values/stream/stream-value.ts";

@@ -1,7 +1,7 @@
 // A table of commands in which SET of chosen keys does something more on a node: fails, or takes long.
 
 import { allCommands } from "../../../src/commands/all-commands.ts";
-import { CommandTable } from "../../../src/commands/table.ts";
+import { CommandTable } from "../../../src/engine/table.ts";
 
 /** Stands for a bug in a command, and for a process that is killed in one. Any other exception fails the test. */
 export class PlantedFailure extends Error {}

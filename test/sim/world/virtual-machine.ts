@@ -4,7 +4,7 @@ import { assert } from "../../../src/base/assert.ts";
 import type { Logger } from "../../../src/base/logger.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { featureLevel } from "../../../src/base/version.ts";
-import type { CommandTable } from "../../../src/commands/table.ts";
+import type { CommandTable } from "../../../src/engine/table.ts";
 import type { DiskError } from "../../../src/storage/disk/disk.ts";
 import type { StorageError } from "../../../src/storage/errors.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";

@@ -13,7 +13,7 @@
 import { assert } from "../../../src/base/assert.ts";
 import { type Logger, silentLogger } from "../../../src/base/logger.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import type { CommandTable } from "../../../src/commands/table.ts";
+import type { CommandTable } from "../../../src/engine/table.ts";
 import { describeEncodedFrame } from "../../../src/peer/frame-description.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import type { DiskError } from "../../../src/storage/disk/disk.ts";

@@ -1,7 +1,7 @@
 // Random commands on all types of data. No model judges their answers, which test/differential compares with redis-server;
 // here they fill the replicas with everything that these must agree on, whatever happens to them.
 
-import type { CommandGroup } from "../../../src/commands/command.ts";
+import type { CommandGroup } from "../../../src/engine/command.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { unjudged } from "../conversation.ts";

@@ -1,0 +1,105 @@
+// One shard's share of DBSIZE, KEYS and RANDOMKEY. The shard names the slots that its answer covers, so that the coordinator can count each
+// slot once while slots migrate. Keys that have migrated away and are not freed yet are left out.
+
+import { matchesGlob } from "../../base/glob.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import type { InnerCall } from "../../engine/transactions/codec.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { slotOfKey } from "../../sharding/state/pins.ts";
+import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { textsIn } from "../../engine/slots/encoded-replies.ts";
+import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+
+export interface KeysResult {
+  readonly slots: readonly SlotRange[];
+  /** Of all keys in these slots. */
+  readonly count: number;
+  /** Those that match for KEYS; one or none for RANDOMKEY. */
+  readonly names: readonly string[];
+}
+
+const drawsMax = 100;
+const counts = new Float64Array(slotCount);
+
+/** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
+export function keysArgs(wanted: readonly SlotRange[], args: InnerCall["args"]): readonly string[] {
+  return [keysCommand.name, "0", formatSlots(wanted), ...args];
+}
+
+/** Decodes a shard's reply, which is no error. */
+export function keysResultOf(reply: string): KeysResult {
+  const texts = textsIn(reply);
+  return { slots: parseSlots(texts[0] ?? "") ?? [], count: Number(texts[1]), names: texts.slice(2) };
+}
+
+export const keysCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.keys",
+  summary: "Internal: runs DBSIZE, KEYS or RANDOMKEY on those of the given slots that the shard serves.",
+  complexity: "As the command in it.",
+  arity: -4,
+  runsOthers: true,
+  usedKeys: () => ({ keys: [], isWhole: true }),
+  run(context, [, , slots = "", ...args]) {
+    const { db, dbIndex, keyspace, reply } = context;
+    const { shard } = keyspace;
+    const wanted = parseSlots(slots);
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (wanted === null) return reply.error(errors.syntax);
+    const denial = denialOf(context, [{ args, dbIndex }]);
+    if (denial !== null) return reply.error(denial);
+    const isWanted = new Uint8Array(slotCount);
+    for (const { first, last } of wanted) isWanted.fill(1, first, last + 1);
+    const covers = (slot: number): boolean => isWanted[slot] === 1 && shard.standingOf(slot) === "served";
+    const count = countInSlots(db, covers);
+    const names = count === 0 ? [] : namesInSlots(context, args, covers);
+    answerTexts(reply, [formatSlots(rangesOf(covers)), String(count), ...names]);
+  },
+};
+
+/**
+ * Within a cross-shard transaction, while keys that have migrated away are not freed yet: the slots whose keys count here. Otherwise null,
+ * and all keys count.
+ */
+export function slotsOfPart({ keyspace, part }: DataContext): ((slot: number) => boolean) | null {
+  const { level, shard } = keyspace;
+  if (part === null || shard === null || shard.departures.size === 0 || !rulesAt(level).countsOwnSlots)
+    return null;
+  return (slot) => shard.table.isOwn(slot);
+}
+
+/** Takes time by the number of keys that are not covered, which is 0 unless slots migrate. */
+export function countInSlots(db: Database, covers: (slot: number) => boolean): number {
+  let count = db.size;
+  for (const range of count === 0 ? [] : rangesOf((slot) => !covers(slot))) {
+    db.bySlot().countEachIn(range, counts.fill(0, range.first, range.last + 1));
+    for (let slot = range.first; slot <= range.last; slot++) count -= counts[slot]!;
+  }
+  return count;
+}
+
+/** What KEYS or RANDOMKEY with these arguments finds in the slots. */
+export function namesInSlots(
+  { budget, db, dbIndex, keyspace, random }: DataContext,
+  [name = "", pattern = ""]: readonly string[],
+  coversSlot: (slot: number) => boolean,
+): readonly string[] {
+  const covers = (key: string): boolean => coversSlot(slotOfKey(keyspace.pins, dbIndex, key));
+  const names: string[] = [];
+  if (name.toLowerCase() === "keys") {
+    for (const { key } of db.listing.entries())
+      if ((pattern === "*" || matchesGlob(pattern, key, false, budget)) && covers(key)) names.push(key);
+  } else if (name.toLowerCase() === "randomkey") {
+    for (let draws = 0; draws < drawsMax; draws++) {
+      const key = db.listing.randomEntry(random)?.key;
+      if (key === undefined) return [];
+      if (covers(key)) return [key];
+    }
+    for (const { key } of db.listing.entries()) if (covers(key)) return [key];
+  }
+  return names;
+}

@@ -1,0 +1,56 @@
+// RAFT.CHANGES: how a node of another shard hears what happens to this shard's keys, for its own clients. It is a long poll that any node
+// answers from what it has applied, so it writes no log entry (server/messaging/change-buffer.ts).
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { ChangeBatch, ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import { raftFacts } from "./facts.ts";
+import { mayBeNode } from "./known-nodes.ts";
+import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
+
+/** The longest time that a poll stays unanswered. */
+export const pollWaitMs = 500;
+
+/** The poll for the changes of `shardId` after `cursor`. */
+export function changesArgs(shardId: string, kind: ChangeKind, cursor: ChangeCursor): readonly string[] {
+  return [changesCommand.name, shardId, kind, cursor.bufferId, String(cursor.count), String(cursor.revision)];
+}
+
+/** Decodes the answer to a poll. */
+export function batchIn(texts: readonly string[]): ChangeBatch {
+  const cursor = { bufferId: texts[0] ?? "", count: Number(texts[1]), revision: Number(texts[2]) };
+  return { cursor, isComplete: texts[3] === "1", texts: texts.slice(4) };
+}
+
+export const changesCommand: LocalCommand = {
+  ...raftFacts,
+  name: "raft.changes",
+  since: "0.12.0",
+  summary: "Internal: waits for changes of keys, for the clients of another shard.",
+  internal: true,
+  arity: 6,
+  arguments: [
+    { name: "shard-id", type: "string" },
+    { name: "kind", type: "string" },
+    { name: "buffer-id", type: "string" },
+    { name: "count", type: "integer" },
+    { name: "revision", type: "integer" },
+  ],
+  isAllowedForNodes: true,
+  run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
+    const [count = null, revision = null] = numbers.map((text) => parseSafeInteger(text));
+    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    if ((kind !== "keys" && kind !== "events") || count === null || revision === null)
+      return reply.error(errors.syntax);
+    if (cluster.keyspace?.shard?.id !== shardId) return reply.error(shardErrors.otherShard);
+    const refusal = server.shardChanges.refusal();
+    if (refusal !== null) return reply.error(refusal);
+    const later = client.answerLater();
+    server.shardChanges.read(kind, { bufferId, count, revision }, ({ cursor, isComplete, texts }) => {
+      const head = [cursor.bufferId, String(cursor.count), String(cursor.revision), isComplete ? "1" : "0"];
+      later.answer((out) => answerTexts(out, [...head, ...texts]));
+    });
+  },
+};

@@ -1,0 +1,25 @@
+// The internal commands by which shards act as one server.
+
+import type { Command } from "../../engine/command.ts";
+import { awaitCommand, lastIdCommand } from "../waiting/await.ts";
+import { changesCommand } from "./changes.ts";
+import { decisionCommands } from "../../sharding/entries/cross-shard/decisions.ts";
+import { keysCommand } from "../keys/shard-counts.ts";
+import { figuresCommand } from "../server/other-shards.ts";
+import { prepareCommand } from "../../sharding/entries/cross-shard/prepare.ts";
+import { quiesceCommand } from "../../sharding/entries/cross-shard/quiesce.ts";
+import { crossShardReadCommands } from "../../sharding/entries/cross-shard/reads.ts";
+import { scanStepCommand } from "../keys/shard-scan.ts";
+
+export const crossShardCommands: readonly Command[] = [
+  prepareCommand,
+  ...decisionCommands,
+  ...crossShardReadCommands,
+  awaitCommand,
+  lastIdCommand,
+  changesCommand,
+  figuresCommand,
+  keysCommand,
+  quiesceCommand,
+  scanStepCommand,
+];

@@ -1,0 +1,146 @@
+// RAFT.INTRODUCE: how two clusters that are to become one get to know each other, before either is one of several shards.
+
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+import {
+  formatNodes,
+  parseNodes,
+  type ShardGossip,
+  type ShardNode,
+} from "../../sharding/state/remote-shard.ts";
+import { founderOf, isAlone, isFounder, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { LocalCommand } from "../../engine/command.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import { raftFacts } from "./facts.ts";
+import { mayBeNode } from "./known-nodes.ts";
+import { mayJoin, gossipArgs, gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
+import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
+
+/** What a cluster says of itself to another one. */
+export interface Introduction {
+  /** Of the shards that it belongs to; "" while it is alone. */
+  readonly shardedClusterId: string;
+  /** It has no keys and would give up its slots, if it owns any. */
+  readonly isFree: boolean;
+  /** As `Shard.isNewcomer`. */
+  readonly isNewcomer: boolean;
+  readonly gossip: ShardGossip;
+  /** No other shard depends on it: it would become part of another sharded cluster with its slots. Not said by builds of level 7. */
+  readonly isAlone: boolean;
+  /** Of the shard that has founded its sharded cluster; none while it is about to enter one. */
+  readonly founder: readonly ShardNode[];
+}
+
+/** Words that one cluster may ask of another, each with the command of the entry that it becomes there. */
+const entryOf: Readonly<Record<string, string>> = {
+  found: shardCommand.name,
+  join: shardCommand.name,
+  pledge: shardedClusterCommand.name,
+  grant: shardedClusterCommand.name,
+  enter: shardedClusterCommand.name,
+  withdraw: shardedClusterCommand.name,
+};
+
+/**
+ * The entry for the log of shard `shardId` that a call stands for; null when it stands for none, or is meant for another one that was at the
+ * same address: those of RAFT.UNION name the shard that they are for.
+ */
+export function introductionEntry(
+  shardId: string,
+  [word = "", ...rest]: readonly string[],
+): readonly string[] | null {
+  const name = Object.hasOwn(entryOf, word) ? entryOf[word] : undefined;
+  if (name === shardedClusterCommand.name) return rest[0] === shardId ? [name, word, ...rest] : null;
+  return name === undefined ? null : [name, word, shardId, ...rest];
+}
+
+/**
+ * `RAFT.INTRODUCE`, answered with an introduction; `RAFT.INTRODUCE word argument …` has it act on one. `RAFT.INTRODUCE begin` has a
+ * node without cluster found one that has no slots.
+ */
+const introduce: LocalCommand = {
+  ...raftFacts,
+  name: "raft.introduce",
+  summary: "Internal: describes this cluster to another cluster, or joins the two as shards.",
+  internal: true,
+  arity: -1,
+  arguments: [
+    { name: "word", type: "string", optional: true },
+    { name: "argument", type: "string", optional: true, multiple: true },
+  ],
+  isAllowedForNodes: true,
+  forward({ client, cluster, config }, [, ...call]) {
+    const shard = cluster.keyspace?.shard ?? null;
+    // Whoever asks for slots names the founder by the id of the sharded cluster, also after the founder was replaced.
+    const isForHeir =
+      call[0] === "grant" && shard !== null && shard.shardedClusterId === call[1] && isFounder(shard);
+    const args = introductionEntry(shard?.id ?? cluster.clusterId, isForHeir ? call.with(1, shard.id) : call);
+    if (args === null || cluster.clusterId === "" || !mayBeNode(client, config)) return null;
+    return { args, answer: (context, encoded) => context.client.pass(encoded) };
+  },
+  run({ reply, client, cluster, config }, args) {
+    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    // Its clients would not understand where keys are.
+    if (!config.get("cluster-enabled")) return reply.error(errors.clusterDisabled);
+    const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
+    if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
+      const founded = cluster.init(undefined, []);
+      return "error" in founded ? reply.error(founded.error) : reply.ok();
+    }
+    const own = introductionOf(cluster);
+    if (own === null) return reply.error(cluster.stateError() ?? errors.noCluster);
+    if (own.shardedClusterId === noShardedCluster) return reply.error(shardErrors.hasLeft);
+    if (args.length > 1) return reply.error(shardErrors.otherShard);
+    const texts = [
+      own.shardedClusterId,
+      own.isFree ? "1" : "0",
+      ...gossipArgs(own.gossip),
+      own.isAlone ? "1" : "0",
+      formatNodes(own.founder),
+      own.isNewcomer ? "1" : "0",
+    ];
+    reply.array(texts.length);
+    for (const text of texts) reply.bulk(text);
+  },
+};
+
+/** What this node knows of its cluster; null when it belongs to none, or has yet to get its data. */
+export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort): Introduction | null {
+  if (keyspace === null || isLoading || shardGossip === null) return null;
+  const { shard } = keyspace;
+  const shardedClusterId = shard?.shardedClusterId ?? "";
+  const founderId = shard === null ? "" : founderOf(shard);
+  // With the founder the last slots that were nobody's are gone: anybody can say so.
+  const isUpToThis = founderId === "" || founderId === shard?.id || shard?.departed.has(founderId) === true;
+  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(founderId);
+  return {
+    shardedClusterId,
+    isFree: mayJoin(keyspace, ""),
+    isNewcomer: shard?.isNewcomer === true,
+    gossip: shardGossip,
+    isAlone: shard === null || isAlone(shard),
+    founder: founder?.nodes ?? [],
+  };
+}
+
+/** The introduction that another cluster has answered with; null for anything else. */
+export function introductionIn(answer: ReplyValue | null): Introduction | null {
+  if (answer?.kind !== "array") return null;
+  const [shardedClusterId = "", isFree, ...rest] = answer.items.map((item) =>
+    item.kind === "bulk" ? item.text : "",
+  );
+  const gossip = gossipOf(rest);
+  if (gossip === null) return null;
+  const [, , , , alone, founder = "", newcomer] = rest;
+  return {
+    shardedClusterId,
+    isFree: isFree === "1",
+    isNewcomer: newcomer === "1",
+    gossip,
+    isAlone: alone === undefined ? shardedClusterId === "" : alone === "1",
+    founder: alone === undefined ? gossip.nodes : (parseNodes(founder) ?? []),
+  };
+}
+
+export const introductionCommands: readonly LocalCommand[] = [introduce];

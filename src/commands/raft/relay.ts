@@ -1,0 +1,114 @@
+// RAFT.RELAY: how another shard has an entry written into the log of this one. Any node of the shard takes it, its leader writes it.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
+import { isPledged } from "../../sharding/state/sharded-cluster.ts";
+import type { Forwarded, LocalCommand } from "../../engine/command.ts";
+import { raftFacts } from "./facts.ts";
+import { mayBeNode } from "./known-nodes.ts";
+import { defineCommand, hasNewDefinitions } from "../../sharding/entries/definition-entries.ts";
+import { isTargetWord, moveCommand } from "../../sharding/entries/move-entries.ts";
+import { giveBackCommand } from "../waiting/give-back.ts";
+import { gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
+import { messagesCommand, spreadCommand } from "../../sharding/entries/spreading.ts";
+import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
+import { isKnownBar, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
+import { isOverruled } from "../../sharding/state/takeover.ts";
+import { isAnnouncement } from "../../sharding/state/client-address.ts";
+import { isLevelSetting } from "../../sharding/state/remote-levels.ts";
+import { settingsCommand } from "../server/settings.ts";
+
+/** `RAFT.RELAY shard [database] command argument …` */
+const relay: LocalCommand = {
+  ...raftFacts,
+  name: "raft.relay",
+  summary: "Internal: records a message from another shard.",
+  internal: true,
+  arity: -4,
+  arguments: [
+    { name: "shard-id", type: "string" },
+    { name: "database", type: "integer", optional: true },
+    { name: "command", type: "string" },
+    { name: "argument", type: "string", multiple: true },
+  ],
+  isAllowedForNodes: true,
+  forward({ client, cluster, config }, [, id, ...words]) {
+    const { call, dbIndex } = callIn(words);
+    const { keyspace } = cluster;
+    const shard = keyspace?.shard ?? null;
+    if (keyspace === null || shard === null || shard.id !== id) return null;
+    if (!mayBeNode(client, config) || !isForOthers(call)) return null;
+    // What is known would only fill the log.
+    if (call[0] === shardedClusterCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? ""))
+      return null;
+    if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
+    if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
+    if (call[0] === takeoverCommand.name && (call[1] === "check" || isKnownBar(shard, call))) return null;
+    if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
+    const gossip = gossipOf(call.slice(2));
+    if (gossip === null || !isOfShardedCluster(shard, call)) return null;
+    if (!shard.isNew(gossip) && !(keyspace.rules.takesOverShards && isOverruled(shard, gossip))) return null;
+    return { args: call.slice(0, shardedClusterIdAt), answer: passOn };
+  },
+  run({ reply, cluster, client, config }, [, id, ...words]) {
+    const { call } = callIn(words);
+    const shard = cluster.keyspace?.shard ?? null;
+    if (!mayBeNode(client, config)) reply.error(errors.linkNotEncrypted);
+    else if (shard?.id !== id) reply.error(shardErrors.otherShard);
+    else if (call[0] === shardCommand.name && !isOfShardedCluster(shard, call))
+      reply.error(shardErrors.otherShardedCluster);
+    else if (call[0] === takeoverCommand.name && call[1] === "check" && shard !== null)
+      reply.integer(shard.shardedClusterId === call[2] && shard.lost.has(call[3] ?? "") ? 1 : 0);
+    else if (isForOthers(call)) reply.ok();
+    else reply.error(errors.syntax);
+  },
+};
+
+function callIn(words: readonly string[]): {
+  readonly call: readonly string[];
+  readonly dbIndex: number;
+} {
+  const dbIndex = parseSafeInteger(words[0] ?? "") ?? -1;
+  return dbIndex >= 0 && dbIndex < databaseCount
+    ? { call: words.slice(1), dbIndex }
+    : { call: words, dbIndex: 0 };
+}
+
+/** Whether another shard may ask for that. */
+function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
+  if (name === settingsCommand.name)
+    return (
+      word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text))
+    );
+  // Whoever is asked to move a slot of another shard has that begin, or give up.
+  if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
+  if (name === takeoverCommand.name || name === messagesCommand.name) return true;
+  // What was taken here before the slot went.
+  if (name === spreadCommand.name || name === giveBackCommand.name) return true;
+  if (name === shardedClusterCommand.name) return word === "part" || word === "leave";
+  return (name === shardCommand.name || name === defineCommand.name) && word === "hear";
+}
+
+/** Whether `settings` have all these names and texts. */
+function isSet(settings: ReadonlyMap<string, string>, pairs: readonly string[]): boolean {
+  return pairs.every((name, at) => at % 2 === 1 || settings.get(name) === pairs[at + 1]);
+}
+
+/** Where gossip has its sender's sharded cluster, after all other arguments; builds of level 7 do not say it. */
+const shardedClusterIdAt = 6;
+
+/** Whether the gossip comes from the sharded cluster to which this shard belongs for certain. */
+function isOfShardedCluster(shard: Shard | null, call: readonly string[]): boolean {
+  return (
+    shard !== null &&
+    !isPledged(shard) &&
+    (call[shardedClusterIdAt] ?? shard.shardedClusterId) === shard.shardedClusterId
+  );
+}
+
+const passOn: Forwarded["answer"] = (context, encoded) => context.client.pass(encoded);
+
+export const relayCommands: readonly LocalCommand[] = [relay];

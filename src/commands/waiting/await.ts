@@ -1,0 +1,75 @@
+// What the coordinator of a blocking command on several shards asks of each shard.
+
+import type { DataCommand } from "../../engine/command.ts";
+import { oneKey } from "../../engine/key-specs.ts";
+import { type NamedKey, TextReader } from "../../engine/slots/text-lists.ts";
+import { errors } from "../../resp/errors.ts";
+import { readUsedKeys, requestWriter } from "../../sharding/entries/cross-shard/messages.ts";
+import { readFacts, usedKeysIn } from "../../sharding/entries/cross-shard/parts.ts";
+import { idAfter, idText, minStreamId } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
+import { parseId } from "../streams/ids.ts";
+import { always } from "./timeout.ts";
+
+/** What a blocking command waits for in one shard. All keys are of the request's database. */
+export interface Awaited {
+  readonly keys: readonly NamedKey[];
+  readonly type: "list" | "zset" | "stream";
+  /** For streams: the consumer group, or else for each key the last ID that was seen. */
+  readonly group: string | null;
+  readonly ids: readonly string[];
+}
+
+/** The RAFT.AWAIT for one shard. */
+export function awaitArgs({ keys, type, group, ids }: Awaited): readonly string[] {
+  const writer = requestWriter(awaitCommand.name, 0, { keys, isWhole: false }).text(type);
+  return writer.textList(group === null ? [] : [group]).textList(ids).texts;
+}
+
+export const awaitCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.await",
+  summary: "Internal: waits until a blocking command may find something in one of the keys.",
+  complexity: "O(N) where N is the number of keys.",
+  usedKeys: usedKeysIn,
+  waits: always,
+  run(context, args) {
+    const reader = new TextReader(args, 2);
+    const keys = readUsedKeys(reader).keys.map(({ key }) => key);
+    const type = reader.text();
+    const [group = null] = reader.textList();
+    const ids = reader.textList();
+    if (!reader.isValid || keys.length === 0 || (type !== "list" && type !== "zset" && type !== "stream"))
+      return context.reply.error(errors.syntax);
+    const isReady = keys.some((key, at) => {
+      const entry = context.db.peek(key, true);
+      if (entry?.type !== "stream" || type !== "stream") return entry !== undefined || group !== null;
+      return hasNews(entry.value as StreamValue, group, ids[at] ?? "");
+    });
+    if (isReady || !context.mayWait) context.reply.integer(1);
+    else context.waitFor({ type, keys, deadlineMs: Infinity, args, group });
+  },
+};
+
+function hasNews(stream: StreamValue, group: string | null, seenId: string): boolean {
+  const lastId = group === null ? parseId(seenId) : stream.groups.find({ name: group })?.lastId;
+  if (lastId === undefined || lastId === null) return true;
+  const from = idAfter(lastId);
+  return from !== null && stream.entries(from).next().done !== true;
+}
+
+/** What `$` stands for in XREAD. */
+export const lastIdCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.lastid",
+  summary: "Internal: returns the last ID of a stream, or 0-0.",
+  complexity: "O(1)",
+  arity: 2,
+  keySpecs: [oneKey(1, "RO")],
+  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  run({ db, reply }, args) {
+    const entry = db.peek(args[1]!, true);
+    const value = entry?.type === "stream" ? entry.value : null;
+    reply.simple(idText(value instanceof StreamValue ? value.lastId : minStreamId));
+  },
+};

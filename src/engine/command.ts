@@ -1,0 +1,298 @@
+// What a command is: one object with its facts and one handler. From the facts come dispatch, read/write routing, key
+// extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
+// commands in one array; `table.ts` lists the families. Adding a command touches one file.
+
+import type { Database } from "../keyspace/database.ts";
+import type { LocalContext, DataContext } from "./context.ts";
+import type { Work } from "./limits/work.ts";
+import type { ReplicaHandshake } from "./ports/redis-replicas.ts";
+import type { ShardFacts } from "./shard-facts.ts";
+
+/** Redis' command flags, by the names COMMAND INFO prints and in its order. */
+export const commandFlags = [
+  "write",
+  "readonly",
+  "denyoom",
+  "admin",
+  "pubsub",
+  "noscript",
+  "blocking",
+  "loading",
+  "stale",
+  "skip_monitor",
+  "skip_slowlog",
+  "asking",
+  "fast",
+  "no_auth",
+  "may_replicate",
+  "no_mandatory_keys",
+  "no_async_loading",
+  "no_multi",
+  "movablekeys",
+  "allow_busy",
+] as const;
+export type CommandFlag = (typeof commandFlags)[number];
+
+export type CommandGroup =
+  | "bitmap"
+  | "cluster"
+  | "connection"
+  | "generic"
+  | "geo"
+  | "hash"
+  | "hyperloglog"
+  | "json"
+  | "list"
+  | "pubsub"
+  | "raft"
+  | "scripting"
+  | "search"
+  | "sentinel"
+  | "server"
+  | "set"
+  | "sorted-set"
+  | "stream"
+  | "string"
+  | "transactions";
+
+/** Redis' key specifications (7.0): where the search begins, how keys are found from there, what happens to them. */
+export interface KeySpec {
+  /** What the flags do not say. */
+  readonly notes?: string;
+  readonly flags: readonly string[];
+  /** With the flag `variable_flags`: the access of a call whose options need less than `flags` say; else null. */
+  flagsOf?(args: readonly string[]): readonly string[] | null;
+  readonly beginSearch:
+    | {
+        readonly kind: "index";
+        readonly index: number;
+        /** Whether a key stands there, where other arguments may say that none does. */
+        readonly isUsed?: (args: readonly string[]) => boolean;
+      }
+    | {
+        readonly kind: "keyword";
+        readonly keyword: string;
+        readonly startFrom: number;
+        /** Where the keyword stands, -1 when it does not: for a command in which a name before it may be the same word. */
+        readonly find?: (args: readonly string[]) => number;
+      }
+    | { readonly kind: "unknown" };
+  readonly findKeys:
+    | {
+        readonly kind: "range";
+        /** Relative to the first key; -1 is the last argument, -2 the one before. */
+        readonly lastKey: number;
+        readonly step: number;
+        readonly limit: number;
+      }
+    | {
+        readonly kind: "keynum";
+        readonly keyNumberIndex: number;
+        readonly firstKey: number;
+        readonly step: number;
+      }
+    | {
+        readonly kind: "unknown";
+        /** Positions of the keys, where the arguments tell them but no specification can; else they are in the data. */
+        readonly positions?: (args: readonly string[]) => readonly number[];
+      };
+}
+
+/** One argument as COMMAND DOCS describes it. */
+export interface ArgumentSpec {
+  readonly name: string;
+  readonly type:
+    "string" | "integer" | "double" | "key" | "pattern" | "unix-time" | "pure-token" | "oneof" | "block";
+  readonly token?: string;
+  readonly since?: string;
+  readonly optional?: true;
+  readonly multiple?: true;
+  readonly multipleToken?: true;
+  readonly keySpecIndex?: number;
+  readonly arguments?: readonly ArgumentSpec[];
+}
+
+export interface CommandFacts {
+  /** Lower case; a subcommand's own word only (`info`, not `client|info`). */
+  readonly name: string;
+  readonly summary: string;
+  /** The Redis version that brought it, or vlot's for our own. */
+  readonly since: string;
+  /** What later Redis versions changed in it, oldest first. */
+  readonly history?: readonly (readonly [since: string, change: string])[];
+  /** Since when Redis advises against it, and what does its work instead. */
+  readonly deprecated?: { readonly since: string; readonly replacedBy: string };
+  /** Nodes use it among themselves; clients have no use for it. */
+  readonly internal?: true;
+  readonly group: CommandGroup;
+  readonly complexity: string;
+  /** Count of arguments with the name; negative: at least that many. A subcommand counts its parent's name too. */
+  readonly arity: number;
+  readonly flags: readonly CommandFlag[];
+  /** ACL categories beyond those that follow from group and flags, without `@`. */
+  readonly categories?: readonly string[];
+  readonly keySpecs: readonly KeySpec[];
+  readonly arguments: readonly ArgumentSpec[];
+  readonly tips?: readonly string[];
+  /** Which of its arguments are channels, and need permission as keys do: the first, all, or all as patterns. Unsubscribing needs none. */
+  readonly channels?: "first" | "all" | "patterns";
+  /** Nodes ask it of each other: the cluster password permits it whatever the users are. */
+  readonly isAllowedForNodes?: true;
+  /** For a command that covers all keys or subscribers of a standalone Redis: whether it would cover only one of several shards for this client. */
+  coversOneShard?(args: readonly string[], client: ShardedClient): boolean;
+  /**
+   * The feature level (base/version.ts) that brought it. Until the whole cluster runs at that, a write is refused, and logged scripts,
+   * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for the first release.
+   */
+  readonly level?: number;
+}
+
+/**
+ * How the effects of a command are found (effects/effect.ts). They may use only what Redis 7.2 has, and HPEXPIREAT and HPERSIST.
+ *
+ * - "as-called": the call itself, if it changed a key. Only for a command that does the same on every Redis, at any time, and that never
+ *   fails after a change.
+ * - "result": each key that it changed is rebuilt or deleted. O(size of these keys).
+ * - a function: called after the handler if that changed a key, to add them to `context.effects`.
+ * - "from-handler": the handler adds them, if `context.effects.isOn`.
+ * - "none": it changes nothing that a Redis replica has, except through the commands that it runs, expiry and eviction.
+ */
+export type Effects =
+  | "as-called"
+  | "result"
+  | "from-handler"
+  | "none"
+  | ((context: DataContext, args: readonly string[]) => void);
+
+/**
+ * A command on the keyspace: deterministic, synchronous, the same bytes in give the same state and reply on every
+ * replica. With flag `write` it goes through the log, else it is a linearizable read. `args[0]` is the command's name.
+ */
+export interface DataCommand extends CommandFacts, ShardFacts {
+  readonly scope: "data";
+  /** What a script is charged for a call. Required if scripts can call the command ({@link isForScripts}); the table asserts it. */
+  readonly work?: Work;
+  /** Required of every command that goes through the log; the table asserts it. */
+  readonly effects?: Effects;
+  /** For a command on independent keys, as an effect: its share for the key at `at`. A feed must not show keys that it does not match. */
+  effectOnKey?(args: readonly string[], at: number): readonly string[];
+  /** For a move of one element, as an effect: a removal and an insertion, so that a feed rebuilds no collection. Null if `db` does not tell them. */
+  removalAndInsertion?(args: readonly string[], db: Database): readonly (readonly string[])[] | null;
+  /** It exchanges two databases. */
+  readonly swapsDatabases?: true;
+  /** Redis may send it to replicas although it lacks the flag `write`, so CLIENT PAUSE WRITE holds it. */
+  readonly mayReplicate?: true;
+  /** What keyspace notifications call its changes of values; the command's name when left out. See engine/key-events.ts. */
+  readonly event?: string;
+  /** The index of an argument that it can take as bytes (`DataContext.value`). Nothing but `run` may depend on that argument. */
+  readonly valuePlace?: number;
+  /** Whether a call with these arguments may wait for its answer: the client's next commands come after it then. */
+  waits?(args: readonly string[]): boolean;
+  /**
+   * For a command that takes elements away: gives back those that its answer named, of which `taken` has all texts in a row. Writes
+   * no answer, and drops what the key cannot have any more.
+   */
+  giveBack?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
+  /** It goes through the log without the flag `write`: all nodes have to do it together, though it may change no key. */
+  readonly isLogged?: true;
+  /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
+  queriedIndex?(args: readonly string[]): string | undefined;
+  /** For a call whose reply goes to the client's node, which makes the client's reply of it; null for any other. Not asked within MULTI. */
+  finishedByClientNode?(args: readonly string[]): Forwarded | null;
+  /** A node that does not lead passes it on whatever follower-mode says: clients give it to any node, and follow no redirection for it. */
+  readonly isForAnyNode?: true;
+  /** Passed on, it is answered when the node that got it has applied it as well: there its client may look at what it has done. The client's next command waits for that. */
+  readonly isAwaitedHere?: true;
+  /** It runs other commands, for which the permissions of its caller count. */
+  readonly runsOthers?: true;
+  /** It runs Lua, which its first argument names by the text, by its SHA-1, or by the name of a function. */
+  readonly script?: "text" | "sha" | "function";
+  /** It is MULTI ... EXEC as one command. */
+  readonly isTransaction?: true;
+  /** What it does has changed with feature level 5: it has a caller in the log, who tells what it is to do (`Caller.mayRunLong`). */
+  readonly goesByLevel?: true;
+  /** The commands that it runs are those of a server whose data are taken over, and the only ones that may change any meanwhile. */
+  readonly bringsData?: true;
+  /** The database in which it takes room without taking memory. */
+  readonly fills?: (args: readonly string[]) => number;
+  /**
+   * What a node without cluster does with it, as redis-cli prepares nodes for one: it has none of what is asked for, or founds a shard
+   * without slots to keep what it is given.
+   */
+  readonly withoutCluster?: "has-none" | "founds";
+  /** An equivalent call that is better to log, such as one without readable passwords: the node that got it puts these arguments in their place. */
+  beforeLogging?(args: readonly string[]): readonly string[];
+  run(context: DataContext, args: readonly string[]): void;
+}
+
+/**
+ * A command about this connection, this node or the cluster: answered by the node that got it, in every state. With flag `write` it
+ * has others write for it.
+ */
+export interface LocalCommand extends CommandFacts {
+  readonly scope: "local";
+  /** It runs at once between MULTI and EXEC, and is not queued. */
+  readonly controlsTransaction?: true;
+  /** It subscribes or unsubscribes. */
+  readonly changesSubscriptions?: true;
+  /** A subscriber in RESP2 may send it besides those that change subscriptions. */
+  readonly isAllowedForSubscribers?: true;
+  /** Only a cluster client or tool sends it. Other clients send CLUSTER INFO to find out what the server is. */
+  readonly marksClusterClient?: true;
+  /**
+   * For a command whose work is done where the data are: what the leader is to run for it, or null when `run` answers here.
+   * Changes nothing, as it may be asked several times before the leader can be.
+   */
+  forward?(context: LocalContext, args: readonly string[]): Forwarded | null;
+  /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
+  readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
+  run(context: LocalContext, args: readonly string[]): void;
+}
+
+/** A client of a node in `standalone` mode, on several shards. */
+export interface ShardedClient {
+  /** Its commands may use several shards. */
+  readonly spansShards: boolean;
+  readonly handshake: ReplicaHandshake;
+}
+
+/** For `CommandFacts.coversOneShard`, of a command that covers all shards wherever commands can. */
+export function unlessSpanning(_args: readonly string[], { spansShards }: ShardedClient): boolean {
+  return !spansShards;
+}
+
+/** A command in the place of another. */
+export interface Forwarded {
+  /** Name and arguments of a data command. */
+  readonly args: readonly string[];
+  /** If it is not that of the client. */
+  readonly dbIndex?: number;
+  /** Answers the client; `encoded` is the whole answer of the leader in the client's protocol, lent for this call. */
+  answer(context: LocalContext, encoded: Uint8Array): void;
+}
+
+/** A command that only leads to its subcommands, such as CLIENT; dispatch goes by the second word. */
+export interface ContainerCommand extends CommandFacts {
+  readonly scope: "container";
+  readonly subcommands: readonly (DataCommand | LocalCommand)[];
+  /** What the word alone does, where it does something: COMMAND. */
+  runAlone?(context: LocalContext, args: readonly string[]): void;
+}
+
+export type RunnableCommand = DataCommand | LocalCommand;
+export type Command = RunnableCommand | ContainerCommand;
+
+/** Whether scripts can call the command. */
+export function isForScripts({ flags, group }: CommandFacts): boolean {
+  return !flags.includes("noscript") && group !== "raft";
+}
+
+/** Whether only nodes send the command, to themselves or each other: its name is not shown to clients. */
+export function isBetweenNodes({ group, internal }: CommandFacts): boolean {
+  return group === "raft" && internal === true;
+}
+
+/** Whether a call of `command` may have so many arguments, the name included. */
+export function fitsArity({ arity }: CommandFacts, count: number): boolean {
+  return arity < 0 ? count >= -arity : count === arity;
+}

@@ -1,0 +1,493 @@
+// How data commands run on a keyspace: one after the other, each seeing the time, the chance and the caller that its log entry
+// gives it, and what follows from each at once: who waits for a key that it changed is served before the next one runs. The
+// same entries in the same order do the same on every replica. Commands may run others (transactions, scripts).
+
+import { assert } from "../base/assert.ts";
+import { type Budget, BudgetError } from "../base/budget.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import type { LogLevel } from "../base/logger.ts";
+import { SeededRandom } from "../base/random.ts";
+import type { ValueBytes } from "../base/value-bytes.ts";
+import { someCollectionsAreLarge } from "../values/collections/text-limits.ts";
+import type { Database } from "../keyspace/database.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
+import { isOutOfMemory } from "../keyspace/memory-limit.ts";
+import { RemovedKeys } from "../keyspace/removed-keys.ts";
+import { type Caller, type Claim, type Wait, Waiter } from "../keyspace/waiters.ts";
+import { errors } from "../resp/errors.ts";
+import { noReply } from "../resp/no-reply.ts";
+import type { Reply } from "../resp/reply.ts";
+import { refusalOfCalls } from "./call-refusal.ts";
+import {
+  type CallReport,
+  type DeniedCall,
+  type ReportedCall,
+  reportDenial,
+  reportMessage,
+} from "./call-report.ts";
+import { type Call, nobody, type ReadOptions } from "./call.ts";
+import { hasRoomForArguments } from "./limits/collection-room.ts";
+import type { DataCommand } from "./command.ts";
+import type { DataContext } from "./context.ts";
+import { CommandBudgets, refusalFor } from "./limits/command-budget.ts";
+import type { PartScope } from "./slots/part-scope.ts";
+import { EffectRecorder } from "./effects/recorder.ts";
+import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
+import { FeedWriter } from "./feeds/writer.ts";
+import { unheardCalls } from "./inner-calls.ts";
+import { keysOf } from "./keys-of.ts";
+import { MemoryGuard, needsMemory } from "./limits/memory-guard.ts";
+import { runWatched } from "./slots/departure-watcher.ts";
+import { innerRefusalOf, lockRefusalOf, slotRefusalOf } from "./slots/refusals.ts";
+import { BlockedCommands } from "./waiting/blocked-commands.ts";
+import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
+import type { CommandTable } from "./table.ts";
+import { refusalOfWork } from "./limits/limit.ts";
+import { levelOfAllShards } from "../sharding/state/remote-levels.ts";
+
+/** One object for all commands, filled anew for each. Its random numbers are seeded only when a command asks for them. */
+export class Execution implements DataContext {
+  readonly keyspace: Keyspace;
+  readonly commands: CommandTable;
+  readonly effects: EffectRecorder;
+  readonly feedWriter: FeedWriter;
+  reply: Reply = noReply;
+  db: Database;
+  dbIndex = 0;
+  nowMs = 0;
+  caller: Caller = nobody;
+  value: ValueBytes | null = null;
+  readonly #events: ExecutionEvents;
+  readonly #memory: MemoryGuard;
+  readonly #budgets: CommandBudgets;
+  readonly #blocked: BlockedCommands;
+  /** The running command is logged, and there is a memory limit. */
+  #isLimited = false;
+  #index = 0;
+  /** Place of the running command among those of its entry, from 1. Reads must not move it: only one node runs them. */
+  #ordinal = 0;
+  #reads = 0;
+  /** The running command is a read. */
+  #isRead = false;
+  /** Whose it is then. */
+  #reader = "";
+  #seeded = false;
+  readonly #random = new SeededRandom(0);
+  /** How many commands run within others. */
+  #depth = 0;
+  /** The innermost that runs is a script or a function. */
+  #isScript = false;
+  /** It was called by one. */
+  #isOfScript = false;
+  innerCalls = unheardCalls;
+  /** The waiter that the running command has become, or still is; 0 while it is none. */
+  #waiterId = 0;
+  /** The running command brings the data of another server. */
+  #isFollowing = false;
+  /** As the leader has logged it with the running command: from feature level 9 on, that is all that `noMemory` means in the log. */
+  #someDatabaseIsFull = false;
+  /** The running command, if it runs others and its reply is heard. */
+  #reported: ReportedCall | null = null;
+  /** Its report, if that is to have the keys that are read. */
+  #readsReport: CallReport | null = null;
+  /** A client gets the reply of the running command through this node. */
+  #isHeard = false;
+  part: PartScope | null = null;
+  /** The running command, not counting those within it. */
+  #call: Call | null = null;
+  /** It is one of a pipeline's part. */
+  #isSeparate = false;
+
+  constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
+    this.keyspace = keyspace;
+    this.commands = commands;
+    this.#events = events;
+    this.effects = new EffectRecorder(keyspace, commands);
+    this.#memory = new MemoryGuard(keyspace);
+    this.#budgets = new CommandBudgets(keyspace);
+    this.#blocked = new BlockedCommands(keyspace, commands, events.waiting, (call, reply, isShared) =>
+      this.#rerun(call, reply, isShared),
+    );
+    this.db = keyspace.db(0);
+    this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args));
+    this.effects.consumers.push(this.feedWriter);
+  }
+
+  get random(): SeededRandom {
+    if (!this.#seeded) {
+      // Reads have the negative seeds.
+      if (this.#isRead) this.#random.reseed(-this.#index, this.#reads);
+      else if (this.keyspace.rules.countsWaiters) this.#random.reseed(this.#index, this.#ordinal);
+      else this.#random.reseed(this.#packedPosition);
+      this.#seeded = true;
+    }
+    return this.#random;
+  }
+
+  /** Starts the entry at `index`: moves the clock, ends what it ends, and drops who has waited since an earlier term. */
+  beginEntry(index: number, stampMs: number, term: number): void {
+    this.#index = index;
+    this.#ordinal = 0;
+    this.effects.beginStep();
+    this.keyspace.beginEntry(stampMs);
+    if (this.feedWriter.isOn) this.feedWriter.write(null);
+    if (this.effects.isOn) this.effects.endStep();
+    this.#blocked.beginEntry(term);
+  }
+
+  /** The entry begun last sets the cluster's feature level. */
+  setLevel(level: number): void {
+    const { keyspace } = this;
+    const startsCounting = !keyspace.rules.countsWaiters && rulesAt(level).countsWaiters;
+    keyspace.level = level;
+    if (startsCounting) this.#blocked.beginCounting();
+  }
+
+  /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */
+  run(call: Call, reply: Reply): number {
+    this.#beginCommand(call, reply);
+    const refusal = this.#isBarred(call.command)
+      ? errors.following
+      : (slotRefusalOf(this, call) ?? lockRefusalOf(this, call) ?? refusalOfWork(this, call));
+    if (refusal !== null) reply.error(refusal);
+    else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
+    else this.#performWithinLimit(call);
+    if (this.effects.isOn) this.effects.endStep();
+    const report = this.#readsReport;
+    this.#endReport();
+    const waiterId = this.#waiterId;
+    if (!this.keyspace.waiters.hasReady) return waiterId;
+    this.#blocked.serve();
+    report?.checkReads(this.keyspace);
+    return waiterId;
+  }
+
+  /**
+   * Runs a command that another server has logged at a time that is not known. The clock stands still meanwhile, so that keys and
+   * fields end by that server's commands alone; what counts from now does so from `nowMs`.
+   */
+  replay(call: Call, nowMs: number, reply: Reply): void {
+    this.#beginCommand(call, reply);
+    this.keyspace.beginRead(nowMs);
+    this.nowMs = nowMs;
+    this.#isFollowing = true;
+    this.#perform(call.command, call.args);
+    if (this.effects.isOn) this.effects.endStep();
+    // It did not wait there.
+    if (this.#waiterId !== 0) this.end(this.#waiterId, null);
+  }
+
+  /**
+   * Runs a read on the state as it is; `nowMs` is the wall clock, used for remaining times only. Returns as `run`: who waits
+   * is tried again on this node only.
+   */
+  read(call: Call, reply: Reply, { nowMs, noTouch = false, user = "" }: ReadOptions): number {
+    this.keyspace.beginRead(nowMs, noTouch);
+    this.#reads++;
+    this.#isRead = true;
+    this.#begin(call, reply);
+    this.#reader = user;
+    this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
+    const refusal = slotRefusalOf(this, call) ?? refusalOfWork(this, call);
+    if (refusal !== null) reply.error(refusal);
+    else {
+      if (this.#readsReport !== null) this.#trackKeys(call.command, call.args);
+      try {
+        call.command.run(this, call.args);
+      } catch (error) {
+        reply.error(refusalFor(error));
+      }
+    }
+    this.#endReport();
+    return this.#waiterId;
+  }
+
+  // ── What commands see ───────────────────────────────────────────────────────────────────────────────────────────
+
+  get budget(): Budget {
+    return this.#budgets.current(!this.#isRead);
+  }
+
+  get mayWait(): boolean {
+    return this.#depth === 0;
+  }
+
+  get isForScript(): boolean {
+    return this.#isOfScript && this.caller.mayRunLong;
+  }
+
+  get isImported(): boolean {
+    return this.#isFollowing;
+  }
+
+  get isRetried(): boolean {
+    return this.#blocked.retried !== null;
+  }
+
+  get isLogged(): boolean {
+    return !this.#isRead;
+  }
+
+  get user(): string {
+    return this.caller.user || (this.#isRead ? this.#reader : "");
+  }
+
+  monotonicMs(): number {
+    return this.#events.monotonicMs?.() ?? 0;
+  }
+
+  get stoppedScripts(): ScriptStops {
+    return this.#events.stoppedScripts;
+  }
+
+  get isTracked(): boolean {
+    return this.#readsReport !== null;
+  }
+
+  tracked(key: string): void {
+    this.#readsReport?.noteRead(this.keyspace, this.dbIndex, key);
+  }
+
+  denied(call: DeniedCall): void {
+    const heard = this.#reported ?? (this.#isHeard ? this.#call : null);
+    if (heard !== null) reportDenial(heard, call);
+  }
+
+  execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void {
+    const outerReply = this.reply;
+    const outerDbIndex = this.dbIndex;
+    const outerIsScript = this.#isScript;
+    const outerIsOfScript = this.#isOfScript;
+    const { errorCount } = reply;
+    this.#select(dbIndex, reply);
+    this.keyspace.observer?.commandBegins(command, null);
+    this.#events.progressed();
+    this.innerCalls.began(command, args, dbIndex, outerIsScript);
+    if (this.#readsReport !== null) this.#trackKeys(command, args);
+    this.#depth++;
+    this.#budgets.next();
+    this.#isScript = command.group === "scripting";
+    this.#isOfScript = outerIsScript;
+    try {
+      const refusal =
+        this.keyspace.shard === null ? null : innerRefusalOf(this, { command, args }, this.#isOfScript);
+      if (this.#isBarred(command)) reply.error(errors.following);
+      else if (refusal !== null) reply.error(refusal);
+      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
+      else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
+      else this.#perform(command, args);
+    } finally {
+      this.#depth--;
+      this.#isScript = outerIsScript;
+      this.#isOfScript = outerIsOfScript;
+      this.#select(outerDbIndex, outerReply);
+    }
+    this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
+  }
+
+  executeSeparately(call: Call, reply: Reply): void {
+    const outerReply = this.reply;
+    const outer = this.#call!;
+    const isRead = this.#isRead;
+    this.#isSeparate = true;
+    if (isRead) this.read(call, reply, { nowMs: this.nowMs, user: this.#reader });
+    else this.run(call, reply);
+    this.#isSeparate = false;
+    // A blocked read may have been served on this node alone.
+    this.#isRead = isRead;
+    this.#begin(outer, outerReply);
+    // The commands have answered for their own memory.
+    this.#memory.begin();
+  }
+
+  within<Result>(scope: PartScope, run: () => Result): Result {
+    const { atMs, caller } = scope;
+    const outer = { nowMs: this.nowMs, caller: this.caller };
+    this.nowMs = atMs;
+    this.caller = caller;
+    this.part = scope;
+    const result = this.keyspace.atTime(atMs, run);
+    this.part = null;
+    ({ nowMs: this.nowMs, caller: this.caller } = outer);
+    return result;
+  }
+
+  waitFor(wait: Wait, claim?: Claim): void {
+    const { retried } = this.#blocked;
+    const { rules, waiters } = this.keyspace;
+    if (retried !== null) this.#waiterId = retried.id;
+    else if (this.#isRead) this.#waiterId = -this.#reads;
+    else this.#waiterId = rules.countsWaiters ? waiters.nextId() : this.#packedPosition;
+    const caller = this.#isRead ? { ...nobody, user: this.#reader } : this.caller;
+    const waiter = retried ?? new Waiter(this.#waiterId, this.dbIndex, wait, caller);
+    if (retried === null) waiters.add(waiter);
+    if (claim !== undefined) waiters.setClaim(waiter, claim);
+  }
+
+  publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
+    const { level, shard } = this.keyspace;
+    const staysHere = isRelayed || this.#isSeparate;
+    if (shard === null || isSharded || staysHere || !rulesAt(level).numbersMessages)
+      return this.#events.published(channel, message, isSharded, staysHere);
+    if (this.#isHeard) reportMessage(this.#call!, shard.id, this.#index);
+    const count = this.#events.published(channel, message, false, false);
+    if (rulesAt(levelOfAllShards(this.keyspace)).numbersMessages) shard.notePublished(this.#index);
+    return count;
+  }
+
+  settingsChanged(): void {
+    this.#events.settingsChanged(this.keyspace.settings);
+  }
+
+  log(level: LogLevel, text: string): void {
+    if (this.#isHeard && this.reply !== noReply) this.#events.logged(level, text);
+  }
+
+  end(waiterId: number, write: ((reply: Reply) => void) | null): boolean {
+    return this.#blocked.end(waiterId, write);
+  }
+
+  /** The node may not answer reads any more: drops those that wait. */
+  dropReads(): void {
+    this.#blocked.dropReads();
+  }
+
+  // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** As in Redis, a script counts by the commands that it calls, and not by the keys that it is given. */
+  #trackKeys(command: DataCommand, args: readonly string[]): void {
+    if (command.runsOthers === true || !command.flags.includes("readonly")) return;
+    for (const at of keysOf(command, args)) this.tracked(args[at] ?? "");
+  }
+
+  #endReport(): void {
+    this.#readsReport?.endReads(this.keyspace);
+    this.#readsReport = null;
+    this.#reported = null;
+    this.#call = null;
+  }
+
+  #performWithinLimit(call: Call): void {
+    const { command, args, caller } = call;
+    if (isOutOfMemory(this.keyspace, this.keyspace.limits)) {
+      const refusal = refusalOfCalls(call, this.commands, errors.outOfMemory, needsMemory);
+      if (refusal !== null) return this.reply.error(refusal);
+      if (command.runsOthers === true) this.caller = { ...caller, noMemory: true };
+    }
+    this.#memory.begin();
+    // A live import has to start over when one of its commands fails. It is refused as a whole, before it begins.
+    this.#isLimited = command.bringsData !== true;
+    this.#perform(command, args);
+    this.#isLimited = false;
+    this.#memory.end(call);
+    if (this.feedWriter.isOn) this.feedWriter.write(null);
+  }
+
+  #performUnlessGrowing(command: DataCommand, args: readonly string[]): void {
+    const hasRun = this.#memory.runUnlessGrowing(command, () => this.#perform(command, args));
+    if (!hasRun) this.reply.error(errors.outOfMemory);
+  }
+
+  /** Every replica refuses the same, as it follows from what the collections hold. */
+  #perform(command: DataCommand, args: readonly string[]): void {
+    if (someCollectionsAreLarge() && !hasRoomForArguments(this.db, command, args))
+      return this.reply.error(errors.collectionTooLarge);
+    const isRecorded = this.effects.isOn && !this.#isRead;
+    if (isRecorded) this.effects.beginCommand();
+    try {
+      if (this.keyspace.watchers.size === 0) command.run(this, args);
+      else runWatched(this, command, args);
+      if (isRecorded) this.effects.endCommand(this, command, args);
+    } catch (error) {
+      const refusal = refusalFor(error);
+      // Only a full collection stops a command after it has changed something.
+      if (isRecorded && error instanceof BudgetError) this.effects.endCommand(this, command, args);
+      else if (isRecorded) this.effects.abortCommand(this, command, args);
+      this.reply.error(refusal);
+    }
+    if (this.feedWriter.isOn && !this.#isRead) this.feedWriter.write(command, args);
+  }
+
+  /** Also between commands, where the fields of this object may be those of a read that only this node has run. */
+  #performForFeed(args: readonly string[]): void {
+    const found = this.commands.lookup(args);
+    assert(found.kind === "command" && found.command.scope === "data", "a data command");
+    const { dbIndex, nowMs, reply, value } = this;
+    this.#isRead = false;
+    this.nowMs = this.keyspace.clockMs;
+    this.value = null;
+    this.#select(0, noReply);
+    this.keyspace.observer?.commandBegins(found.command, this.#depth === 0 ? noReply : null);
+    this.#perform(found.command, args);
+    this.#select(dbIndex, reply);
+    this.nowMs = nowMs;
+    this.value = value;
+  }
+
+  /** Whether the data are another server's, and the command would change them for somebody else than that one. */
+  #isBarred({ flags, group }: DataCommand): boolean {
+    if (this.keyspace.following === null || this.#isFollowing) return false;
+    return flags.includes("write") && group !== "raft";
+  }
+
+  /** The leader cannot know into which database a script will move keys, so none may while any database is full. */
+  #mayOverfill({ fills }: DataCommand): boolean {
+    return this.#someDatabaseIsFull && fills !== undefined && this.keyspace.rules.refusesScriptsWhenFull;
+  }
+
+  /** Exact up to index 2^33 only, and kept as it is for the entries of clusters below feature level 9. */
+  get #packedPosition(): number {
+    return this.#index * commandsPerEntryMax + (this.#ordinal - 1);
+  }
+
+  #beginCommand(call: Call, reply: Reply): void {
+    const { effects, keyspace } = this;
+    if (keyspace.removedKeys?.isReplicated !== true && keyspace.rules.recordsRemovedKeys)
+      keyspace.removedKeys = new RemovedKeys(keyspace.databases.length, keyspace.revision, true);
+    effects.beginStep();
+    keyspace.beginCommand();
+    if (this.feedWriter.isOn) this.feedWriter.write(null);
+    // The keys that were freed just now are a step of their own.
+    if (effects.isOn) effects.endStep();
+    this.#ordinal++;
+    this.#isRead = false;
+    this.#begin(call, reply);
+    this.nowMs = this.keyspace.clockMs;
+  }
+
+  #begin(call: Call, reply: Reply): void {
+    const { command, dbIndex, caller, report } = call;
+    this.#call = call;
+    this.#isHeard = reply !== noReply && reply.isUnheard !== true;
+    const hasHeardCalls = command.runsOthers === true && this.#isHeard;
+    this.keyspace.observer?.commandBegins(command, reply);
+    this.#seeded = false;
+    this.#budgets.next();
+    this.#isScript = command.group === "scripting";
+    this.#isOfScript = false;
+    this.innerCalls = hasHeardCalls ? this.#events.innerCalls() : unheardCalls;
+    this.#reported = hasHeardCalls ? call : null;
+    this.#readsReport = report?.wantsReads === true ? report : null;
+    this.#waiterId = 0;
+    this.caller = caller;
+    this.value = call.value ?? null;
+    this.#someDatabaseIsFull = caller.noMemory;
+    this.#isFollowing = command.bringsData === true;
+    this.#select(dbIndex, reply);
+  }
+
+  #select(dbIndex: number, reply: Reply): void {
+    this.reply = reply;
+    this.dbIndex = dbIndex;
+    this.db = this.keyspace.db(dbIndex);
+  }
+
+  #rerun(call: Call, reply: Reply, isShared: boolean): boolean {
+    if (isShared) {
+      this.#beginCommand(call, reply);
+      this.#perform(call.command, call.args);
+      if (this.effects.isOn) this.effects.endStep();
+    } else this.read(call, reply, { nowMs: this.keyspace.clockMs });
+    return this.#waiterId !== 0;
+  }
+}

@@ -1,0 +1,106 @@
+// The process as a local command sees it. The server implements this port.
+
+import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { DenialLog } from "../permissions/denial-log.ts";
+import type { User } from "../permissions/user.ts";
+import type { ChangesPort } from "./changes-port.ts";
+import type { ClientPort, SubscriptionKind } from "./client-port.ts";
+import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./diagnosis-ports.ts";
+import type { RedisReplicaPort } from "./redis-replicas.ts";
+import type { DatabaseFigures } from "./shards-port.ts";
+
+/** This process as a command may see and steer it. */
+export interface ServerPort {
+  /** Oldest first. */
+  readonly clients: Iterable<ClientPort>;
+  clientById(id: number): ClientPort | undefined;
+  readonly subscriptions: SubscriptionsPort;
+  readonly shardChanges: ChangesPort;
+  /** Oldest first. */
+  readonly redisReplicas: readonly RedisReplicaPort[];
+  /** A client has asked for the master by this name: messages about it are to bear the name as well. */
+  masterAskedFor(name: string): void;
+  /** Closes the connection at once, dropping what was not sent yet. */
+  killClient(client: ClientPort): void;
+  /** Ends the waiting of a client's command; `done` is told whether it has waited. */
+  unblockClient(client: ClientPort, how: "timeout" | "error", done: (hasWaited: boolean) => void): void;
+  /** Holds the commands of all clients of this node for so long: those that write, or all. */
+  pauseClients(milliseconds: number, which: "write" | "all"): void;
+  resumeClients(): void;
+  /** Text of INFO for the named sections, in any case; none means the default set. `databases` replace this node's own. */
+  info(sections: readonly string[], link?: ClientLink, databases?: readonly DatabaseFigures[]): string;
+  /** Text of RAFT.INFO: the same numbers under the short names of 2020 (`node_id`, not `raft_node_id`). */
+  raftInfo(): string;
+  resetStatistics(): void;
+  memory(): MemoryFigures;
+  /** Has the runtime collect its garbage now, which stops the node for 0.1 s with a million keys. */
+  purgeMemory(): void;
+  readonly slowLog: SlowLogPort;
+  readonly traffic: TrafficPort;
+  readonly latency: LatencyPort;
+  /** Of the commands that were called while latency-tracking was on. */
+  commandDurations(): readonly CommandDurations[];
+  /** Runs `callback` once, `delayMs` from now; everything else goes on meanwhile. */
+  after(delayMs: number, callback: () => void): void;
+  wallMs(): number;
+  /** Microseconds since 1970. */
+  wallMicros(): number;
+  /** When the process began to serve, in seconds since 1970. */
+  readonly startedAtSeconds: number;
+  readonly access: AccessPort;
+  /** Writes the configuration file anew; an error text, or null when done. */
+  rewriteConfig(): string | null;
+  /** Starts an orderly shutdown: hand over leadership, drain, exit 0. */
+  shutdown(request: ShutdownRequest): void;
+  /** Takes back a shutdown that has not ended; false when none is under way. */
+  abortShutdown(): boolean;
+}
+
+/** Who may do what on this node. Its users are those of the state that is applied here, with what the node adds of its own. */
+export interface AccessPort {
+  /** Undefined when there is none; not to be changed. */
+  user(name: string): User | undefined;
+  /** By name. */
+  readonly users: readonly User[];
+  readonly denials: DenialLog;
+  /** Whether ACL SETUSER or the configuration has defined the user; `default` exists without that. */
+  isDefined(name: string): boolean;
+  /** Whether these are cluster-user and cluster-password. */
+  isClusterLogin(user: string, password: string): boolean;
+  /** So many hexadecimal digits that nobody can guess. */
+  randomDigits(count: number): string;
+}
+
+/** What the process takes of memory. */
+export interface MemoryFigures {
+  /** The replicated size of the data. */
+  readonly dataBytes: number;
+  /** Data, buffers, the script engine and garbage. */
+  readonly usedBytes: number;
+  /** The most there ever was of the same. */
+  readonly peakBytes: number;
+  /** The same before there were any data. */
+  readonly startBytes: number;
+  /** What the system has given to the process. */
+  readonly residentBytes: number;
+  /** Commands and replies of clients that wait. */
+  readonly clientBytes: number;
+  readonly clientCount: number;
+  /** Of all databases. */
+  readonly keyCount: number;
+}
+
+export interface ShutdownRequest {
+  /** Do not wait for clients to leave. */
+  readonly now: boolean;
+  /** Called when the shutdown has been taken back. */
+  readonly aborted: () => void;
+}
+
+/** What the clients of this node listen to. */
+export interface SubscriptionsPort {
+  /** What at least one client listens to. */
+  names(kind: SubscriptionKind): Iterable<string>;
+  count(kind: SubscriptionKind): number;
+  listenerCount(kind: SubscriptionKind, name: string): number;
+}

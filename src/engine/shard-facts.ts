@@ -1,0 +1,82 @@
+// What a data command declares about several shards: where it runs, how it is divided among shards, and how a slot migration repeats it.
+// A command with one key, or whose keys' values may simply travel to one shard, declares nothing.
+
+import type { Footprint } from "../sharding/state/lock-set.ts";
+import type { Value } from "../values/value.ts";
+import type { Invocation } from "./call-refusal.ts";
+import type { DataCommand } from "./command.ts";
+import type { Planner } from "./slots/conditions.ts";
+import type { PopForm } from "./slots/pops.ts";
+import type { Splitter } from "./slots/splits.ts";
+import type { NamedKey } from "./slots/text-lists.ts";
+
+/** The part of `DataCommand` that only a sharded cluster looks at. */
+export interface ShardFacts {
+  /** An argument that is no key, and decides the slot of the call as a key would; undefined when any shard can answer. */
+  routedBy?(args: readonly string[]): string | undefined;
+  /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
+  readonly usesAllKeys?: true;
+  /** With `usesAllKeys`: only those of the selected database. */
+  readonly usesOneDatabase?: true;
+  /** It changes users or function libraries, which all shards have in common. */
+  readonly changesDefinitions?: true;
+  /** For an internal command whose keys no key specification describes. */
+  usedKeys?(args: readonly string[]): UsedKeys;
+  /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */
+  readonly carriesClock?: true;
+  /** Refused as soon as the cluster has several shards. */
+  readonly isForOneShard?: boolean;
+  /** The same for calls with certain arguments. */
+  needsOneShard?(args: readonly string[]): boolean;
+  /** For a command whose keys may be in another database than the selected one: all its keys, in the order of the arguments. */
+  keysInDatabases?(args: readonly string[], dbIndex: number): NamedKey[];
+  /** It publishes a message, which the subscribers of all shards get. */
+  readonly reachesAllShards?: true;
+  /** Its keys may be in any slots, also in those that migrate. */
+  readonly ignoresSlots?: true;
+  /** For an internal command that works on the keys of another call: that call. */
+  innerCall?(args: readonly string[]): readonly string[];
+  /** For an internal command: the locks that it waits for, if they are not those of its keys. */
+  footprint?(args: readonly string[]): Footprint;
+
+  /** Divides a call whose keys are on several shards into one call for each shard. */
+  readonly split?: Splitter;
+  /** The same for a command without keys that covers all shards. */
+  readonly splitOverShards?: Splitter;
+  /** Divides a call whose parts depend on what the other shards hold. Not used for a call among others in MULTI. */
+  readonly conditional?: Planner;
+  /** It changes what all shards must agree on. In every follower-mode, its `conditional` runs on all shards that own slots. */
+  readonly changesAllShards?: true;
+  /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, or draws one key. */
+  readonly readsEachSlot?: "cursor" | "count" | "draw";
+  /** It pops from the first of its keys that exists. */
+  readonly pop?: PopForm;
+  /** It moves an element between two lists: the words for the end of the source and of the destination. */
+  movedEnds?(args: readonly string[]): readonly string[];
+
+  /** One key gets a value that may be as large as those of its other keys. With "move", the source changes too. */
+  readonly stores?: "copy" | "move";
+  /** About how many bytes it can add to its keys, if that is not the size of its arguments. `zerosOf` counts the padding before an offset. */
+  addedBytes?(args: readonly string[], argumentBytes: number, zerosOf: (offset: number) => number): number;
+  /** For a command outside the group `json` that takes a value from its arguments: whether that value is a JSON document. */
+  storesDocument?(args: readonly string[]): boolean;
+
+  /**
+   * For a command on several collections: the call that repeats its change on a copy of `key` alone. `value` is what the key holds after
+   * the command. Null if the change depends on other keys.
+   */
+  replayOn?(call: Invocation, key: string, value: Value): readonly string[] | null;
+  /** Its change of a collection depends on random numbers, so a replay needs the state of the generator. */
+  readonly drawsRandom?: true;
+}
+
+/** Whether the coordinator runs the command in every follower-mode: it changes all shards, or reads an index. */
+export function usesAllShards({ changesAllShards, group }: DataCommand): boolean {
+  return group === "search" || changesAllShards === true;
+}
+
+/** The keys that a request uses. They follow the clock in every request that has any. */
+export interface UsedKeys {
+  readonly keys: readonly NamedKey[];
+  readonly isWhole: boolean;
+}

@@ -1,0 +1,239 @@
+// Whether a shard answers a call, by the slots of its keys. Whether a client may use several slots in one call is for its own node to decide.
+// Asked when a command is applied and when a read is answered, so the answer is that of a place in the log.
+
+import { keySlot } from "../../base/key-slot.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { errorFor } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { addressFor, announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
+import { isPinned, noPins, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
+import { addressParts } from "../../sharding/state/remote-shard.ts";
+import { isRetired } from "../../sharding/state/takeover.ts";
+import type { Invocation } from "../call-refusal.ts";
+import type { DataCommand } from "../command.ts";
+import { transactionOf } from "../transactions/codec.ts";
+import { foundCalls, namedKeysOf, routingKeysOf } from "./named-keys.ts";
+import type { NamedKey } from "./text-lists.ts";
+import { keysOf } from "../keys-of.ts";
+import type { CommandTable } from "../table.ts";
+
+/** The slot of all keys of a call; `none` without keys, `several` when they are in more than one. */
+export type CallSlot = number | "none" | "several";
+
+/** A command with its arguments. */
+export interface SlottedCall {
+  readonly command: DataCommand;
+  readonly args: readonly string[];
+  readonly dbIndex: number;
+  /** As it was found last; null for one that will be asked again. */
+  slot?: CallSlot | null;
+  /** Kept by `slotsOfCall` when there are several. */
+  slots?: readonly number[] | null;
+  /** The pins by which these two were found. */
+  slotPins?: Pins;
+}
+
+/** The slot of a call's keys, those of a transaction's commands and of what it watches included. */
+export function slotOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
+  if (call.slot != null && call.slotPins === pins) return call.slot;
+  const slot = mayUsePins(call, pins) ? findSlotWithPins(commands, call, pins) : findSlot(commands, call);
+  if (call.slot !== undefined) {
+    call.slot = slot;
+    call.slots = null;
+    call.slotPins = pins;
+  }
+  return slot;
+}
+
+/** All slots of those keys, each once. */
+export function slotsOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): readonly number[] {
+  const slot = slotOfCall(commands, call, pins);
+  if (slot !== "several") return slot === "none" ? [] : [slot];
+  if (call.slots != null) return call.slots;
+  const each = mayUsePins(call, pins)
+    ? slotsWithPins(commands, call, pins)
+    : Array.from(keysTouched(commands, call.command, call.args), keySlot);
+  const slots = [...new Set(each)];
+  if (call.slot !== undefined) call.slots = slots;
+  return slots;
+}
+
+/** True if the slots of the keys in its arguments are all that decides where the command runs. */
+export function usesNamedKeysOnly({
+  group,
+  internal,
+  needsOneShard: needs,
+  usesAllKeys,
+}: DataCommand): boolean {
+  return internal !== true && usesAllKeys !== true && needs === undefined && group !== "scripting";
+}
+
+/** False if the names of the call's keys alone decide their slots. */
+function mayUsePins({ command, dbIndex }: SlottedCall, pins: Pins): boolean {
+  if (pins.mask === 0) return false;
+  return isPinned(pins, dbIndex) || command.internal === true || command.keysInDatabases !== undefined;
+}
+
+function findSlotWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
+  let slot: CallSlot = "none";
+  for (const next of slotsWithPins(commands, call, pins)) {
+    if (slot !== "none" && slot !== next) return "several";
+    slot = next;
+  }
+  return slot;
+}
+
+/** The slot of each of `keysTouched` in its database. */
+function slotsWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): number[] {
+  const { command, args, dbIndex } = call;
+  if (command.ignoresSlots === true) return [];
+  const slotOf = (named: NamedKey): number => slotOfKey(pins, named.dbIndex, named.key);
+  const slots = routingKeysOf(call, pins).map(slotOf);
+  const routing = command.routedBy?.(args);
+  if (routing !== undefined) slots.push(keySlot(routing));
+  if (command.internal !== true) return slots;
+  const transaction = innerTransactionOf(command, args);
+  for (const key of command.usedKeys?.(args).keys ?? transaction?.watched ?? []) slots.push(slotOf(key));
+  const calls =
+    command.innerCall === undefined ? transaction?.calls : [{ dbIndex, args: command.innerCall(args) }];
+  for (const inner of foundCalls(commands, calls ?? []))
+    for (const slot of slotsWithPins(commands, inner, pins)) slots.push(slot);
+  return slots;
+}
+
+function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallSlot {
+  // Most commands have no keys but those that they name.
+  if (command.internal !== true && command.group !== "pubsub" && command.routedBy === undefined) {
+    const places = keysOf(command, args);
+    let slot: CallSlot = "none";
+    for (let i = 0; i < places.length; i++) {
+      const next = keySlot(args[places[i] as number] ?? "");
+      if (slot !== "none" && slot !== next) return "several";
+      slot = next;
+    }
+    return slot;
+  }
+  let slot: CallSlot = "none";
+  for (const key of keysTouched(commands, command, args)) {
+    const next = keySlot(key);
+    if (slot !== "none" && slot !== next) return "several";
+    slot = next;
+  }
+  return slot;
+}
+
+/** Whether a call that a cluster of one shard has carried out would be refused by one of several, wherever its keys are. */
+export function needsOneShard(commands: CommandTable, call: Invocation): boolean {
+  const { command, args } = call;
+  return (
+    command.isForOneShard === true ||
+    command.needsOneShard?.(args) === true ||
+    slotOfCall(commands, { command, args, dbIndex: 0 }, noPins) === "several"
+  );
+}
+
+/** The state that tells who owns a slot, and where clients reach it. */
+export type SlotOwners = Pick<Keyspace, "pins" | "settings" | "shard">;
+
+/** How a client is told of other nodes. */
+export interface Sight extends ClientLink {
+  /** It is to go to the host that it knows. */
+  readonly hidesHost?: boolean;
+}
+
+/** The error reply to a call that this shard does not answer as things are; null when it does. */
+export function refusalByShard(
+  keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
+  commands: CommandTable,
+  call: SlottedCall,
+  sight: Sight,
+): string | null {
+  const slot = keyspace.shard === null ? "none" : slotOfCall(commands, call, keyspace.pins);
+  if (typeof slot === "number") return refusalOfSlot(keyspace, slot, sight);
+  return slot === "none" ? null : refusalOfSlots(keyspace, commands, call, sight);
+}
+
+function refusalOfSlots(
+  keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
+  commands: CommandTable,
+  call: SlottedCall,
+  sight: Sight,
+): string | null {
+  if (!keyspace.rules.spansSlots && call.command.usedKeys === undefined) return shardErrors.crossSlot;
+  for (const each of slotsOfCall(commands, call, keyspace.pins)) {
+    const refusal = refusalOfSlot(keyspace, each, sight);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+/** The same for a call with keys of one slot. */
+export function refusalOfSlot(keyspace: SlotOwners, slot: number, sight: Sight): string | null {
+  const standing = keyspace.shard?.standingOf(slot) ?? "served";
+  if (standing === "served") return null;
+  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, sight);
+}
+
+/** Sends a client to the owner of a slot that is another shard's. */
+export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sight: Sight): string {
+  const node = shard?.nodeFor(slot);
+  if (shard !== null && isRetired(shard)) return shardErrors.shardReplaced;
+  if (shard === null || node === undefined) return shardErrors.slotNotServed;
+  const announced = announcedIn(settings, shard.table.ownerOf(slot), node.id);
+  const { host, port } = addressFor(
+    sight,
+    { ...addressParts(node.address), tlsPort: node.tlsPort },
+    announced,
+  );
+  return errorFor.moved(slot, sight.hidesHost === true ? "" : host, port);
+}
+
+/** The error reply to a command within another that names a key which is not for this shard to touch; else null. */
+export function refusalOfInnerCall({ level, pins, shard }: Keyspace, call: SlottedCall): string | null {
+  const { command, args } = call;
+  if (mayUsePins(call, pins)) {
+    const foreign = namedKeysOf(call).find(
+      ({ dbIndex, key }) => shard !== null && shard.standingOf(slotOfKey(pins, dbIndex, key)) !== "served",
+    );
+    return foreign === undefined ? null : crossShardErrors.keyOfOtherShard(foreign.key);
+  }
+  for (const at of keysOf(command, args)) {
+    const key = args[at] ?? "";
+    if (shard === null || shard.standingOf(keySlot(key)) === "served") continue;
+    return rulesAt(level).spansSlots ? crossShardErrors.keyOfOtherShard(key) : shardErrors.keyOfOtherShard;
+  }
+  return null;
+}
+
+/** The names of a call's keys, those of a transaction's commands and of what it watches included. */
+export function* keysTouched(
+  commands: CommandTable,
+  command: DataCommand,
+  args: readonly string[],
+): Generator<string, void, undefined> {
+  if (command.ignoresSlots === true) return;
+  for (const at of keysOf(command, args)) yield args[at] ?? "";
+  // Shard channels are where a key of their name would be.
+  if (command.group === "pubsub" && command.keySpecs.length > 0) yield args[1] ?? "";
+  const routing = command.routedBy?.(args);
+  if (routing !== undefined) yield routing;
+  if (command.internal !== true) return;
+  for (const { key } of command.usedKeys?.(args).keys ?? []) yield key;
+  const transaction = innerTransactionOf(command, args);
+  for (const { key } of transaction?.watched ?? []) yield key;
+  const calls = transaction?.calls.map((call) => call.args) ?? [];
+  if (command.innerCall !== undefined) calls.push(command.innerCall(args));
+  for (const call of calls) {
+    const found = call.length > 0 ? commands.lookup(call) : null;
+    if (found?.kind === "command" && found.command.scope === "data")
+      yield* keysTouched(commands, found.command, call);
+  }
+}
+
+function innerTransactionOf(command: DataCommand, args: readonly string[]): ReturnType<typeof transactionOf> {
+  return command.runsOthers === true && command.usedKeys === undefined && command.carriesClock !== true
+    ? transactionOf(args)
+    : null;
+}

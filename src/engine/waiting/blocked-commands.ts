@@ -1,0 +1,119 @@
+// Ends the waiting of blocked commands: runs them again when their keys change, answers them when their time is up, and drops them when
+// their clients have to ask anew. For logged commands every replica does the same.
+
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { argsForTheRest, countedIdsFrom, type Waiter } from "../../keyspace/waiters.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { Call } from "../call.ts";
+import type { ExecutionEvents } from "../execution-events.ts";
+import { lockRefusalOf, slotRefusalOf } from "../slots/refusals.ts";
+import type { CommandTable } from "../table.ts";
+import { denialOfWaiter } from "./denial.ts";
+import { isWokenBy, mayHaveNews } from "./news.ts";
+
+/** Runs a blocked command again, as a logged command if `isShared` and else as a read. True if it still waits. */
+type Rerun = (call: Call, reply: Reply, isShared: boolean) => boolean;
+
+export class BlockedCommands {
+  /** The one that is being run again. */
+  retried: Waiter | null = null;
+  readonly keyspace: Keyspace;
+  readonly commands: CommandTable;
+  readonly #events: ExecutionEvents["waiting"];
+  readonly #rerun: Rerun;
+
+  constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents["waiting"], rerun: Rerun) {
+    this.keyspace = keyspace;
+    this.commands = commands;
+    this.#events = events;
+    this.#rerun = rerun;
+  }
+
+  /** An entry of `term` has moved the clock: drops the commands of earlier terms, and ends those whose time is up. */
+  beginEntry(term: number): void {
+    const { clockMs, waiters } = this.keyspace;
+    if (term !== waiters.term) {
+      waiters.term = term;
+      for (const waiter of [...waiters.shared()]) this.#drop(waiter);
+    }
+    if (waiters.count === 0) return;
+    for (let due = waiters.dueBy(clockMs); due !== undefined; due = waiters.dueBy(clockMs)) {
+      if (due.claim !== null && due.claim.atMs <= due.wait.deadlineMs) {
+        waiters.setClaim(due, { ...due.claim, atMs: Infinity });
+        this.#retry(due);
+      } else if (!this.end(due.id, (reply) => reply.nilArray())) waiters.forgetShadowed();
+    }
+    // Keys that have expired.
+    if (waiters.hasReady) this.serve();
+  }
+
+  /** Ids are counted from now on. In a log of more than 2^32 entries the old ids are not below the new ones, so their clients ask again. */
+  beginCounting(): void {
+    const { waiters } = this.keyspace;
+    for (const waiter of [...waiters.shared()]) if (waiter.id > countedIdsFrom) this.#drop(waiter);
+    waiters.forgetShadowed();
+  }
+
+  /** Runs the commands again whose keys have changed, until nothing more follows from that. */
+  serve(): void {
+    const { waiters } = this.keyspace;
+    for (let ready = waiters.takeReady(); ready !== undefined; ready = waiters.takeReady()) {
+      const { dbIndex, key, newestId, createdAs } = ready;
+      // A command that is served leaves the set meanwhile; none is added to it.
+      for (const waiter of waiters.waitingFor(ready)) {
+        const entry = this.keyspace.db(dbIndex).peek(key);
+        if (entry === undefined && !waiters.someNeedKey) break;
+        if (waiter.id > newestId || !isWokenBy(waiter.wait, createdAs, this.keyspace.level)) continue;
+        if (mayHaveNews(waiter, entry?.value)) this.#retry(waiter);
+      }
+    }
+  }
+
+  /** As `DataContext.end`. */
+  end(waiterId: number, write: ((reply: Reply) => void) | null): boolean {
+    const { waiters } = this.keyspace;
+    const waiter = waiters.get(waiterId);
+    if (waiter === undefined) return false;
+    if (write === null) {
+      this.#drop(waiter);
+      return true;
+    }
+    waiters.remove(waiter);
+    write(this.#events.replyTo(waiterId));
+    this.#events.resolved(waiterId);
+    return true;
+  }
+
+  /** Drops the reads that wait. */
+  dropReads(): void {
+    for (const waiter of this.keyspace.waiters.all()) if (!waiter.isShared) this.#drop(waiter);
+  }
+
+  #retry(waiter: Waiter): void {
+    const { wait, dbIndex, caller } = waiter;
+    const found = this.commands.lookup(wait.args);
+    if (found.kind === "error" || found.command.scope !== "data") return;
+    const denial = denialOfWaiter(this.keyspace, this.commands, waiter, found);
+    if (denial !== null) {
+      this.#events.denied(waiter.id, { context: "toplevel", denial, found, args: wait.args });
+      if (this.end(waiter.id, (reply) => reply.error(denial.text))) return;
+    }
+    const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
+    // The destination of a move may have been locked, or have migrated, while the command waited for its source.
+    const hasMigrated = this.keyspace.rules.spansSlots && slotRefusalOf(this, call) !== null;
+    if (hasMigrated || lockRefusalOf(this, call) !== null) return this.#drop(waiter);
+    const reply = this.#events.replyTo(waiter.id);
+    this.retried = waiter;
+    const isWaiting = this.#rerun(call, reply, waiter.isShared);
+    this.retried = null;
+    if (isWaiting) return;
+    this.keyspace.waiters.remove(waiter);
+    this.#events.resolved(waiter.id);
+  }
+
+  #drop(waiter: Waiter): void {
+    this.keyspace.waiters.remove(waiter);
+    const nowMs = Math.max(this.#events.wallMs(), this.keyspace.clockMs);
+    this.#events.dropped(waiter.id, argsForTheRest(waiter.wait, nowMs));
+  }
+}

@@ -1,0 +1,56 @@
+// Pops that were forwarded for a client which has gone since. The leader may take an element for it before it hears of that. This node finds
+// the reply in its log, and has the element requeued.
+
+import type { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import { Request } from "../requests/request.ts";
+import { AdoptedWait } from "../requests/waiting-call.ts";
+import type { Outstanding } from "./origin-clients.ts";
+import type { ProxyOriginOptions } from "./proxy-origin.ts";
+
+type Options = Pick<ProxyOriginOptions, "clock" | "unheard" | "waiting">;
+
+export class AbandonedPops {
+  readonly #options: Options;
+  /** Those of which the log has not told yet, by request id; oldest first. */
+  readonly #open = new Map<number, { readonly request: Request; readonly atMs: number }>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  has(requestId: number): boolean {
+    return this.#open.has(requestId);
+  }
+
+  /** Does nothing for a command that takes no elements. */
+  readonly add = ({ request, requestId, reply, returned, term, waiterId }: Outstanding): void => {
+    if (request.command.giveBack === undefined) return;
+    if (reply !== null) this.#options.unheard.add(request, reply);
+    else if (waiterId !== 0) this.#watch(request, waiterId);
+    else if (term !== 0 && !returned)
+      this.#open.set(requestId, { request, atMs: this.#options.clock.monotonicMs() });
+  };
+
+  /** This node has applied a request. If it is one of these, `buffer` has its reply, or it waits as `waiterId`. */
+  hasRun(requestId: number, waiterId: number, buffer: ReplyBuffer): void {
+    const open = this.#open.get(requestId);
+    if (open === undefined) return;
+    this.#open.delete(requestId);
+    const reply = buffer.takeAll();
+    if (waiterId === 0) this.#options.unheard.add(open.request, reply);
+    else this.#watch(open.request, waiterId);
+  }
+
+  /** Forgets those whose clients had gone by `dueMs` of the monotonic clock. */
+  expire(dueMs: number): void {
+    for (const [requestId, { atMs }] of this.#open) if (atMs <= dueMs) this.#open.delete(requestId);
+  }
+
+  #watch(request: Request, waiterId: number): void {
+    const { unheard, waiting } = this.#options;
+    const answered = (encoded: Uint8Array): void => unheard.add(request, encoded);
+    const requester = new AdoptedWait(2, answered, () => undefined, true);
+    const { command, args, dbIndex, isWrite } = request;
+    waiting.add(waiterId, new Request(requester, command, args, dbIndex, isWrite));
+  }
+}

@@ -1,0 +1,175 @@
+// The requests that a node's clients have under way at another node, in the order of sending, and the order in which they are answered or
+// handed back. proxy-origin.ts has the rules.
+
+import { assert } from "../../base/assert.ts";
+import { type NodeId, noNode, type Term } from "../../raft/types.ts";
+import { errors } from "../../resp/errors.ts";
+import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
+import type { Request, Requester } from "../requests/request.ts";
+import type { ProxyOriginOptions } from "./proxy-origin.ts";
+
+export interface Outstanding {
+  readonly requestId: number;
+  readonly request: Request;
+  /** Infinity for one whose answer may take any time. */
+  readonly sentAtMs: number;
+  /** In which it can be executed; 0 when the log does not tell of it. */
+  term: Term;
+  /** In another shard's log, it comes after this entry. */
+  readonly index: number;
+  /** Its reply, by this node's own state; null while that has none. */
+  reply: Uint8Array | null;
+  /** Came back unexecuted. */
+  returned: boolean;
+  /** Its number in the state while it waits for a key; 0 while nothing is known of that. */
+  waiterId: number;
+}
+
+/** One client with requests at another node. */
+export class OriginClient {
+  readonly requester: Requester;
+  clientId: number;
+  /** The leader to which its outstanding requests went. */
+  leader: NodeId = noNode;
+  /** A request came back unexecuted: wait until all are back, then go on under a new number. */
+  broken = false;
+  /** In the order of sending. */
+  outstanding: Outstanding[] = [];
+  /** How many of them came back unexecuted. */
+  returnedCount = 0;
+  /** How many of the oldest have been looked at when a write behind them ran here. */
+  seenCount = 0;
+  /** When the link to the leader was lost with requests on it. */
+  lostAtMs = 0;
+
+  constructor(requester: Requester, clientId: number) {
+    this.requester = requester;
+    this.clientId = clientId;
+  }
+}
+
+type Options = Pick<ProxyOriginOptions, "closeClient" | "waiting">;
+
+/** All clients of one `ProxyOrigin`. */
+export class OriginClients {
+  readonly byRequester = new Map<Requester, OriginClient>();
+  /** Whose each outstanding request is; in the order of sending, since ids ascend. */
+  readonly byRequest = new Map<number, OriginClient>();
+  /** Those whose leader is lost, with requests on their way. */
+  readonly lost = new Set<OriginClient>();
+  /** Requests that were answered with an unknown outcome. */
+  unknownCount = 0;
+  readonly #options: Options;
+  #nextClientId = 1;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  add(client: OriginClient, outstanding: Outstanding): void {
+    client.outstanding.push(outstanding);
+    this.byRequest.set(outstanding.requestId, client);
+    proxiedBegan(client.requester);
+  }
+
+  /** The client has gone. `left` is called for each of its requests. */
+  remove(requester: Requester, left: (outstanding: Outstanding) => void): void {
+    const client = this.byRequester.get(requester);
+    if (client === undefined) return;
+    this.byRequester.delete(requester);
+    this.lost.delete(client);
+    // This may run while the client is being answered. No later answer may follow, or an element would be requeued twice.
+    for (const outstanding of client.outstanding.splice(0)) {
+      this.byRequest.delete(outstanding.requestId);
+      if (outstanding.waiterId !== 0) this.#options.waiting.release(outstanding.waiterId);
+      left(outstanding);
+    }
+    this.#announceClosed(client);
+  }
+
+  clientOf(requester: Requester): OriginClient {
+    let client = this.byRequester.get(requester);
+    if (client === undefined) {
+      client = new OriginClient(requester, this.#nextClientId++);
+      this.byRequester.set(requester, client);
+    }
+    return client;
+  }
+
+  markReturned(client: OriginClient, outstanding: Outstanding): void {
+    if (outstanding.returned) return;
+    outstanding.returned = true;
+    client.returnedCount++;
+  }
+
+  /**
+   * Answers what is known to have been executed, or may have been by `isUnknown`, and all that stands before; the rest is asked
+   * again.
+   */
+  conclude(client: OriginClient, isUnknown: (outstanding: Outstanding) => boolean): void {
+    client.broken = true;
+    const last = client.outstanding.findLastIndex(
+      (outstanding) =>
+        outstanding.reply !== null ||
+        (outstanding.request.isWrite && !outstanding.returned && isUnknown(outstanding)),
+    );
+    // Before any answer: the last one may cause a new request, which is under way and must not count as returned.
+    for (const outstanding of client.outstanding.slice(last + 1)) this.markReturned(client, outstanding);
+    this.lost.delete(client);
+    for (let i = 0; i <= last && client.outstanding.length > 0; i++) {
+      const { request, reply } = this.takeOldest(client);
+      if (reply === null) this.answerUnknown(client, request);
+      else client.requester.answeredByLeader(request, reply);
+    }
+    this.settle(client);
+  }
+
+  answerUnknown(client: OriginClient, request: Request): void {
+    this.unknownCount++;
+    client.requester.reply.error(errors.timeoutNoReply);
+    client.requester.answered(request);
+  }
+
+  takeOldest(client: OriginClient): Outstanding {
+    const oldest = client.outstanding.shift();
+    assert(oldest !== undefined, "a client with a request under way");
+    this.byRequest.delete(oldest.requestId);
+    if (oldest.returned) client.returnedCount--;
+    if (client.seenCount > 0) client.seenCount--;
+    if (oldest.waiterId !== 0) this.#options.waiting.release(oldest.waiterId);
+    proxiedEnded(client.requester);
+    return oldest;
+  }
+
+  /**
+   * Hands back what came back, once all of it is here: what is handed back goes before anything newer, so a request
+   * that came later would pass those before it. Then the client gets its new number.
+   */
+  settle(client: OriginClient): void {
+    if (!client.broken || client.outstanding.length > client.returnedCount) return;
+    const { outstanding } = client;
+    this.lost.delete(client);
+    client.outstanding = [];
+    client.returnedCount = 0;
+    client.seenCount = 0;
+    client.broken = false;
+    this.renumber(client);
+    for (const { requestId, request, waiterId } of outstanding) {
+      this.byRequest.delete(requestId);
+      if (waiterId !== 0) this.#options.waiting.release(waiterId);
+      proxiedEnded(client.requester);
+      client.requester.takeBack(request);
+    }
+  }
+
+  /** The client goes on under a new number: whoever knows the old one may forget it. */
+  renumber(client: OriginClient): void {
+    this.#announceClosed(client);
+    client.clientId = this.#nextClientId++;
+    client.leader = noNode;
+  }
+
+  #announceClosed(client: OriginClient): void {
+    if (client.leader !== noNode) this.#options.closeClient(client.leader, client.clientId);
+  }
+}

@@ -1,0 +1,290 @@
+// Where a data command goes: to this node's log or its reads, to the leader, to other shards, or back to the client as a redirection.
+// As in router.ts, false means that the command was not taken and has to be offered again.
+
+import type { Clock } from "../base/clock.ts";
+import { publishCommand } from "../commands/pubsub/publishing.ts";
+import { callsNoWritesScript } from "../commands/scripting/no-writes.ts";
+import { tokenCommands } from "../commands/transactions/watched-keys.ts";
+import type { Config } from "../config/config.ts";
+import type { RunnableCommand } from "../engine/command.ts";
+import { slotOfCall } from "../engine/slots/ownership.ts";
+import type { CommandTable } from "../engine/table.ts";
+import type { ClusterNode } from "../node/cluster-node.ts";
+import { obstacleTo, slotHandover, submit } from "../node/requests/leader-admission.ts";
+import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
+import { Request } from "../node/requests/request.ts";
+import { callerOf } from "../node/requests/write-admission.ts";
+import { crossShardErrors } from "../resp/cross-shard-errors.ts";
+import { searchErrors } from "../resp/search-errors.ts";
+import { shardErrors } from "../resp/shard-errors.ts";
+import { withoutRedirection } from "../resp/standalone-errors.ts";
+import type { ClientRouting } from "./client-routing.ts";
+import type { Client } from "./client/client.ts";
+import { ForwardedCall } from "./client/forwarded-call.ts";
+import { LeftBehind } from "./client/left-behind.ts";
+import { execArgs } from "./client/pipelined-transactions.ts";
+import { ShardQueues } from "./client/shard-queues.ts";
+import { HeldClients } from "./held-clients.ts";
+import type { RouterOptions } from "./router.ts";
+
+/** The same through the proxy: their answers, however large, pile up on both nodes if the client does not read them. */
+const proxiedPerClientMax = 256;
+
+export class DataRouter {
+  readonly #commands: CommandTable;
+  readonly #node: ClusterNode;
+  readonly #config: Config;
+  readonly #clock: Clock;
+  readonly #routing: ClientRouting;
+  readonly #held: HeldClients;
+  readonly #leftBehind: LeftBehind;
+  /** Clients that have asked for keys of other shards. */
+  readonly #queues = new Map<Client, ShardQueues>();
+
+  constructor({ clock, commands, config, node }: RouterOptions, routing: ClientRouting) {
+    this.#commands = commands;
+    this.#node = node;
+    this.#config = config;
+    this.#clock = clock;
+    this.#routing = routing;
+    this.#held = new HeldClients(clock, config);
+    this.#leftBehind = new LeftBehind(clock, config.get("cluster-enabled"));
+  }
+
+  /** `requester` is the client, or what stands for it. */
+  route(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+    const node = this.#node;
+    const { command, isWrite } = request;
+    const disposition = this.#routing.dispositionFor(client);
+    if (command.runsOthers === true)
+      request.caller = callerOf(client.user, request, this.#routing.seesOneServer(client));
+    client.inbox.tracking?.prepare(request);
+    if (isWrite && client.connection.followsFailure && this.#routing.spansShards(client))
+      return (
+        pendingCount(client) === 0 &&
+        this.refuse(client, sentArgs(requester, request), crossShardErrors.earlierCommandFailed)
+      );
+    const isOwn = node.isForOwnSlot(request);
+    const mayUseQueues = (!isOwn || this.#queues.size > 0) && node.remoteShards !== null;
+    const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
+    if (isTaken !== null) return isTaken;
+    if (disposition === "serve") return this.#serve(client, requester, request, isOwn);
+    request.useStrings();
+    const staleRead = client.readOnly ? this.#staleReadOf(client, request) : null;
+    if (staleRead !== null) {
+      if (pendingCount(client) > 0) return false;
+      if (this.#readHere(client, requester, staleRead)) return true;
+    }
+    if (disposition === "proxy" || (disposition === "redirect" && this.#isForAnyNode(client, request)))
+      return this.#forward(client, requester, request);
+    if (pendingCount(client) > 0) return false;
+    if (disposition === "wait")
+      return this.#held.hold(client, sentArgs(requester, request), node.waitRefusal());
+    if (disposition === "refuse" && command.withoutCluster === "has-none" && node.prospect !== null) {
+      client.reply.array(0);
+      return this.#answered(client, requester, request);
+    }
+    if (disposition === "refuse" && command.withoutCluster === "founds" && node.foundWithoutSlots())
+      return this.route(client, requester, request);
+    return this.#sendAway(client, sentArgs(requester, request), node.refusal(request, client.link));
+  }
+
+  /** For a command between MULTI and EXEC: null if it can be queued; else whether it was refused now. */
+  refuseInTransaction(client: Client, request: Request): boolean | null {
+    const { args, command, isWrite } = request;
+    const isIdle = pendingCount(client) === 0;
+    if (command.group === "search" && this.#node.crossShard !== null)
+      return isIdle && this.refuse(client, args, searchErrors.inShardedTransaction);
+    const disposition = this.#routing.dispositionFor(client);
+    const isRefused =
+      disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
+    if (isRefused && !takesOldData(client, command))
+      return isIdle && this.#sendAway(client, args, this.#node.refusal(request, client.link));
+    const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
+    if (disposition !== "serve" || isElsewhere) return null;
+    // EXEC waits for the end of a slot's handover, and then goes to the new owner.
+    const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
+    const refusal = foreign ?? (isWrite ? this.#node.limitRefusal(request) : null);
+    return refusal === null ? null : isIdle && this.refuse(client, args, refusal);
+  }
+
+  /** The cluster's state has changed: lets every held client try again. */
+  resumeHeld(): void {
+    this.#leftBehind.look(this.#node.leading);
+    this.#held.resumeAll();
+  }
+
+  /** Ends the waiting of the client's command; `done` is told whether it has waited. */
+  unblock(client: Client, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
+    const queues = this.#queues.get(client);
+    if (queues?.isActive === true) queues.unblock(how, done);
+    else this.#node.unblock(client, how, done);
+  }
+
+  /** The client is gone. */
+  forget(client: Client): void {
+    this.#held.release(client);
+    this.#queues.get(client)?.close();
+    this.#queues.delete(client);
+  }
+
+  /** This node leads. `isOwn`: the keys are in one of its slots. */
+  #serve(client: Client, requester: Client | ForwardedCall, request: Request, isOwn: boolean): boolean {
+    const node = this.#node;
+    if (client.pendingProxied > 0) return false;
+    const obstacle = (isOwn ? null : this.#shardRefusal(client, request)) ?? obstacleTo(node, request);
+    if (obstacle === slotHandover)
+      return this.#held.hold(client, sentArgs(requester, request), node.holdRefusal());
+    if (obstacle !== null)
+      return pendingHere(client) === 0 && this.refuse(client, sentArgs(requester, request), obstacle);
+    if (
+      !request.isWrite &&
+      pendingCount(client) === 0 &&
+      client.connection.hasSentAll &&
+      node.answerAtOnce(request)
+    )
+      return this.#answered(client, requester, request);
+    if (!submit(node, request)) return false;
+    this.#held.release(client);
+    requester.began(request);
+    return true;
+  }
+
+  /** Another node of this shard leads. */
+  #forward(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+    const node = this.#node;
+    // The leader does not know what kind of client it is.
+    if (node.remoteShards !== null && this.#isCrossSlot(client, request))
+      return (
+        pendingCount(client) === 0 && this.refuse(client, sentArgs(requester, request), shardErrors.crossSlot)
+      );
+    // Those are from when this node led.
+    if (client.pendingWrites > 0) return false;
+    if (client.pendingProxied + client.pendingReads >= proxiedPerClientMax) return false;
+    if (!node.submitProxied(request))
+      return (
+        client.pendingReads === 0 && this.#held.hold(client, sentArgs(requester, request), node.waitRefusal())
+      );
+    this.#held.release(client);
+    requester.began(request);
+    return true;
+  }
+
+  /** With several shards: the client may not use the keys of several slots in one command, and does. */
+  #isCrossSlot(client: Client, request: Request): boolean {
+    return (
+      slotOfCall(this.#commands, request, this.#node.pins) === "several" && !this.#routing.spansShards(client)
+    );
+  }
+
+  #shardRefusal(client: Client, request: Request): string | null {
+    const refusal = this.#node.shardRefusal(request, client.link);
+    return refusal === shardErrors.crossSlot && this.#routing.spansShards(client) ? null : refusal;
+  }
+
+  /** With several shards: the command is sent to another one, or to several. */
+  #isForOtherShards(client: Client, request: Request): boolean {
+    if (this.#routing.isCoordinated(client, request)) return true;
+    if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
+    return this.#node.remoteShards?.wayFor(request) != null;
+  }
+
+  /** Whether a follower that redirects has this command executed all the same. */
+  #isForAnyNode(client: Client, request: Request): boolean {
+    const { command, args, isWrite } = request;
+    if (command.isForAnyNode === true || slotOfCall(this.#commands, request, this.#node.pins) === "none")
+      return true;
+    if (!client.readOnly || this.#node.shardRefusal(request, client.link) !== null) return false;
+    // Redirected, its transaction would run on a connection that watches nothing.
+    if (tokenCommands.includes(command) || client.transaction.isWatching) return true;
+    return !isWrite && command.waits?.(args) === true;
+  }
+
+  /** The request as a read that a follower may answer from old data after READONLY; null if it is none. */
+  #staleReadOf(client: Client, request: Request): Request | null {
+    const { requester, command, args, dbIndex } = request;
+    // A watched key must not be read from a state older than its version: EXEC would not notice the change in between.
+    if (client.transaction.isWatching) return null;
+    if (takesOldData(client, command)) return request;
+    const { keyspace } = this.#node;
+    if (keyspace === null || !callsNoWritesScript(request, keyspace)) return null;
+    const read = new Request(requester, command, args, dbIndex, false);
+    read.caller = callerOf(client.user, read, this.#routing.seesOneServer(client));
+    read.report = request.report;
+    return read;
+  }
+
+  /** What becomes of a command for another shard, or behind one; null when it goes the way of all others. */
+  #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
+    const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
+    if (known?.isActive !== true) {
+      const isRelayed = request.command === publishCommand && this.#routing.spansShards(client);
+      if (!isRelayed && known?.wantsCommand !== true && !this.#isForOtherShards(client, request)) return null;
+      if (pendingCount(client) > 0) return false;
+    } else if (this.#isCrossSlot(client, request)) return false;
+    const queues = known ?? this.#newQueues(client);
+    request.useStrings();
+    if (queues.take(requester, request)) {
+      this.#held.release(client);
+      return true;
+    }
+    return this.#held.hold(client, sentArgs(requester, request), shardErrors.slotNotServed);
+  }
+
+  #newQueues(client: Client): ShardQueues {
+    const queues = new ShardQueues(client, {
+      node: this.#node,
+      clock: this.#clock,
+      patienceMs: () => this.#config.get("leader-wait-timeout"),
+      spansShards: () => this.#routing.spansShards(client),
+      keepsOrder: () => this.#routing.seesOneServer(client),
+      isCoordinated: (call) => this.#routing.isCoordinated(client, call),
+      hidesRedirects: () => this.#routing.isStandalone,
+      stalled: (stalled, isSoon) => this.#held.stall(stalled, isSoon),
+    });
+    this.#queues.set(client, queues);
+    return queues;
+  }
+
+  /** Answers a read from what this node has, though it does not lead. */
+  #readHere(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+    const startMs = this.#clock.monotonicMs();
+    if (!this.#node.answerStale(request)) return false;
+    request.tookMs = this.#clock.monotonicMs() - startMs;
+    return this.#answered(client, requester, request);
+  }
+
+  /** The answer has been written without the request being under way. */
+  #answered(client: Client, requester: Client | ForwardedCall, request: Request): true {
+    this.#held.release(client);
+    requester.began(request);
+    requester.answered(request);
+    return true;
+  }
+
+  /** Refuses what another node is to do. */
+  #sendAway(client: Client, args: readonly string[], redirection: string): true {
+    this.refuse(client, args, redirection);
+    if (!client.followsRedirects && this.#routing.dispositionFor(client) === "redirect")
+      client.account.redirected();
+    if (this.#leftBehind.isDeaf(client)) client.closeAfterReplies();
+    return true;
+  }
+
+  refuse(client: Client, args: readonly string[], error: string): true {
+    client.refuse(args, this.#routing.isStandalone ? withoutRedirection(error) : error);
+    this.#held.release(client);
+    return true;
+  }
+}
+
+/** The client has said READONLY, and this is a read that a node which does not lead may answer at once. */
+function takesOldData({ readOnly }: Client, command: RunnableCommand): boolean {
+  return readOnly && command.flags.includes("readonly");
+}
+
+/** What the client has sent. */
+function sentArgs(requester: Client | ForwardedCall, request: Request): readonly string[] {
+  if (requester instanceof ForwardedCall) return requester.args;
+  return requester.transaction.isOpen ? execArgs : request.args;
+}

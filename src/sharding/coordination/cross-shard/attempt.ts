@@ -1,0 +1,64 @@
+// What all ways to run a plan have in common.
+
+import { errorReply } from "../../../engine/slots/encoded-replies.ts";
+import type { InnerCall } from "../../../engine/transactions/codec.ts";
+import type { Opening } from "../../entries/cross-shard/messages.ts";
+import type { Plan } from "../../entries/cross-shard/plan.ts";
+import type { Step } from "../../../engine/slots/splits.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import type { Session } from "./session.ts";
+import { isTransient, type ShardReply } from "./shard-calls.ts";
+
+export interface Attempt {
+  readonly session: Session;
+  readonly plan: Plan;
+  /** The client's commands, as far as permissions depend on them. */
+  readonly checked: readonly InnerCall[];
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+  /** From then on, replies to reads and PREPAREs are not waited for either. */
+  readonly abortAtMs?: number;
+}
+
+/** The reply of EXEC; or nothing has happened, and another attempt can follow at once or after a pause. */
+export type AttemptResult = { readonly reply: string } | "again" | "later";
+
+/** Those of one shard, in their order. */
+export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {
+  return steps.filter((step) => step.shardId === shardId);
+}
+
+/** One shard's share of the plan; only the home checks permissions. */
+export function openingOf({ session, plan, checked }: Attempt, shardId: ShardId): Opening {
+  const { keys, isWhole, watched } = plan.shares.get(shardId)!;
+  return {
+    keys: [...keys.values()],
+    isWhole,
+    checked: shardId === plan.home ? checked : [],
+    watched,
+    protocol: session.requester.reply.protocol,
+    isPipeline: plan.isPipeline === true,
+    calls: stepsOf(plan.steps, shardId),
+  };
+}
+
+/** The replies of `steps`, given those of each shard's steps in their order. */
+export function repliesOf(
+  steps: readonly Step[],
+  byShard: ReadonlyMap<ShardId, readonly string[]>,
+): string[] {
+  const counts = new Map<ShardId, number>();
+  return steps.map(({ shardId }) => {
+    const at = counts.get(shardId) ?? 0;
+    counts.set(shardId, at + 1);
+    return byShard.get(shardId)?.[at] ?? errorReply(crossShardErrors.replyLost);
+  });
+}
+
+/** What follows from a shard's refusal to take part. */
+export function afterRefusal(reply: ShardReply): AttemptResult {
+  if (reply === null || isTransient(reply)) return "later";
+  const isTooOld = /^-ERR (unknown command 'raft\.|.* needs feature level)/i.test(reply);
+  return { reply: isTooOld ? errorReply(crossShardErrors.shardTooOld) : reply };
+}

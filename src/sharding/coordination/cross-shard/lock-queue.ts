@@ -1,0 +1,141 @@
+// A leader holds a command back, before it enters the log or is read, while a cross-shard transaction has locked its keys or is about to.
+// When locks are released, the ordinary commands go first, and then the PREPAREs in the order in which they came. A PREPARE also waits
+// for ordinary commands that wait for its keys, so neither kind starves the other. Nobody waits here for anything but this shard's locks.
+
+import { footprintOf } from "../../../engine/slots/footprint.ts";
+import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
+import { type Footprint, LockSet } from "../../state/lock-set.ts";
+import type { Transactions } from "../../state/transactions.ts";
+import type { Request } from "../../../node/requests/request.ts";
+import type { ShardEnvironment } from "../member.ts";
+import type { LockWaits } from "./status.ts";
+
+export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands"> {
+  /** Null while the cluster is the only shard. */
+  readonly transactions: () => Transactions | null;
+  /** Offers all commands that are held again, before it returns. */
+  readonly offerHeld: () => void;
+}
+
+interface WaitingPrepare {
+  readonly footprint: Footprint;
+  /** It has been offered since the last release, so its sender still wants it. */
+  isOffered: boolean;
+}
+
+/** So often the held commands are offered even if no lock was released: some of them may have been given up. */
+const offerIntervalMs = 50;
+
+export class LockQueue {
+  readonly waits: LockWaits = { count: 0, totalMs: 0 };
+  readonly #options: LockQueueOptions;
+  /** PREPAREs on their way through the log. */
+  readonly #proposed = new Map<Request, Footprint>();
+  readonly #proposedKeys = new LockSet();
+  /** By id, oldest first. */
+  readonly #waiting = new Map<string, WaitingPrepare>();
+  /** The keys of the ordinary commands that are held. */
+  #wanted = new LockSet();
+  #isOthersTurn = false;
+  #seenRevision = 0;
+  #offeredMs = 0;
+  /** Up to when `waits` has the time of those that are held; null while none is. */
+  #countedMs: number | null = null;
+
+  constructor(options: LockQueueOptions) {
+    this.#options = options;
+  }
+
+  /** Some transaction is prepared, or its PREPARE is on its way through the log. */
+  get hasLocks(): boolean {
+    return (this.#options.transactions()?.prepared.size ?? 0) + this.#proposed.size > 0;
+  }
+
+  /** Whether the request has to wait. If not, it is submitted or refused in the same turn. */
+  holds(request: Request): boolean {
+    const transactions = this.#options.transactions();
+    if (transactions === null) return false;
+    const isPrepare = request.command === prepareCommand;
+    if (!isPrepare && !this.hasLocks) return false;
+    this.#dropAnswered();
+    const footprint = footprintOf(this.#options.commands, request);
+    const isLocked = transactions.locks.overlaps(footprint) || this.#proposedKeys.overlaps(footprint);
+    if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
+    if (!isLocked) return false;
+    this.#wanted.add(footprint);
+    this.#countWait();
+    return true;
+  }
+
+  /** To be called when entries have been applied, and now and then. */
+  look(): void {
+    if (this.#countedMs === null || this.#isOthersTurn) return;
+    const { clock, offerHeld, transactions } = this.#options;
+    const revision = transactions()?.revision ?? 0;
+    const nowMs = clock.monotonicMs();
+    this.waits.totalMs += nowMs - this.#countedMs;
+    this.#countedMs = nowMs;
+    const isChanged = this.#dropAnswered() || revision !== this.#seenRevision;
+    if (!isChanged && nowMs - this.#offeredMs < offerIntervalMs) return;
+    this.#seenRevision = revision;
+    this.#offeredMs = nowMs;
+    if (!this.#wanted.isEmpty) {
+      this.#wanted = new LockSet();
+      this.#isOthersTurn = true;
+      offerHeld();
+      this.#isOthersTurn = false;
+    }
+    while (this.#waiting.size > 0 && this.#offerPrepares());
+    if (this.#waiting.size === 0 && this.#wanted.isEmpty) this.#countedMs = null;
+  }
+
+  #countWait(): void {
+    this.waits.count++;
+    this.#countedMs ??= this.#options.clock.monotonicMs();
+  }
+
+  /** True if some were given up, for which others may have waited. */
+  #offerPrepares(): boolean {
+    for (const waiting of this.#waiting.values()) waiting.isOffered = false;
+    this.#options.offerHeld();
+    const { size } = this.#waiting;
+    for (const [id, { isOffered }] of this.#waiting) if (!isOffered) this.#waiting.delete(id);
+    return this.#waiting.size < size;
+  }
+
+  #holdsPrepare(request: Request, footprint: Footprint, isLocked: boolean): boolean {
+    const id = request.args.at(-1)!;
+    if (isLocked || this.#isOthersTurn || this.#wanted.overlaps(footprint) || this.#isBehind(id, footprint)) {
+      if (!this.#waiting.has(id)) this.#countWait();
+      this.#waiting.set(id, { footprint, isOffered: true });
+      return true;
+    }
+    this.#waiting.delete(id);
+    this.#proposed.set(request, footprint);
+    this.#proposedKeys.add(footprint);
+    return false;
+  }
+
+  /** Whether a PREPARE that came earlier waits for one of the keys. */
+  #isBehind(id: string, footprint: Footprint): boolean {
+    if (this.#waiting.size === 0) return false;
+    const keys = new LockSet();
+    keys.add(footprint);
+    for (const [earlierId, earlier] of this.#waiting) {
+      if (earlierId === id) return false;
+      if (keys.overlaps(earlier.footprint)) return true;
+    }
+    return false;
+  }
+
+  /** Forgets the PREPAREs that were applied, refused or taken back: a requester has one request at a time. True if there were any. */
+  #dropAnswered(): boolean {
+    const { size } = this.#proposed;
+    for (const [request, footprint] of this.#proposed) {
+      if (request.requester.pendingWrites > 0) continue;
+      this.#proposed.delete(request);
+      this.#proposedKeys.delete(footprint);
+    }
+    return this.#proposed.size < size;
+  }
+}

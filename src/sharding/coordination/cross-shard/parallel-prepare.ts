@@ -1,0 +1,48 @@
+// Sends the PREPAREs of a transaction to all its shards at once. That saves a commit's latency for each shard after the first, but takes
+// locks in any order and so can deadlock. A transaction that has some locks and waits too long for the rest therefore gives up, and its
+// node locks shards one after another for a while.
+
+import { callback, type Task } from "../../../archive/task.ts";
+import type { Timer } from "../../../base/clock.ts";
+import type { Session } from "./session.ts";
+import type { ShardCall, ShardReply } from "./shard-calls.ts";
+
+/** The other shards get this long after the first reply, plus twice the time that the first reply took. */
+const graceMs = 10;
+const orderedForMs = 10_000;
+
+/** False for a while after a transaction of this node has given up. */
+export function mayPrepareInParallel({ clock, locking }: Session): boolean {
+  return clock.monotonicMs() >= locking.orderedUntilMs;
+}
+
+/** The replies in the order of the calls; null if the transaction has to be aborted on all shards. */
+export function prepareInParallel(
+  { calls, clock, locking, reported, requester }: Session,
+  all: readonly ShardCall[],
+): Task<readonly ShardReply[] | null> {
+  const { user, noTouch } = requester;
+  const startMs = clock.monotonicMs();
+  return callback((done) => {
+    const replies: ShardReply[] = [];
+    let openCount = all.length;
+    let timer: Timer | null = null;
+    const giveUp = (): void => {
+      if (openCount === 0) return;
+      for (const cancel of cancels) cancel();
+      locking.orderedUntilMs = clock.monotonicMs() + orderedForMs;
+      done(null);
+    };
+    const cancels = all.map((call, at) =>
+      calls.ask({ user, noTouch, reported, ...call }, (reply) => {
+        replies[at] = reply;
+        if (--openCount > 0) {
+          timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp);
+          return;
+        }
+        timer?.cancel();
+        done(replies);
+      }),
+    );
+  });
+}

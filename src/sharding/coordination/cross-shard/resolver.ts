@@ -1,0 +1,124 @@
+// Ends the cross-shard transactions whose coordinator has not, while this node leads a shard. A participant asks the home about a part that
+// has been prepared for long; a home tells the participants of a commit that has not been forgotten for long. A coordinator that is merely
+// slow loses nothing by it: its transaction is aborted and tried again, or finished for it.
+
+import { callback, startTask, type Task } from "../../../archive/task.ts";
+import {
+  finishArgs,
+  forgetArgs,
+  type Outcome,
+  readOutcome,
+  resolveArgs,
+} from "../../entries/cross-shard/messages.ts";
+import { heirOf } from "../../state/lost-shard.ts";
+import type { Shard } from "../../state/shard.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import type { Decision, PreparedPart } from "../../state/transactions.ts";
+import type { ShardEnvironment, ShardMember } from "../member.ts";
+import { decoded, patienceEndOf } from "./session.ts";
+import type { ShardCalls, ShardReply } from "./shard-calls.ts";
+import type { Unresolved } from "./status.ts";
+
+export interface ResolverOptions extends Pick<ShardEnvironment, "clock" | "config" | "logger"> {
+  readonly member: Pick<ShardMember, "disposition" | "replica" | "wake">;
+  readonly calls: ShardCalls;
+}
+
+const lookIntervalMs = 20;
+const busyMax = 64;
+
+export class Resolver {
+  readonly #options: ResolverOptions;
+  /** When this node first saw each open transaction, on the monotonic clock. */
+  #seenMs = new Map<string, number>();
+  readonly #busy = new Set<string>();
+  #lookedMs = 0;
+
+  constructor(options: ResolverOptions) {
+    this.#options = options;
+  }
+
+  get unresolved(): Unresolved {
+    const { clock, member } = this.#options;
+    const transactions = member.replica.stateMachine.keyspace.shard?.transactions;
+    const [first] = transactions?.prepared ?? [];
+    const nowMs = clock.monotonicMs();
+    return {
+      preparedCount: transactions?.prepared.size ?? 0,
+      decisionCount: transactions?.decisions.size ?? 0,
+      oldest:
+        first === undefined
+          ? null
+          : { id: first[0], home: first[1].home, ageMs: nowMs - (this.#seenMs.get(first[0]) ?? nowMs) },
+    };
+  }
+
+  /** To be called now and then. */
+  look(): void {
+    const { clock, config, member } = this.#options;
+    const { shard } = member.replica.stateMachine.keyspace;
+    if (shard?.transactions.isOpen !== true) return this.#seenMs.clear();
+    const nowMs = clock.monotonicMs();
+    member.wake();
+    if (nowMs - this.#lookedMs < lookIntervalMs) return;
+    this.#lookedMs = nowMs;
+    const { prepared, decisions } = shard.transactions;
+    const ids = [...prepared.keys(), ...decisions.keys()];
+    this.#seenMs = new Map(ids.map((id) => [id, this.#seenMs.get(id) ?? nowMs]));
+    if (member.disposition !== "serve") return;
+    for (const [id, seenMs] of this.#seenMs) {
+      if (nowMs - seenMs < config.get("election-timeout") || this.#busy.has(id) || this.#busy.size >= busyMax)
+        continue;
+      const part = prepared.get(id);
+      this.#busy.add(id);
+      startTask(
+        this.#then(
+          id,
+          part === undefined ? this.#complete(shard, id, decisions.get(id)!) : this.#resolve(shard, id, part),
+        ),
+      );
+    }
+  }
+
+  *#then(id: string, task: Task<void>): Task<void> {
+    yield* task;
+    this.#busy.delete(id);
+  }
+
+  *#resolve(shard: Shard, id: string, { home }: PreparedPart): Task<void> {
+    // A shard cannot leave while a participant may need its decision.
+    const decided = shard.departed.has(home)
+      ? null
+      : yield* this.#ask(heirOf(shard.lost, home), resolveArgs(this.#clockMs, id, shard.id));
+    if (decided === null && !shard.departed.has(home)) return;
+    const ending = decided?.endings.get(shard.id) ?? null;
+    const finished = yield* this.#ask(
+      shard.id,
+      finishArgs(Math.max(this.#clockMs, decided?.clockMs ?? 0), id, ending),
+    );
+    if (finished !== null)
+      this.#options.logger.verbose(
+        `Cross-shard transaction ${id} was ${finished.outcome} without its coordinator`,
+      );
+  }
+
+  *#complete(shard: Shard, id: string, decision: Decision): Task<void> {
+    let clockMs = this.#clockMs;
+    for (const [participant, ending] of decision) {
+      if (shard.departed.has(participant)) continue;
+      const finished = yield* this.#ask(heirOf(shard.lost, participant), finishArgs(clockMs, id, ending));
+      if (finished === null) return;
+      clockMs = Math.max(clockMs, finished.clockMs);
+    }
+    yield* this.#ask(shard.id, forgetArgs(clockMs, [id]));
+  }
+
+  get #clockMs(): number {
+    return Math.ceil(this.#options.member.replica.stateMachine.keyspace.clockMs);
+  }
+
+  *#ask(shardId: ShardId, args: readonly string[]): Task<Outcome | null> {
+    const call = { shardId, args, untilMs: patienceEndOf(this.#options), isRepeatable: true };
+    return decoded(yield* callback<ShardReply>((done) => this.#options.calls.ask(call, done)), readOutcome);
+  }
+}

@@ -1,0 +1,97 @@
+// What the steps of one client's cross-shard command share: who asks, and the ways to the shards.
+
+import { callback, type Task } from "../../../archive/task.ts";
+import type { ReportedCall } from "../../../engine/call-report.ts";
+import { textsIn } from "../../../engine/slots/encoded-replies.ts";
+import type { Layout } from "../../../engine/slots/splits.ts";
+import { TextReader } from "../../../engine/slots/text-lists.ts";
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import type { SlotRange } from "../../state/slots.ts";
+import type { Requester } from "../../../node/requests/request.ts";
+import type { ShardEnvironment } from "../member.ts";
+import type { ScriptPlaces } from "./scripts.ts";
+import type { ShardCall, ShardCalls, ShardReply } from "./shard-calls.ts";
+import type { CrossShardCounts } from "./status.ts";
+
+/** What a session needs to know of the client. */
+export interface SessionClient extends Pick<Requester, "hasGone" | "isClosed" | "noTouch" | "user"> {
+  readonly reply: { readonly protocol: 2 | 3 };
+}
+
+export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "config" | "random"> {
+  readonly calls: ShardCalls;
+  readonly requester: SessionClient;
+  /** The client's command. */
+  readonly reported: ReportedCall;
+  readonly counts: CrossShardCounts;
+  /** As this node has applied it. */
+  keyspace(): Keyspace;
+  /** As this node knows it now. */
+  layout(): Layout;
+  /** All shards that this node knows, its own first, and the slots that have an owner. */
+  shards(): { readonly ids: readonly ShardId[]; readonly ownedSlots: readonly SlotRange[] };
+  readonly scripts: ScriptPlaces;
+  /** The shards' time as far as this node can tell, which new transactions begin at. */
+  readonly time: { offsetMs: number };
+  /** Until when this node's transactions lock shards one after another, on the monotonic clock. */
+  readonly locking: { orderedUntilMs: number };
+  /** All participants have finished a transaction. */
+  finished(home: ShardId, id: string, clockMs: number): void;
+}
+
+const electionsAwaited = 2;
+
+/** Sends a call as the session's client. */
+export function ask({ calls, reported, requester }: Session, call: ShardCall): Task<ShardReply> {
+  const { user, noTouch } = requester;
+  return callback((done) => calls.ask({ user, noTouch, reported, ...call }, done));
+}
+
+/** Sends the calls at once; their replies in the same order. */
+export function askAll(
+  { calls, reported, requester }: Session,
+  all: readonly ShardCall[],
+): Task<readonly ShardReply[]> {
+  const { user, noTouch } = requester;
+  return callback((done) => {
+    const replies: ShardReply[] = [];
+    let openCount = all.length;
+    if (openCount === 0) done(replies);
+    for (const [at, call] of all.entries())
+      calls.ask({ user, noTouch, reported, ...call }, (reply) => {
+        replies[at] = reply;
+        if (--openCount === 0) done(replies);
+      });
+  });
+}
+
+/** Sends a repeatable call to all shards, for an answer that can do without some: they get the time that an election takes. */
+export function askEveryShard(
+  session: Session,
+  { args, user = session.requester.user }: Pick<ShardCall, "args" | "user">,
+): Task<readonly ShardReply[]> {
+  const untilMs = session.clock.monotonicMs() + electionsAwaited * session.config.get("election-timeout");
+  return askAll(
+    session,
+    session.shards().ids.map((shardId) => ({ args, user, shardId, untilMs, isRepeatable: true })),
+  );
+}
+
+/** Waits for `delayMs`. */
+export function pause({ clock }: Session, delayMs: number): Task<null> {
+  return callback((done) => clock.after(delayMs, () => done(null)));
+}
+
+/** When a step that begins now is given up, on the monotonic clock. */
+export function patienceEndOf({ clock, config }: Pick<Session, "clock" | "config">): number {
+  return clock.monotonicMs() + config.get("leader-wait-timeout");
+}
+
+/** What `read` makes of a reply that is an array of texts; null for any other reply. */
+export function decoded<Message>(reply: ShardReply, read: (reader: TextReader) => Message): Message | null {
+  if (reply?.startsWith("*") !== true) return null;
+  const reader = new TextReader(textsIn(reply));
+  const message = read(reader);
+  return reader.isValid ? message : null;
+}

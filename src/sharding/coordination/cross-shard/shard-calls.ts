@@ -1,0 +1,251 @@
+// Sends a data command to the leader of any shard, this node's own included, on the links that forward clients' commands. A command that
+// surely was not executed is sent again until its time is up.
+
+import { byteStringOf } from "../../../base/byte-strings.ts";
+import type { Timer } from "../../../base/clock.ts";
+import { assert } from "../../../base/assert.ts";
+import { CallReport, type ReportedCall, reportMessage } from "../../../engine/call-report.ts";
+import { slotsOfCall } from "../../../engine/slots/ownership.ts";
+import { errors } from "../../../resp/errors.ts";
+import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import { Request, type Requester } from "../../../node/requests/request.ts";
+import { callerOf } from "../../../node/requests/write-admission.ts";
+import type { ShardEnvironment, ShardMember } from "../member.ts";
+
+export interface ShardCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "executedFor"> {
+  readonly member: ShardMember;
+}
+
+export interface ShardCall {
+  readonly shardId: ShardId;
+  readonly args: readonly string[];
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+  /** From then on the reply is not waited for, and is an unknown outcome. */
+  readonly abortAtMs?: number | undefined;
+  readonly dbIndex?: number;
+  /** Whose permissions count; the node's own without one. */
+  readonly user?: string;
+  readonly protocol?: 2 | 3;
+  readonly noTouch?: boolean;
+  /** It may be executed twice, so it is also sent again when its outcome is unknown. */
+  readonly isRepeatable?: boolean;
+  /** The client's command, whose report gets the messages that this call publishes. */
+  readonly reported?: ReportedCall;
+}
+
+/** The encoded reply as a byte string. Null if the time is up or the keys are another shard's by now, and nothing was executed. */
+export type ShardReply = string | null;
+
+const noReply = `-${errors.timeoutNoReply}\r\n`;
+const retryMs = 10;
+const idlePerShardMax = 64;
+const unknownOutcome = /^-TIMEOUT /;
+const notExecuted = /^-(MOVED|TRYAGAIN|CLUSTERDOWN|LOADING) /;
+
+/** Whether a reply says that the shard could not execute the command for the moment, or that nobody knows whether it has. */
+export function isTransient(reply: string): boolean {
+  return notExecuted.test(reply) || unknownOutcome.test(reply);
+}
+
+/** Whether a reply says that the command may have been executed. */
+export function isUnknownOutcome(reply: string): boolean {
+  return unknownOutcome.test(reply);
+}
+
+/** One for each member. */
+export class ShardCalls {
+  readonly #options: ShardCallsOptions;
+  /** Those that could not be sent, oldest first. */
+  readonly #waiting = new Set<OpenCall>();
+  /** By shard. A leader keeps state for each client, and would have to be told of the end of each. */
+  readonly #idle = new Map<ShardId, CallClient[]>();
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  constructor(options: ShardCallsOptions) {
+    this.#options = options;
+  }
+
+  /** `done` is called once, after this has returned, unless the returned function is called before. */
+  ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
+    const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
+    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0, timer: null };
+    client.user = call.user ?? "";
+    client.noTouch = call.noTouch ?? false;
+    client.reported = call.reported ?? null;
+    client.reply.protocol = call.protocol ?? 2;
+    client.heard = (request, reply) => this.#heard(open, request, reply);
+    const { clock } = this.#options;
+    if (call.abortAtMs !== undefined)
+      open.timer = clock.after(Math.max(0, call.abortAtMs - clock.monotonicMs()), () =>
+        this.#finish(open, noReply),
+      );
+    this.#send(open);
+    return () => this.#close(open);
+  }
+
+  /** Something has changed that may have held calls back. */
+  retry(): void {
+    if (this.#waiting.size === 0) return;
+    for (const open of [...this.#waiting]) if (this.#waiting.delete(open)) this.#send(open);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #send(open: OpenCall): void {
+    const { commands, clock, member } = this.#options;
+    const { args, dbIndex = 0, shardId, untilMs } = open.call;
+    if (this.#isStopped) return;
+    member.wake();
+    const found = commands.lookup(args);
+    assert(found.kind === "command" && found.command.scope === "data", "a data command");
+    const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
+    if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request, true);
+    const { proxy } = member.sharding;
+    const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
+      (slot) => proxy.shardOfSlot(slot) !== shardId,
+    );
+    if (!hasMoved && this.#submit(open, request)) return;
+    // In the search for a new leader, the node at hand may be the dead one.
+    if (open.skipped > 0) open.skipped++;
+    if (hasMoved || clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
+    else this.#wait(open);
+  }
+
+  #submit(open: OpenCall, request: Request): boolean {
+    const { member } = this.#options;
+    const { disposition, replica, sharding } = member;
+    if (open.call.shardId !== replica.stateMachine.keyspace.shard?.id) {
+      const way = sharding.proxy.wayToShard(open.call.shardId, open.skipped);
+      return way !== null && sharding.proxy.submit(request, way);
+    }
+    if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
+    if (sharding.holds(request)) return false;
+    const refusal = request.isWrite ? member.writeRefusal(request) : null;
+    if (refusal !== null) this.#heard(open, null, `-${refusal}\r\n`);
+    else if (request.isWrite) return replica.submitWrite(request);
+    else replica.submitRead(request);
+    return true;
+  }
+
+  /** As `CallClient.heard`. */
+  #heard(open: OpenCall, executed: Request | null, reply: string | null): void {
+    const { clock, executedFor, member } = this.#options;
+    if (executed !== null) executedFor?.(member.id, executed);
+    if (open.isClosed) return;
+    // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
+    if (executed === null && reply?.startsWith("-") === false) return this.#finish(open, reply);
+    const { isRepeatable = false, untilMs } = open.call;
+    const [, slot, address] = /^-MOVED (\d+) (\S+)\r\n/.exec(reply?.slice(0, 400) ?? "") ?? [];
+    if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
+    open.skipped = reply === null ? open.skipped + 1 : 0;
+    if (reply !== null && isUnknownOutcome(reply)) open.lostReply = reply;
+    const goesAgain = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
+    if (!goesAgain) this.#end(open, reply);
+    else if (clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
+    else {
+      // The other node refuses whatever else comes from a requester once it has sent something back.
+      clock.endOfTurn(() => this.#forget(open));
+      clock.endOfTurn(() => open.isClosed || this.#wait(open));
+    }
+  }
+
+  #wait(open: OpenCall): void {
+    this.#waiting.add(open);
+    this.#timer ??= this.#options.clock.after(retryMs, () => {
+      this.#timer = null;
+      this.retry();
+    });
+  }
+
+  #end(open: OpenCall, reply: ShardReply): void {
+    this.#options.clock.endOfTurn(() => this.#finish(open, reply));
+  }
+
+  #finish(open: OpenCall, reply: ShardReply): void {
+    open.timer?.cancel();
+    if (open.isClosed || this.#isStopped) return;
+    if (reply === null || reply.startsWith("-") || !this.#keepClient(open)) this.#close(open);
+    open.done(reply);
+  }
+
+  /** Closes a call that has its reply, and keeps its client for another; false if enough are kept. */
+  #keepClient(open: OpenCall): boolean {
+    const idle = this.#idle.get(open.call.shardId) ?? [];
+    if (idle.length >= idlePerShardMax) return false;
+    open.isClosed = true;
+    idle.push(open.client);
+    this.#idle.set(open.call.shardId, idle);
+    return true;
+  }
+
+  #close(open: OpenCall): void {
+    if (open.isClosed) return;
+    open.isClosed = true;
+    open.client.isClosed = true;
+    this.#waiting.delete(open);
+    this.#forget(open);
+  }
+
+  #forget({ client }: OpenCall): void {
+    const { proxyOrigin, replica, sharding } = this.#options.member;
+    if (this.#isStopped) return;
+    sharding.proxy.forget(client);
+    proxyOrigin.forget(client);
+    replica.forget(client);
+  }
+}
+
+interface OpenCall {
+  readonly call: ShardCall;
+  readonly done: (reply: ShardReply) => void;
+  readonly client: CallClient;
+  isClosed: boolean;
+  /** The error of an earlier attempt whose outcome is unknown. */
+  lostReply: string | null;
+  /** How many nodes in a row have sent it back. A follower names its leader only for a command with keys. */
+  skipped: number;
+  timer: Timer | null;
+}
+
+/** What a leader sees as the client of a call. It makes one call at a time. */
+class CallClient implements Requester {
+  readonly reply = new ReplyBuffer();
+  user = "";
+  noTouch = false;
+  isClosed = false;
+  pendingReads = 0;
+  pendingWrites = 0;
+  batchNumber = 0;
+  pendingProxied = 0;
+  reported: ReportedCall | null = null;
+  /** `executed` is the request if it has run here. `reply` is null if it came back. */
+  heard: (executed: Request | null, reply: string | null) => void = () => undefined;
+
+  answered(request: Request): void {
+    this.#takeReport(request);
+    this.heard(request, byteStringOf(this.reply.takeAll()));
+  }
+
+  answeredByLeader(request: Request, encoded: Uint8Array): void {
+    this.#takeReport(request);
+    this.heard(null, byteStringOf(encoded));
+  }
+
+  takeBack(): void {
+    this.heard(null, null);
+  }
+
+  #takeReport({ report }: Request): void {
+    if (report === null || this.reported === null) return;
+    for (const [shardId, index] of report.published) reportMessage(this.reported, shardId, index);
+    // Every shard denies the same, and it counts once.
+    if (this.reported.report?.denials[0] !== undefined) return;
+    for (const denial of report.denials) (this.reported.report ??= new CallReport(false)).addDenial(denial);
+  }
+}

@@ -1,0 +1,146 @@
+// Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry.
+
+import type { Task } from "../../../archive/task.ts";
+import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../../engine/slots/footprint.ts";
+import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
+import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
+import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
+import {
+  type CrossShardTransaction,
+  pinnedDatabaseOf,
+  type Plan,
+  planOf,
+} from "../../entries/cross-shard/plan.ts";
+import { keysOf } from "../../../engine/keys-of.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import { errorFor } from "../../../resp/errors.ts";
+import { shardErrors } from "../../../resp/shard-errors.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
+import { provideScripts } from "./scripts.ts";
+import { ask, patienceEndOf, pause, type Session } from "./session.ts";
+import { isUnknownOutcome } from "./shard-calls.ts";
+import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
+import { validatedRead } from "./validated-read.ts";
+
+/** After so many reads whose keys changed in between, the keys are locked. */
+const validatedReadsMax = 3;
+/** So many attempts follow each other without a pause. */
+const quickAttemptsMax = 6;
+const pauseMsMax = 20;
+/** Longer arguments that are no keys or channels mean nothing to permissions. */
+const checkedBytesMax = 256;
+const discarded = `-${errorFor.transactionDiscarded("")}`;
+
+/** Returns the encoded reply of EXEC. The user needs the permission for `checked`. */
+export function* runTransaction(
+  session: Session,
+  transaction: CrossShardTransaction,
+  checkedCalls: readonly FoundCall[] = transaction.calls,
+): Task<string> {
+  const untilMs = patienceEndOf(session);
+  const checked = checkedCalls.map(withoutValues);
+  const findings: Findings = { clockMs: 0, home: null, owners: new Set() };
+  const isWrite = transaction.calls.some(
+    ({ command }) => command.flags.includes("write") || command.isLogged === true,
+  );
+  for (let count = 1; ; count++) {
+    const known = session.layout();
+    const layout =
+      findings.owners.size === 0
+        ? known
+        : { ...known, owners: [...findings.owners.union(new Set(known.owners))] };
+    const plan = planOf(session.commands, transaction, layout, findings.home);
+    if (typeof plan === "string") return errorReply(plan);
+    const attempt = { session, plan, checked, untilMs };
+    const pinned = pinnedDatabaseOf(transaction, layout.pins);
+    const guard = pinned === null ? null : pinGuard(pinned);
+    const steps =
+      guard === null
+        ? plan.steps
+        : transaction.calls.map((call) => ({ ...call, shardId: layout.shardOf(guard) }));
+    let result: AttemptResult;
+    if (!(yield* provideScripts(session, steps))) result = "later";
+    else if (guard !== null) {
+      const args = transactionArgs([guard, ...transaction.watched], transaction.calls, isWrite);
+      result = yield* onOneShard(attempt, layout.shardOf(guard), args);
+    } else if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax)
+      result = yield* validatedRead(attempt);
+    else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide && plan.gathering === null)
+      result = yield* onOneShard(
+        attempt,
+        plan.home,
+        transactionArgs(transaction.watched, transaction.calls, true),
+      );
+    else result = yield* new TwoPhaseCommit(attempt, findings).run();
+    if (typeof result !== "string") return result.reply;
+    session.counts.retries++;
+    const isQuick = result === "again" && count < quickAttemptsMax;
+    if (!isQuick && session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
+    if (!isQuick) yield* pause(session, Math.min(count, pauseMsMax));
+  }
+}
+
+/** As `runTransaction` for one command; returns its reply. */
+export function* runCommand(session: Session, call: FoundCall, checked: FoundCall = call): Task<string> {
+  return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call] }, [checked]));
+}
+
+/** The reply of a command, given that of a transaction which has no other. */
+export function onlyReplyIn(reply: string): string {
+  if (reply.startsWith(discarded)) return `-${reply.slice(discarded.length)}`;
+  return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;
+}
+
+/** Runs an EVALSHA whose keys are on one shard, once that shard has the script. Null if the keys are on several. */
+export function* runScriptOnOneShard(session: Session, call: FoundCall): Task<string | null> {
+  const { args, dbIndex } = call;
+  const { protocol } = session.requester.reply;
+  const untilMs = patienceEndOf(session);
+  while (session.clock.monotonicMs() < untilMs) {
+    const layout = session.layout();
+    const [shardId = layout.own, ...others] = new Set(
+      routingKeysOf(call, layout.pins).map((key) => layout.shardOf(key)),
+    );
+    if (others.length > 0 || shardId === "") return null;
+    const isProvided = yield* provideScripts(session, [{ shardId, args, dbIndex }]);
+    const reply = isProvided ? yield* ask(session, { shardId, args, dbIndex, untilMs, protocol }) : null;
+    if (reply !== null && !isSlotOnTheWay(reply)) return reply;
+    yield* pause(session, pauseMsMax);
+  }
+  return errorReply(crossShardErrors.notExecuted);
+}
+
+/** Other errors that begin with TRYAGAIN may be the reply of a script that has run. */
+function isSlotOnTheWay(reply: string): boolean {
+  return reply.startsWith(`-${shardErrors.slotOnTheWay(0).split("0")[0]}`);
+}
+
+function isPlainRead({ gathering, probes, shares }: Plan): boolean {
+  return gathering === null && probes.length === 0 && ![...shares.values()].some(({ isWhole }) => isWhole);
+}
+
+/** One log entry or read, which checks the permissions itself. */
+function* onOneShard(
+  { session, untilMs }: Attempt,
+  shardId: ShardId,
+  args: readonly string[],
+): Task<AttemptResult> {
+  const reply = yield* ask(session, {
+    shardId,
+    args,
+    untilMs,
+    protocol: session.requester.reply.protocol,
+  });
+  return reply === null || (isErrorReply(reply) && !isUnknownOutcome(reply))
+    ? afterRefusal(reply)
+    : { reply };
+}
+
+function withoutValues({ command, args, dbIndex }: FoundCall): InnerCall {
+  if (command.group === "pubsub" || args.every(({ length }) => length <= checkedBytesMax))
+    return { args, dbIndex };
+  const keys = new Set(keysOf(command, args));
+  return { dbIndex, args: args.map((arg, at) => (keys.has(at) ? arg : arg.slice(0, checkedBytesMax))) };
+}

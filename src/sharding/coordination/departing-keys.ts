@@ -1,0 +1,66 @@
+// The keys of departing slots, as their source sends them: all of them once, a little at a time while everybody changes them, then
+// what has changed since, in the order of the changes. What the target has in the end is the state at FENCE, whatever it was sent before.
+
+import { KeyDigest } from "../../keyspace/key-digest.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { pieceKeysMax, pieceOf, pieceWith } from "../entries/key-copies.ts";
+import { type SlotWalk, walkStart } from "../../engine/slots/slot-keys.ts";
+import type { Departure } from "../state/move.ts";
+import type { Work } from "../state/next-step.ts";
+import type { Progress } from "../state/progress.ts";
+
+export interface Piece {
+  /** Null when none of the keys looked at are in the slots: there is nothing to send. */
+  readonly texts: readonly string[] | null;
+  /** Where the next one goes on. */
+  readonly progress: Progress;
+}
+
+/** Where copying begins. */
+export function firstProgress({ revision }: Keyspace): Progress {
+  return { kind: "walk", revision, ...walkStart };
+}
+
+/** What there is left to copy behind `progress`. */
+export function leftToCopy({ changes }: Departure, progress: Progress | null): Work["left"] {
+  if (progress?.kind !== "tail") return "all";
+  let count = 0;
+  for (const _ of changes.after(progress.revision)) if (++count > pieceKeysMax) return "much";
+  return count === 0 ? "nothing" : "little";
+}
+
+/** The piece behind `progress`; `walk` is that of this leader over the slots. */
+export function nextPiece(
+  keyspace: Keyspace,
+  departure: Departure,
+  progress: Progress,
+  walk: SlotWalk,
+): Piece {
+  if (progress.kind === "walk") return pieceOfWalk(keyspace, walk, progress);
+  const changes = Array.from(departure.changes.after(progress.revision).take(pieceKeysMax));
+  const { texts, count } = pieceOf(keyspace, changes);
+  return { texts, progress: { kind: "tail", revision: changes[count - 1]?.revision ?? progress.revision } };
+}
+
+function pieceOfWalk(keyspace: Keyspace, walk: SlotWalk, place: Progress & { kind: "walk" }): Piece {
+  const { dbIndex, found, next } = walk.step(keyspace, place);
+  const { revision } = place;
+  const { texts, count } =
+    found.length === 0 ? { texts: null, count: 0 } : pieceWith(keyspace, dbIndex, found);
+  const rest = found[count];
+  if (rest !== undefined) return { texts, progress: { ...place, dbIndex, cursor: rest.sequence } };
+  if (next !== null) return { texts, progress: { kind: "walk", revision, ...next } };
+  return { texts, progress: { kind: "tail", revision } };
+}
+
+/** What the target must have, once it has been sent everything. Clients wait meanwhile, so it looks at keys of these slots alone. */
+export function digestOfSlots({ databases }: Keyspace, { slots }: Departure): string {
+  const digest = new KeyDigest();
+  for (const database of databases) {
+    if (database.size === 0) continue;
+    for (const range of slots)
+      for (const { key, version } of database.bySlot().entriesIn(range))
+        digest.add(database.index, key, version);
+  }
+  return digest.text;
+}

@@ -1,0 +1,145 @@
+// Keeps a shard that was declared lost (sharding/state/takeover.ts) from serving when its nodes come back. The leader does two things:
+//
+//   asks    whether its own shard is lost, the first time that this process leads and after a long time without a leader. Commands on
+//           slots wait for the answers, for one election timeout at most: a shard that reaches no other one must still serve.
+//   tells   each lost shard that it is lost, at its last addresses, until that shard has recorded it
+
+import { barArgs, takeoverCommand } from "../entries/takeover-entries.ts";
+import { unknownNode } from "../state/lost-shard.ts";
+import type { Shard } from "../state/shard.ts";
+import type { ShardId } from "../state/slot-table.ts";
+import { isRetired } from "../state/takeover.ts";
+import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import { callRemoteShard } from "./remote-shard-calls.ts";
+
+export interface LostShardWatchOptions extends Pick<
+  ShardEnvironment,
+  "clock" | "commands" | "config" | "logger" | "network"
+> {
+  readonly member: LeadingMember & Pick<ShardMember, "level" | "rules" | "replica">;
+  /** Commands that were held may go on. */
+  readonly slotsReopened: () => void;
+}
+
+/** So many election timeouts without a leader are more than a failover takes. */
+const absenceTimeouts = 3;
+
+export class LostShardWatch {
+  readonly #options: LostShardWatchOptions;
+  /** `due`: commands wait. `unanswered`: they do not, and the question is repeated. `lost`: they wait until the shard has retired. */
+  #standing: "due" | "unanswered" | "member" | "lost" = "due";
+  /** When this node last had a leader, on the monotonic clock. */
+  #ledMs = 0;
+  /** When the next question may be asked, or the next attempt to retire be made. */
+  #nextAskMs = 0;
+  /** When each lost shard is told next; Infinity while it is being told, and once it knows. */
+  readonly #nextTellMs = new Map<ShardId, number>();
+  #hasWarned = false;
+
+  constructor(options: LostShardWatchOptions) {
+    this.#options = options;
+  }
+
+  /** Whether commands on slots have to wait. */
+  get isHolding(): boolean {
+    if (this.#standing === "member" || this.#standing === "unanswered") return false;
+    const shard = this.#shard;
+    return shard !== null && shard.remoteShards.size > 0 && this.#options.member.rules.takesOverShards;
+  }
+
+  /** To be called when entries have been applied, and now and then. */
+  look(): void {
+    const { clock, member } = this.#options;
+    const shard = this.#shard;
+    if (shard === null || !member.rules.takesOverShards) return;
+    if (isRetired(shard)) return this.#retired();
+    const nowMs = clock.monotonicMs();
+    const wasAbsent = nowMs - this.#ledMs > absenceTimeouts * this.#timeoutMs;
+    if (wasAbsent && this.#standing !== "lost") this.#standing = "due";
+    if (member.disposition !== "wait") this.#ledMs = nowMs;
+    if (member.disposition !== "serve") return;
+    if (this.#standing !== "member" && nowMs >= this.#nextAskMs) {
+      if (this.#standing === "lost") this.#retire(shard);
+      else this.#ask(shard);
+    }
+    if (shard.lost.size > 0) this.#tellLost(shard, nowMs);
+  }
+
+  get #shard(): Shard | null {
+    return this.#options.member.replica.stateMachine.keyspace.shard;
+  }
+
+  get #timeoutMs(): number {
+    return this.#options.config.get("election-timeout");
+  }
+
+  /** Asks all nodes at once, and needs one answer from each shard: another lost shard may be among them. */
+  #ask({ id, shardedClusterId, remoteShards }: Shard): void {
+    if (remoteShards.size === 0) return void (this.#standing = "member");
+    const { clock, slotsReopened } = this.#options;
+    const args = [takeoverCommand.name, "check", shardedClusterId, id];
+    const open = new Map([...remoteShards].map(([other, { nodes }]) => [other, nodes.length]));
+    let silentCount = open.size;
+    let isOver = false;
+    const finish = (): void => {
+      if (isOver) return;
+      isOver = true;
+      timer.cancel();
+      this.#nextAskMs = silentCount > 0 ? clock.monotonicMs() + this.#timeoutMs : 0;
+      if (this.#standing === "lost") return;
+      this.#standing = silentCount > 0 ? "unanswered" : "member";
+      slotsReopened();
+    };
+    const timer = clock.after(this.#timeoutMs, finish);
+    this.#nextAskMs = Infinity;
+    for (const [other, { nodes }] of remoteShards)
+      for (const node of nodes)
+        callRemoteShard(this.#options, { shard: other, nodes: [node], args }, (answer) => {
+          if (answer?.kind === "integer" && Number(answer.value) === 1) {
+            this.#standing = "lost";
+            finish();
+            this.#nextAskMs = 0;
+            return this.look();
+          }
+          const left = open.get(other);
+          if (left === undefined) return;
+          if (answer !== null) silentCount--;
+          if (answer !== null || left === 1) open.delete(other);
+          else open.set(other, left - 1);
+          if (open.size === 0) finish();
+        });
+  }
+
+  #retire({ id, shardedClusterId }: Shard): void {
+    const { clock, commands, member } = this.#options;
+    this.#nextAskMs = clock.monotonicMs() + this.#timeoutMs;
+    const args = barArgs(shardedClusterId, id, { successor: "", nodes: [unknownNode] });
+    askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, () => undefined);
+  }
+
+  #retired(): void {
+    if (this.#hasWarned) return;
+    const { clock, logger, slotsReopened } = this.#options;
+    this.#hasWarned = true;
+    logger.warning(
+      "This shard was declared lost by vlot restore --rejoin, and serves no slots any more. Stop this node; to reuse it, empty its directory and join it to the new shard.",
+    );
+    clock.endOfTurn(slotsReopened);
+  }
+
+  #tellLost({ lost, shardedClusterId }: Shard, nowMs: number): void {
+    for (const [id, known] of lost) {
+      if (nowMs < (this.#nextTellMs.get(id) ?? 0)) continue;
+      this.#nextTellMs.set(id, Infinity);
+      let open = known.nodes.length;
+      let isTold = false;
+      const args = barArgs(shardedClusterId, id, known);
+      for (const node of known.nodes)
+        callRemoteShard(this.#options, { shard: id, nodes: [node], args }, (answer) => {
+          isTold ||= answer !== null;
+          if (--open === 0 && !isTold) this.#nextTellMs.set(id, nowMs + this.#timeoutMs);
+        });
+    }
+  }
+}

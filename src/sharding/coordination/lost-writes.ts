@@ -1,0 +1,151 @@
+// Finds out what became of writes that this node has forwarded to another shard, when the link to that shard's leader is lost.
+//
+// Each write carries the term of that leader, which logs it in that term or not at all. Every replica of the shard keeps the replies
+// (../requests/kept-replies.ts). So any of them can tell the reply; and one that has applied an entry of a later term without having seen the
+// write knows that it will never be executed. Only then is it sent again.
+
+import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import type { Clock, Timer } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import { textsIn } from "../../engine/slots/encoded-replies.ts";
+import type { ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { RemoteShardLinks } from "../../peer/remote-shard-links.ts";
+import type { LogPosition, ProxyOrigin } from "../../node/followers/proxy-origin.ts";
+import { outcomeMarks, outcomesWord, type SentWrite } from "../../node/requests/kept-replies.ts";
+import type { Request } from "../../node/requests/request.ts";
+import { readWaitingCall } from "../../node/requests/waiting-call.ts";
+
+export interface LostWritesOptions {
+  readonly clock: Clock;
+  readonly links: RemoteShardLinks;
+  readonly origin: ProxyOrigin;
+  /** The links to all nodes of the shard that `link` leads to. */
+  readonly linksBeside: (link: number) => readonly number[];
+  /** Of this node's cluster. */
+  readonly level: () => number;
+  /** Writes that had to wait may go now, and replies may have been written. */
+  readonly changed: () => void;
+}
+
+interface Question {
+  readonly requestId: number;
+  readonly writes: readonly SentWrite[];
+}
+
+const askEveryMs = 20;
+/** A replica that was restored from a snapshot since a position cannot tell that a write was not executed, so positions are kept recent. */
+const positionAgeMsMax = 1000;
+/** Above the ids of forwarded commands. */
+const firstQuestionId = 2 ** 52;
+const writesPerQuestionMax = 10_000;
+
+/** One for each member. */
+export class LostWrites {
+  readonly #options: LostWritesOptions;
+  /** By link: where the log of the node behind it stood. */
+  readonly #positions = new Map<number, LogPosition & { readonly atMs: number }>();
+  /** By link; one at a time. */
+  readonly #questions = new Map<number, Question>();
+  #nextId = firstQuestionId;
+  #timer: Timer | null = null;
+
+  constructor(options: LostWritesOptions) {
+    this.#options = options;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** False if the request has to wait until the term of the node behind `link` is known. */
+  mayGo(request: Request, link: number): boolean {
+    const { clock, level, links } = this.#options;
+    if (
+      !isTraced(request) ||
+      !rulesAt(level()).tracesForwardedWrites ||
+      !rulesAt(links.levelOf(link)).tracesForwardedWrites
+    )
+      return true;
+    const position = this.#positions.get(link);
+    if (position === undefined || clock.monotonicMs() - position.atMs > positionAgeMsMax) this.#ask(link, []);
+    return position !== undefined;
+  }
+
+  /** As `ProxyOriginOptions.positionFor`. */
+  positionFor(request: Request, link: number): LogPosition | undefined {
+    return isTraced(request) ? this.#positions.get(link) : undefined;
+  }
+
+  /** To be called before the origin gets the responses. */
+  receive(link: number, responses: readonly ProxyResponse[]): void {
+    for (const response of responses) {
+      // It may have been sent back for its term.
+      if (response.kind === "notExecuted") this.#positions.delete(link);
+      if (response.requestId < firstQuestionId) continue;
+      const question = this.#questions.get(link);
+      if (question?.requestId !== response.requestId) continue;
+      this.#questions.delete(link);
+      if (response.kind === "reply") this.#answered(link, question, byteStringOf(response.bytes));
+    }
+  }
+
+  /** To be called after the origin has heard of it. */
+  linkDown(link: number): void {
+    this.#positions.delete(link);
+    this.#questions.delete(link);
+    this.#askLater();
+  }
+
+  #askLater(): void {
+    const { clock, linksBeside, origin } = this.#options;
+    this.#timer ??= clock.after(askEveryMs, () => {
+      this.#timer = null;
+      const lost = origin.openWrites();
+      for (const [link, writes] of lost)
+        for (const other of linksBeside(link)) this.#ask(other, writes.slice(0, writesPerQuestionMax));
+      if (lost.size > 0) this.#askLater();
+    });
+  }
+
+  #ask(link: number, writes: readonly SentWrite[]): void {
+    const { links } = this.#options;
+    if (this.#questions.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
+    const requestId = this.#nextId++;
+    const args = [
+      outcomesWord,
+      ...writes.flatMap((write) => [write.requestId, write.term, write.index].map(String)),
+    ];
+    const head = {
+      kind: "request",
+      clientId: 0,
+      term: 0,
+      dbIndex: 0,
+      protocol: 2,
+      noTouch: false,
+      user: "",
+    } as const;
+    if (links.send(link, { ...head, requestId, args })) this.#questions.set(link, { requestId, writes });
+  }
+
+  #answered(link: number, { writes }: Question, reply: string): void {
+    const { changed, clock, origin } = this.#options;
+    const [term = "0", index = "0", ...outcomes] = reply.startsWith("*") ? textsIn(reply) : [];
+    const wasKnown = this.#positions.has(link);
+    this.#positions.set(link, { term: Number(term), index: Number(index), atMs: clock.monotonicMs() });
+    for (const [at, outcome] of outcomes.entries()) {
+      const requestId = writes[at]?.requestId ?? -1;
+      const rest = bytesOf(outcome.slice(1));
+      if (outcome[0] === outcomeMarks.executed) origin.wasExecuted(requestId, rest);
+      else if (outcome[0] === outcomeMarks.notExecuted) origin.wasNotExecuted(requestId, null);
+      else if (outcome[0] === outcomeMarks.dropped)
+        origin.wasNotExecuted(requestId, readWaitingCall(rest)?.args ?? null);
+    }
+    origin.applied();
+    if (!wasKnown || writes.length > 0) clock.endOfTurn(changed);
+  }
+}
+
+/** The steps of a cross-shard transaction can be repeated instead; and the origin would wait for its own log at the others. */
+function isTraced({ command, isWrite }: Request): boolean {
+  return isWrite && command.carriesClock !== true && command.isAwaitedHere !== true;
+}

@@ -1,0 +1,67 @@
+// What the coordination of shards needs of the node that it runs on.
+
+import type { Clock } from "../../base/clock.ts";
+import type { LevelRules } from "../../base/level-rules.ts";
+import type { Logger } from "../../base/logger.ts";
+import type { Random } from "../../base/random.ts";
+import type { Config } from "../../config/config.ts";
+import type { Address } from "../../config/option.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import type { CatchUp } from "../../node/followers/catch-up.ts";
+import type { FollowerReads } from "../../node/followers/follower-reads.ts";
+import type { ProxyOrigin } from "../../node/followers/proxy-origin.ts";
+import type { ProxyTarget, ProxyTargetOptions } from "../../node/followers/proxy-target.ts";
+import type { Replica } from "../../node/replica/replica.ts";
+import type { LeadingMember } from "../../node/requests/own-call.ts";
+import type { Request } from "../../node/requests/request.ts";
+import type { UnheardAnswers } from "../../node/requests/unheard-answers.ts";
+import type { Network } from "../../peer/connection.ts";
+import type { Raft } from "../../raft/raft.ts";
+import type { Member, NodeId } from "../../raft/types.ts";
+import type { Sharding } from "./sharding.ts";
+import type { MigrationLimits } from "./stepwise-copy.ts";
+
+/** The part of a cluster member that sharding uses. */
+export interface ShardMember extends LeadingMember {
+  readonly id: NodeId;
+  readonly raft: Raft;
+  readonly replica: Replica;
+  readonly level: number;
+  readonly rules: LevelRules;
+  readonly leader: Member | undefined;
+  /** The leader of now, or the last one known. */
+  readonly lastLeaderId: NodeId;
+  readonly members: readonly Member[];
+  readonly sharding: Sharding;
+  readonly catchUp: CatchUp;
+  readonly followerReads: FollowerReads;
+  readonly proxyOrigin: ProxyOrigin;
+  readonly proxyTarget: ProxyTarget;
+  readonly unheard: UnheardAnswers;
+  readonly indexing: { readonly isHolding: boolean; holds(request: Request): boolean };
+  tlsPortOf(id: NodeId): number;
+  wake(): void;
+}
+
+/** The services of the node. */
+export interface ShardEnvironment {
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly random: Random;
+  readonly network: Network;
+  readonly commands: CommandTable;
+  /** Left out where nobody has started nodes of other shards beside this one. */
+  readonly siblings?: Siblings | undefined;
+  /** The simulator makes them tiny. */
+  readonly migrationLimits?: MigrationLimits | undefined;
+  /** Told of requests that were executed here for clients of other nodes. */
+  readonly executedFor?: ProxyTargetOptions["executed"];
+}
+
+/** The other shards that were started together with this one, each with a node beside this one. */
+export interface Siblings {
+  readonly count: number;
+  /** Where those nodes are that run now, as seen from this one's address: whoever else has their ports is none of them. */
+  readonly running: (own: Address) => readonly Address[];
+}

@@ -1,0 +1,306 @@
+// Passes commands of this node's clients on to the leaders of other shards, and takes theirs. It is the proxy of a follower
+// (../followers/proxy-origin.ts, proxy-target.ts) but for one thing: this node has no log that tells what became of a write whose
+// answer is lost, so it asks the nodes of that shard (lost-writes.ts).
+//
+// Where a slot is this node knows from its own log, as old as that may be. Whoever is asked in vain says where to go (MOVED), and that counts until the log
+// tells something new.
+
+import { slotOfCall, slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
+import { callWithBody } from "../../commands/scripting/evaluation.ts";
+import type { Unblocking } from "../../commands/waiting/unblock.ts";
+import type { Definitions } from "../../keyspace/definitions.ts";
+import { RemoteShardLinks, type RemoteShardListener } from "../../peer/remote-shard-links.ts";
+import type { LinkEnvironment } from "../../peer/transport-options.ts";
+import { errors } from "../../resp/errors.ts";
+import type { Pins } from "../state/pins.ts";
+import { addressParts, type ShardNode } from "../state/remote-shard.ts";
+import type { Shard } from "../state/shard.ts";
+import type { ShardId } from "../state/slot-table.ts";
+import { ProxyOrigin, type ProxyOriginOptions } from "../../node/followers/proxy-origin.ts";
+import type { Request, Requester } from "../../node/requests/request.ts";
+import type { UnheardAnswers } from "../../node/requests/unheard-answers.ts";
+import { LostWrites } from "./lost-writes.ts";
+import type { ShardEnvironment } from "./member.ts";
+
+export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
+  readonly links: LinkEnvironment;
+  /** Null while the cluster is the only shard. */
+  readonly shard: () => Shard | null;
+  readonly pins: () => Pins;
+  /** Of this node's cluster. */
+  readonly level: () => number;
+  /** Those of the state that is applied here. */
+  readonly definitions: () => Definitions;
+  /** Of the first request: another one for each life of the node. */
+  readonly firstId: number;
+  /** Takes what nodes of other shards pass on. */
+  readonly target: Pick<RemoteShardListener, "requests" | "sessionClosed">;
+  /** Gives back what was taken for clients that have gone, to whichever shard. */
+  readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
+  /** Commands that could not go may go now. */
+  readonly changed: () => void;
+  /** Replies have been written: let them leave. */
+  readonly repliesWritten: () => void;
+}
+
+const noScriptAnswer = Buffer.from(`-${errors.noScript}\r\n`);
+
+/** The way to another shard, by the node of it that leads as far as this one knows. */
+export interface ShardWay {
+  readonly shardId: ShardId;
+  readonly node: ShardNode;
+  /** Number of the link to that node. */
+  readonly link: number;
+}
+
+/** Nothing of another shard's state is here. */
+const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
+  state: {
+    appliedTerm: 0,
+    argsOfWaiter: () => [],
+    isLocked: () => false,
+    isWaiting: () => false,
+    read: () => 0,
+  },
+  waiting: { add: () => undefined, release: () => undefined },
+};
+
+/** Both sides of it, for one member. */
+export class RemoteShardProxy {
+  readonly links: RemoteShardLinks;
+  readonly #options: RemoteShardProxyOptions;
+  readonly #origin: ProxyOrigin;
+  readonly #lost: LostWrites;
+  readonly #shardOfLink = new Map<number, ShardId>();
+  /** Where commands were sent by those who did not answer them: by slot, and the leaders of whole shards. */
+  readonly #slotHints = new Map<number, ShardWay>();
+  readonly #leaderHints = new Map<ShardId, ShardNode>();
+  readonly #ways = new WeakMap<ShardNode, ShardWay>();
+  readonly #writtenTo = new WeakMap<object, Set<ShardId>>();
+  #hintCount = 0;
+  /** Of the log's table, when the hints came. */
+  #hintedRevision = 0;
+
+  constructor(options: RemoteShardProxyOptions) {
+    this.#options = options;
+    this.links = new RemoteShardLinks(options.links, {
+      ...options.target,
+      changed: options.changed,
+      responses: (from, responses) => {
+        this.#lost.receive(from, responses);
+        this.#origin.receive(from, responses);
+        options.repliesWritten();
+      },
+      linkDown: (from) => {
+        this.#origin.linkLost(from);
+        this.#lost.linkDown(from);
+        options.repliesWritten();
+      },
+      isQuiet: () => this.#origin.outstandingCount === 0,
+    });
+    this.#origin = new ProxyOrigin({
+      ...nothingKnown,
+      node: options.links.nodeId,
+      firstId: options.firstId,
+      clock: options.clock,
+      term: () => 0,
+      positionFor: (request, to) => this.#lost.positionFor(request, to),
+      send: (to, request) => this.links.send(to, request),
+      levelOf: (to) => this.links.levelOf(to),
+      closeClient: (to, clientId) => this.links.closeClient(to, clientId),
+      unheard: options.unheard,
+    });
+    this.#lost = new LostWrites({
+      ...options,
+      links: this.links,
+      origin: this.#origin,
+      linksBeside: (link) => {
+        const shardId = this.#shardOfLink.get(link) ?? "";
+        const nodes = options.shard()?.remoteShards.get(shardId)?.nodes ?? [];
+        return nodes.map((node) => this.#wayBy(shardId, node).link);
+      },
+    });
+  }
+
+  stop(): void {
+    this.#lost.stop();
+    this.links.stop();
+  }
+
+  /** Requests on their way, and how others have fared, for INFO. */
+  get counts(): Pick<ProxyOrigin, "failedRequests" | "failedResponses" | "outstandingCount" | "requests"> {
+    return this.#origin;
+  }
+
+  /** To be called now and then. */
+  look(): void {
+    const { config } = this.#options;
+    this.#origin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
+  }
+
+  /** Another one than before whenever a command may have to go elsewhere than before. */
+  get revision(): number {
+    const shard = this.#options.shard();
+    return shard === null ? 0 : revisionOf(shard) + this.#hintCount + this.pins.epoch;
+  }
+
+  /** As this node has applied them. */
+  get pins(): Pins {
+    return this.#options.pins();
+  }
+
+  /** The way to the shard that has the slot of a call's first key; null when that is this one, or nobody can be asked. */
+  wayFor(call: SlottedCall): ShardWay | null {
+    const shard = this.#options.shard();
+    if (shard === null) return null;
+    const slot = slotOfCall(this.#options.commands, call, this.pins);
+    const first = slot === "several" ? slotsOfCall(this.#options.commands, call, this.pins)[0]! : slot;
+    if (first === "none" || shard.table.isOwn(first)) return null;
+    const way = this.#wayTo(shard, first);
+    return way === null || this.links.isTooOld(way.link) ? null : way;
+  }
+
+  /** The owner of a slot as far as this node has heard; "" for none. */
+  shardOfSlot(slot: number): ShardId {
+    const shard = this.#options.shard();
+    if (shard === null) return "";
+    this.#dropOldHints(shard);
+    const hint = shard.table.isOwn(slot) ? undefined : this.#slotHints.get(slot);
+    return hint?.shardId ?? shard.table.ownerOf(slot);
+  }
+
+  /** The way to another shard, by its presumed leader or the `skipped`th node after it; null when nobody can be asked. */
+  wayToShard(shardId: ShardId, skipped: number): ShardWay | null {
+    const shard = this.#options.shard();
+    if (shard === null) return null;
+    this.#dropOldHints(shard);
+    const hinted =
+      this.#slotHints.size === 0
+        ? undefined
+        : [...this.#slotHints.values()].findLast((way) => way.shardId === shardId);
+    const nodes = shard.remoteShards.get(shardId)?.nodes ?? [];
+    const leader = this.#leaderHints.get(shardId) ?? hinted?.node ?? nodes[0];
+    const node =
+      skipped === 0
+        ? leader
+        : nodes[(nodes.findIndex(({ id }) => id === leader?.id) + skipped) % nodes.length];
+    const way = node === undefined ? null : this.#wayBy(shardId, node);
+    return way === null || this.links.isTooOld(way.link) ? null : way;
+  }
+
+  /** Passes a request on; false when it cannot go now. */
+  submit(request: Request, { link }: ShardWay): boolean {
+    return this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
+  }
+
+  /** Whoever was asked for a key of `slot` says that the node at `address` has it. Returns whether that was not known. */
+  redirected(slot: number, address: string): boolean {
+    const shard = this.#options.shard();
+    if (shard === null) return false;
+    this.#dropOldHints(shard);
+    const told = addressParts(address);
+    for (const [shardId, { nodes }] of shard.remoteShards) {
+      const node = nodes.find((each) => {
+        const { host, port } = addressParts(each.address);
+        return port === told.port && host === told.host;
+      });
+      if (node === undefined) continue;
+      if (this.#wayTo(shard, slot)?.node === node) return false;
+      // The slot may have come back to the owner that the log knows.
+      this.#slotHints.delete(slot);
+      if (shard.table.ownerOf(slot) === shardId) this.#leaderHints.set(shardId, node);
+      else this.#slotHints.set(slot, this.#wayBy(shardId, node));
+      this.#hintCount++;
+      return true;
+    }
+    return false;
+  }
+
+  /**
+   * What to ask instead where `call` was answered so: another shard may not know a script that was loaded on this one. Null when the answer
+   * stands.
+   */
+  insteadOf({ args, dbIndex }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
+    const definitions = this.#options.definitions();
+    const withBody = isNoScript(encoded) ? callWithBody(definitions, args) : null;
+    const found = withBody === null ? null : this.#options.commands.lookup(withBody);
+    return withBody === null || found?.kind !== "command" || found.command.scope !== "data"
+      ? null
+      : { command: found.command, args: withBody, dbIndex, slot: null };
+  }
+
+  /** `client` writes to another shard. */
+  writesTo(client: object, shardId: ShardId): void {
+    const known = this.#writtenTo.get(client);
+    if (known === undefined) this.#writtenTo.set(client, new Set([shardId]));
+    else known.add(shardId);
+  }
+
+  /**
+   * On how many nodes of its shard, besides the leader, each write is for certain that a client has had done by other shards: on a majority. Infinity
+   * when there is none.
+   */
+  certainCopiesOf(client: object): number {
+    const { remoteShards } = this.#options.shard() ?? { remoteShards: null };
+    let copies = Infinity;
+    for (const id of this.#writtenTo.get(client) ?? [])
+      copies = Math.min(copies, Math.floor((remoteShards?.get(id)?.nodes.length ?? 0) / 2));
+    return copies;
+  }
+
+  /** The requester is gone, and wants nothing any more. */
+  forget(requester: Requester): void {
+    this.#origin.forget(requester);
+  }
+
+  /** As `ProxyOrigin.unblock`. */
+  unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
+    this.#origin.unblock(requester, how, done);
+  }
+
+  /** Nobody will hear this answer to a command that takes something. */
+  giveBack(request: Request, encoded: Uint8Array): void {
+    this.#options.unheard.add(request, encoded);
+  }
+
+  #wayTo(shard: Shard, slot: number): ShardWay | null {
+    this.#dropOldHints(shard);
+    const hint = this.#slotHints.get(slot);
+    if (hint !== undefined) return this.#wayBy(hint.shardId, hint.node);
+    const shardId = shard.table.ownerOf(slot);
+    const node = this.#leaderHints.get(shardId) ?? shard.remoteShards.get(shardId)?.nodes[0];
+    return node === undefined ? null : this.#wayBy(shardId, node);
+  }
+
+  #wayBy(shardId: ShardId, node: ShardNode): ShardWay {
+    const known = this.#ways.get(node);
+    if (known !== undefined && this.links.has(known.link)) return known;
+    const link = this.links.numberOf({ clusterId: shardId, id: node.id, ...addressParts(node.address) });
+    const way = { shardId, node, link };
+    this.#ways.set(node, way);
+    for (const old of this.#shardOfLink.keys()) {
+      if (this.links.has(old)) continue;
+      this.#shardOfLink.delete(old);
+      this.#lost.linkDown(old);
+    }
+    this.#shardOfLink.set(link, shardId);
+    return way;
+  }
+
+  #dropOldHints(shard: Shard): void {
+    const revision = revisionOf(shard);
+    if (revision === this.#hintedRevision) return;
+    this.#hintedRevision = revision;
+    this.#slotHints.clear();
+    this.#leaderHints.clear();
+  }
+}
+
+function revisionOf({ revision, table }: Shard): number {
+  return revision + table.revision;
+}
+
+/** Whether an encoded reply is the error NOSCRIPT. */
+export function isNoScript(encoded: Uint8Array): boolean {
+  return encoded.length === noScriptAnswer.length && noScriptAnswer.equals(encoded);
+}

@@ -1,0 +1,256 @@
+// The moves of slots away from this shard, while this node leads it: a driver for each, and the hold on commands before a slot is
+// fenced, so that nobody is in the middle of a command then.
+
+import { assert } from "../../base/assert.ts";
+import { slotsOfCall } from "../../engine/slots/ownership.ts";
+import type { Departure } from "../state/move.ts";
+import type { Shard } from "../state/shard.ts";
+import type { ShardId } from "../state/slot-table.ts";
+import { confirmState } from "../../node/replica/read-barrier.ts";
+import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
+import type { Request } from "../../node/requests/request.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import { MigrationDriver } from "./migration-driver.ts";
+import { IdleLines } from "./idle-lines.ts";
+import { type MoveWork, restMsAfter } from "./move-pace.ts";
+import { callRemoteShard } from "./remote-shard-calls.ts";
+import { defaultMigrationLimits } from "./stepwise-copy.ts";
+
+export interface ShardMovesOptions extends Pick<
+  ShardEnvironment,
+  "clock" | "commands" | "config" | "logger" | "migrationLimits" | "network" | "siblings"
+> {
+  readonly member: LeadingMember & Pick<ShardMember, "raft" | "replica">;
+  /** A shard has what it needs for its first slots: users and functions. */
+  readonly isInformed: (id: ShardId) => boolean;
+  readonly lacksIndexChange: (id: ShardId) => boolean;
+  /** Commands that were held may go on. */
+  readonly slotsReopened: () => void;
+}
+
+/** Moves whose keys are copied at the same time. */
+const copyingMax = 2;
+const retryMs = 50;
+const lockLookMs = 2;
+const changesMax = 5000;
+const freeingDelayMsMax = 60_000;
+const freeingLookMs = 200;
+
+export class ShardMoves {
+  readonly #options: ShardMovesOptions;
+  readonly #drivers = new Map<string, MigrationDriver>();
+  readonly #lines = new IdleLines();
+  /** Moves whose slots are about to be fenced. */
+  readonly #closing = new Set<string>();
+  /** Those for whose slots nobody is answered just now. */
+  #closed: ReadonlySet<string> = new Set();
+  /** As `departuresRevision` was at the last look; -1 when there is another reason for one. */
+  #seenRevision = -1;
+  /** The term in which this node leads and knows all that was written before; 0 while it does not. */
+  #term = 0;
+  #isConfirming = false;
+  #restUntilMs = 0;
+  /** How often keys had been read or written when that rest began. */
+  #keyUses = 0;
+  /** A move has yet to begin, since its target lacks something. */
+  #isWaiting = false;
+  #isStopped = false;
+
+  constructor(options: ShardMovesOptions) {
+    this.#options = options;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#lines.close();
+  }
+
+  /** To be called when entries have been applied, and now and then. Costs next to nothing while no slot is moving. */
+  look(): void {
+    const shard = this.#shard;
+    if (shard === null || (shard.departures.size === 0 && this.#drivers.size === 0)) return;
+    const { member } = this.#options;
+    if (member.disposition !== "serve" || this.#isStopped) this.#dropAll();
+    else if (this.#term !== member.raft.currentTerm) this.#confirm();
+    if (this.#seenRevision !== shard.departuresRevision || this.#isWaiting) {
+      this.#isWaiting = false;
+      this.#seenRevision = shard.departuresRevision;
+      if (this.#term !== 0) this.#chooseDrivers(shard);
+      this.#updateHeldSlots(shard);
+    }
+    for (const driver of this.#drivers.values()) driver.go();
+  }
+
+  #chooseDrivers(shard: Shard): void {
+    const { departures } = shard;
+    for (const id of this.#drivers.keys()) if (!departures.has(id)) this.#drop(id);
+    if (departures.size === 0) this.#lines.close();
+    let copying = 0;
+    for (const { id, stage, target } of departures.values()) {
+      // The takeover decides about these slots.
+      if (stage === "fenced" && shard.lost.has(target)) {
+        this.#drop(id);
+        continue;
+      }
+      if (stage === "copying" && this.#waitsForNews(shard, target)) continue;
+      // The others wait for their turn: what is copied early has to be copied again.
+      if (stage === "copying" && ++copying > copyingMax) continue;
+      if (!this.#drivers.has(id)) this.#newDriver(id);
+    }
+  }
+
+  #waitsForNews({ table }: Shard, target: ShardId): boolean {
+    if (table.runs().some(({ owner }) => owner === target) || this.#options.isInformed(target)) return false;
+    this.#isWaiting = true;
+    return true;
+  }
+
+  /** A slot of the command for which it has to wait until another shard has decided whose it is; undefined if there is none. */
+  closedSlotOf(request: Request): number | undefined {
+    return this.#closed.size === 0 ? undefined : this.#findClosedSlot(request);
+  }
+
+  #findClosedSlot(request: Request): number | undefined {
+    const shard = this.#shard;
+    if (request.command.usedKeys?.(request.args).isWhole === true)
+      return [...this.#closed].map((id) => shard?.departures.get(id)?.slots[0]?.first)[0];
+    const { pins } = this.#options.member.replica.stateMachine.keyspace;
+    return slotsOfCall(this.#options.commands, request, pins).find((slot) =>
+      this.#closed.has(shard?.departureOf(slot)?.id ?? ""),
+    );
+  }
+
+  get #shard(): Shard | null {
+    return this.#options.member.replica.stateMachine.keyspace.shard;
+  }
+
+  #updateHeldSlots({ departures }: Shard): void {
+    const closed = new Set<string>();
+    for (const { id, stage } of departures.values()) {
+      if (stage !== "copying") this.#closing.delete(id);
+      if (stage === "fenced" || this.#closing.has(id)) closed.add(id);
+    }
+    const hasOpened = [...this.#closed].some((id) => !closed.has(id));
+    this.#closed = closed;
+    if (hasOpened) this.#options.slotsReopened();
+  }
+
+  /** A leader of late may have yet to apply what the one before it did, and has told the target. */
+  #confirm(): void {
+    if (this.#isConfirming) return;
+    this.#dropAll();
+    this.#seenRevision = -1;
+    this.#isConfirming = true;
+    const { member, commands } = this.#options;
+    const { currentTerm } = member.raft;
+    confirmState(member.replica, commands, (isConfirmed) => {
+      this.#isConfirming = false;
+      if (isConfirmed) this.#term = currentTerm;
+      this.#seenRevision = -1;
+      this.#options.clock.after(isConfirmed ? 0 : retryMs, () => this.look());
+    });
+  }
+
+  #dropAll(): void {
+    if (this.#term === 0) return;
+    this.#term = 0;
+    this.#seenRevision = -1;
+    for (const id of this.#drivers.keys()) this.#drop(id);
+    this.#closing.clear();
+  }
+
+  #drop(id: string): void {
+    this.#drivers.get(id)?.close();
+    this.#drivers.delete(id);
+  }
+
+  #newDriver(id: string): void {
+    const { clock, member, commands, logger } = this.#options;
+    const isCurrent = (): boolean => this.#drivers.get(id) === driver && !this.#isStopped;
+    const later =
+      <Args extends readonly unknown[]>(callback: (...args: Args) => void) =>
+      (...args: Args): void => {
+        if (isCurrent()) clock.endOfTurn(() => isCurrent() && callback(...args));
+      };
+    const driver = new MigrationDriver(id, {
+      keyspace: () => member.replica.stateMachine.keyspace,
+      changesMax,
+      // A shard that owns slots has taken part in each change itself.
+      lacksDefinitions: ({ target }) =>
+        this.#options.lacksIndexChange(target) &&
+        !this.#shard!.table.runs().some(({ owner }) => owner === target),
+      limits: this.#options.migrationLimits ?? defaultMigrationLimits,
+      write: (args, done) => {
+        logger.verbose(`Slots: ${args.slice(1, 3).join(" ")}`);
+        askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, (answer) => {
+          // The log takes nothing just now, as its disk is full or no majority answers.
+          if (answer.kind === "error") clock.after(retryMs, later(done));
+          else later(done)();
+        });
+      },
+      tell: (departure, args, done) => this.#tell(departure, args, later(done)),
+      holdSlots: (departure, done) => {
+        this.#closing.add(departure.id);
+        const shard = this.#shard;
+        if (shard !== null) this.#updateHeldSlots(shard);
+        const whenUnlocked = (): void => {
+          if (this.#shard?.hasLocksIn(departure.slots) === true) clock.after(lockLookMs, later(whenUnlocked));
+          else done();
+        };
+        confirmState(member.replica, commands, later(whenUnlocked));
+      },
+      awaitTurn: (work, callback) => {
+        const sinceMs = clock.monotonicMs();
+        const attempt = (): void => {
+          const waitMs = this.#waitMs(work, sinceMs);
+          if (waitMs > 0) return void clock.after(waitMs, later(attempt));
+          const begunMs = clock.monotonicMs();
+          callback();
+          this.#restAfter(work, begunMs);
+        };
+        attempt();
+      },
+      after: (delayMs, callback) => {
+        if (delayMs === 0) later(callback)();
+        else clock.after(delayMs, later(callback));
+      },
+    });
+    this.#drivers.set(id, driver);
+  }
+
+  #restAfter(work: MoveWork, begunMs: number): void {
+    const { clock, member } = this.#options;
+    const { counters, revision } = member.replica.stateMachine.keyspace;
+    const keyUses = revision + counters.hits + counters.misses;
+    const nowMs = clock.monotonicMs();
+    this.#restUntilMs = nowMs + restMsAfter(work, nowMs - begunMs, keyUses !== this.#keyUses);
+    this.#keyUses = keyUses;
+  }
+
+  /** How long what can wait has to, which is there since `sinceMs`. */
+  #waitMs(work: MoveWork, sinceMs: number): number {
+    const nowMs = this.#options.clock.monotonicMs();
+    // Slots that have yet to go come first, unless they cannot.
+    if (work === "freeing" && nowMs - sinceMs < freeingDelayMsMax && this.#isCopying()) return freeingLookMs;
+    return this.#restUntilMs - nowMs;
+  }
+
+  /** A move whose target has yet to free keys of the same slots waits for that, and nothing here may wait for it in turn. */
+  #isCopying(): boolean {
+    const departures = this.#shard?.departures;
+    for (const [id, { isHeldUp }] of this.#drivers)
+      if (!isHeldUp && departures?.get(id)?.stage === "copying") return true;
+    return false;
+  }
+
+  #tell({ target }: Departure, args: readonly string[], done: (answer: string | null) => void): void {
+    const shard = this.#shard;
+    assert(shard !== null, "one of several shards");
+    // It has left, with everything decided and forgotten, or is lost.
+    if (shard.departed.has(target) || shard.lost.has(target)) return done("gone 0 ");
+    const nodes = shard.remoteShards.get(target)?.nodes ?? [];
+    callRemoteShard({ ...this.#options, lines: this.#lines }, { shard: target, nodes, args }, (answer) => {
+      done(answer?.kind === "bulk" ? answer.text : null);
+    });
+  }
+}

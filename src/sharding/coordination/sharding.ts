@@ -1,0 +1,240 @@
+// What a member does for its cluster to be one of several shards; nothing while it is the only one.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { NodeId } from "../../raft/types.ts";
+import { prepareCommand } from "../entries/cross-shard/prepare.ts";
+import { pauseMsOf, quiesceCommand } from "../entries/cross-shard/quiesce.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { Coordinator } from "./cross-shard/coordinator.ts";
+import { LockQueue } from "./cross-shard/lock-queue.ts";
+import { Resolver } from "./cross-shard/resolver.ts";
+import { ShardCalls } from "./cross-shard/shard-calls.ts";
+import type { CrossShardStatus } from "./cross-shard/status.ts";
+import {
+  refusalByShard,
+  type Sight,
+  slotOfCall,
+  slotsOfCall,
+  type SlottedCall,
+} from "../../engine/slots/ownership.ts";
+import { giveBackCommand } from "../../commands/waiting/give-back.ts";
+import type { GivenBack } from "../../node/requests/unheard-answers.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import { callRemoteShard } from "./remote-shard-calls.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import type { TransportOptions } from "../../peer/transport-options.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { Request } from "../../node/requests/request.ts";
+import { AllShards } from "./all-shards.ts";
+import { DefinitionGossip } from "./definition-gossip.ts";
+import { LostShardWatch } from "./lost-shard-watch.ts";
+import { RemoteShardProxy } from "./remote-shard-proxy.ts";
+import { ShardMoves, type ShardMovesOptions } from "./shard-moves.ts";
+import { ShardMessages } from "./shard-messages.ts";
+import { SiblingShards } from "./sibling-shards.ts";
+import { AbandonedMoves } from "./abandoned-moves.ts";
+import { ShardGossiper, type ShardGossipOptions } from "./shard-gossip.ts";
+
+export interface ShardingOptions
+  extends ShardEnvironment, Omit<ShardMovesOptions, "isInformed" | "lacksIndexChange">, ShardGossipOptions {
+  readonly member: ShardMember;
+  readonly linkOptions: TransportOptions;
+  /** What this build can do. */
+  readonly featureLevel: number;
+  readonly files: { readonly identity: { readonly clusterId: string; readonly nodeId: NodeId } };
+  /** Told that held commands may run now, and that replies can be sent. */
+  readonly events: { changed(): void; repliesWritten(): void };
+}
+
+/** Numbers of requests begin below this, which leaves enough for any life of a node. */
+const requestIdsMax = 2 ** 48;
+
+/** Nobody in particular is told. */
+const ownSight: Sight = {};
+
+/** The part of one member, from its start to its end. */
+export class Sharding {
+  readonly proxy: RemoteShardProxy;
+  readonly definitions: DefinitionGossip;
+  readonly lostShards: LostShardWatch;
+  readonly calls: ShardCalls;
+  readonly all: AllShards;
+  readonly coordinator: Coordinator;
+  readonly locks: LockQueue;
+  readonly #resolver: Resolver;
+  readonly #options: ShardingOptions;
+  readonly #moves: ShardMoves;
+  readonly #abandoned: AbandonedMoves;
+  readonly #gossip: ShardGossiper;
+  readonly #messages: ShardMessages;
+  readonly #siblings: SiblingShards;
+  /** Until then, on the monotonic clock, PREPAREs are refused for a backup. */
+  #quietUntilMs = 0;
+
+  constructor(options: ShardingOptions) {
+    const { events, files, linkOptions, member, random } = options;
+    const { clusterId, nodeId } = files.identity;
+    this.#options = options;
+    this.proxy = new RemoteShardProxy({
+      ...options,
+      links: { ...options, clusterId, nodeId, options: linkOptions, clusterLevel: () => 0 },
+      shard: () => member.replica.stateMachine.keyspace.shard,
+      pins: () => member.replica.stateMachine.keyspace.pins,
+      definitions: () => member.replica.stateMachine.definitions,
+      level: () => member.level,
+      unheard: member.unheard,
+      firstId: random.below(requestIdsMax),
+      target: {
+        requests: (session, items) => member.proxyTarget.receive(session, items),
+        sessionClosed: (session) => member.proxyTarget.sessionClosed(session),
+      },
+      changed: () => {
+        this.calls.retry();
+        events.changed();
+      },
+      repliesWritten: () => events.repliesWritten(),
+    });
+    const calls = new ShardCalls(options);
+    this.calls = calls;
+    this.all = new AllShards({ ...options, calls, levels: () => member.replica.stateMachine.keyspace });
+    this.coordinator = new Coordinator({ ...options, calls });
+    this.#resolver = new Resolver({ ...options, calls });
+    const offerHeld = (): void => {
+      member.proxyTarget.standingChanged();
+      calls.retry();
+      events.changed();
+    };
+    this.locks = new LockQueue({
+      ...options,
+      transactions: () => member.replica.stateMachine.keyspace.shard?.transactions ?? null,
+      offerHeld,
+    });
+    this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
+    this.#moves = new ShardMoves({
+      ...options,
+      isInformed: (id) => this.definitions.isInformed(id),
+      lacksIndexChange: (id) => this.definitions.lacksIndexChange(id),
+    });
+    this.#abandoned = new AbandonedMoves(options);
+    this.lostShards = new LostShardWatch(options);
+    this.#gossip = new ShardGossiper(options);
+    this.#messages = new ShardMessages({ ...options, offerHeld });
+    this.#siblings = new SiblingShards({ ...options, siblings: options.siblings ?? null });
+  }
+
+  /** Null while the cluster is the only shard. */
+  get crossShardStatus(): CrossShardStatus | null {
+    if (this.#options.member.replica.stateMachine.keyspace.shard === null) return null;
+    return {
+      counts: this.coordinator.counts,
+      lockWaits: this.locks.waits,
+      unresolved: this.#resolver.unresolved,
+    };
+  }
+
+  stop(): void {
+    this.#moves.stop();
+    this.#siblings.stop();
+    this.calls.stop();
+    this.#messages.stop();
+    this.all.hangUp();
+    this.proxy.stop();
+  }
+
+  /** To be called when entries have been applied, and now and then. */
+  look(): void {
+    this.lostShards.look();
+    this.#moves.look();
+    this.#abandoned.look();
+    this.#gossip.look();
+    this.definitions.look();
+    this.proxy.look();
+    this.locks.look();
+    this.#messages.look();
+    this.#resolver.look();
+  }
+
+  /** A client of this shard has published a message, in the entry that is being applied. */
+  published(channel: string, message: string): void {
+    this.#messages.published(channel, message);
+  }
+
+  /** As `UnheardAnswersOptions.sendOn`. */
+  sendOn({ args, dbIndex }: GivenBack, done: (isUndone: boolean) => void): boolean {
+    const { commands, member } = this.#options;
+    const { shard } = member.replica.stateMachine.keyspace;
+    const slots =
+      shard === null
+        ? []
+        : slotsOfCall(commands, { command: giveBackCommand, args, dbIndex }, this.proxy.pins);
+    if (shard === null || slots.every((slot) => shard.table.isOwn(slot))) return false;
+    const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
+    // An element that was moved to a list of another shard stays there.
+    if (others.length > 0) return true;
+    const nodes = shard.remoteShards.get(owner)?.nodes ?? [];
+    const call = { shard: owner, nodes, args: [String(dbIndex), ...args], isOnce: true };
+    callRemoteShard(this.#options, call, (_answer, isUndone) => done(isUndone));
+    return true;
+  }
+
+  /** Whether a command has to wait: until another shard has decided whose its slot is, or for the locks of a cross-shard transaction. */
+  holds(request: Request): boolean {
+    const { commands } = this.#options;
+    if (this.#options.member.indexing.holds(request) || this.#messages.holds(request)) return true;
+    const isPrepare = request.command === prepareCommand;
+    if (request.command === quiesceCommand)
+      this.#quietUntilMs = this.#options.clock.monotonicMs() + pauseMsOf(request.args);
+    if (this.lostShards.isHolding && (isPrepare || slotOfCall(commands, request, this.proxy.pins) !== "none"))
+      return true;
+    // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
+    if (this.#moves.closedSlotOf(request) !== undefined) return !isPrepare;
+    return this.locks.holds(request);
+  }
+
+  /** The error reply to a command that `holds` has held for too long; null if it is to wait on. */
+  get holdRefusal(): string | null {
+    if (this.#options.member.indexing.isHolding) return null;
+    return this.locks.hasLocks ? crossShardErrors.keysLocked : shardErrors.slotWaits;
+  }
+
+  /** The error reply to a write that must not enter the log; null for others, which are about to. */
+  admit(request: Request): string | null {
+    const { command, args } = request;
+    if (command.carriesClock === true)
+      this.#options.member.replica.passTime(parseSafeInteger(args[1] ?? "") ?? 0);
+    if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
+      return crossShardErrors.backupBegins;
+    const closed = command === prepareCommand ? this.#moves.closedSlotOf(request) : undefined;
+    return closed === undefined ? this.refusalOf(request) : shardErrors.slotOnTheWay(closed);
+  }
+
+  /** Some key of a call is another shard's. */
+  isElsewhere(call: SlottedCall): boolean {
+    const { commands, member } = this.#options;
+    const { shard } = member.replica.stateMachine.keyspace;
+    return (
+      shard !== null && slotsOfCall(commands, call, this.proxy.pins).some((slot) => !shard.table.isOwn(slot))
+    );
+  }
+
+  /** As `ProxyTargetOptions.redirection`. */
+  redirectionOf(call: SlottedCall, isOfOtherShard: boolean): string | null {
+    const { commands, member } = this.#options;
+    if (!isOfOtherShard && !member.rules.tellsOfOtherShards) return null;
+    const refusal = this.refusalOf(call);
+    if (refusal !== null) return refusal.startsWith("MOVED ") ? refusal : null;
+    const { leader } = member;
+    const isHere = leader === undefined || member.raft.role === "leader";
+    const [slot] = isHere ? [] : slotsOfCall(commands, call, this.proxy.pins);
+    return leader === undefined || slot === undefined
+      ? null
+      : shardErrors.slotMoved(slot, formatAddress(leader));
+  }
+
+  /** The error reply to a command that this shard would refuse once it is applied, by what has been applied so far; else null. */
+  refusalOf(call: SlottedCall): string | null {
+    const { commands, member } = this.#options;
+    const { keyspace } = member.replica.stateMachine;
+    return refusalByShard(keyspace, commands, call, ownSight);
+  }
+}

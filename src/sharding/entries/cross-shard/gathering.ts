@@ -1,0 +1,216 @@
+// The home of a transaction whose data flow between shards runs all of it. The other shards' keys are put into its own databases for
+// that time, and taken out again before anything else can see them.
+
+import { rulesAt } from "../../../base/level-rules.ts";
+import type { StoredKey } from "../../../keyspace/key-entry.ts";
+import { mayHaveChanged } from "../../../keyspace/key-marks.ts";
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { stringBytesMax } from "../../../values/value.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import type { Footprint } from "../../state/lock-set.ts";
+import { slotOfKey } from "../../state/pins.ts";
+import { takesDocuments } from "../../state/remote-levels.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import { hasHiddenKeys } from "../../../engine/keys-of.ts";
+import {
+  type FoundCall,
+  idOfKey,
+  isScript,
+  namedKeysOf,
+  readsByPattern,
+} from "../../../engine/slots/footprint.ts";
+import type { Ending, Gathered } from "./messages.ts";
+import type { NamedKey } from "../../../engine/slots/text-lists.ts";
+import {
+  hasDocument,
+  piecesOf,
+  sizeOfKeys,
+  storePieces,
+  travelBytesMax,
+  travelMegabytesMax,
+} from "./travelling-values.ts";
+
+/** What the home has done to the keys of one other shard. */
+export type Changes = Pick<Ending, "pieces" | "removed" | "events">;
+
+type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
+
+/** As `PartScope.hasPatternKeys`. Any other part with such a command locks its shard as a whole. */
+export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall[]): boolean {
+  return !isWhole && calls.length === 1 && hasHiddenKeys(calls[0]!.command);
+}
+
+/** About what a write can add to its keys: its arguments, and the zeros before an offset. */
+function addedBytesOf({ command, args }: FoundCall, level: number): number {
+  const argumentBytes = args.reduce((sum, { length }) => sum + length, 0);
+  // The command itself refuses an offset beyond the longest string, with Redis' error.
+  const zerosOf = (offset: number): number =>
+    rulesAt(level).refusesHugeOffsets && offset >= stringBytesMax ? 0 : offset;
+  return command.addedBytes?.(args, argumentBytes, zerosOf) ?? argumentBytes;
+}
+
+/** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
+export class Gathering {
+  readonly #keyspace: Keyspace;
+  readonly #gathered: readonly Gathered[];
+  readonly #locked: Footprint;
+  readonly #calls: readonly FoundCall[];
+  readonly #ownNames: ReadonlySet<string>;
+  /** The version of each key of the other shards when it was put here, by `idOfKey`. */
+  readonly #versions = new Map<string, number>();
+  /** Those of them whose shards cannot store JSON documents. */
+  readonly #withoutDocuments: ReadonlySet<string>;
+  /** Keys of the same names that a slot migration has here. */
+  readonly #displaced: Displaced[] = [];
+  /** The sizes of the foreign keys that commands have written, but for the last command's. */
+  readonly #writtenSizes = new Map<string, number>();
+  #writtenBytes = 0;
+  /** When the calls began. */
+  #revision = 0;
+  #lastWritten: readonly NamedKey[] = [];
+
+  constructor(
+    keyspace: Keyspace,
+    gathered: readonly Gathered[],
+    locked: Footprint,
+    calls: readonly FoundCall[],
+  ) {
+    this.#keyspace = keyspace;
+    this.#gathered = gathered;
+    this.#locked = locked;
+    this.#calls = calls;
+    this.#ownNames = new Set(locked.keys);
+    const older = gathered.filter(({ shardId }) => !takesDocuments(keyspace.settings, shardId));
+    this.#withoutDocuments = new Set(older.flatMap(({ keys }) => keys.map(idOfKey)));
+  }
+
+  begin(): void {
+    const keyspace = this.#keyspace;
+    keyspace.feeds.isGathering = true;
+    keyspace.changes.withOrigin("transaction", () => {
+      for (const { keys, pieces, existing } of this.#gathered) {
+        for (const key of keys) this.#displace(key);
+        storePieces(keyspace, pieces);
+        for (const { dbIndex, key } of existing) keyspace.db(dbIndex).set(key, "");
+        for (const key of keys) this.#versions.set(idOfKey(key), this.#versionOf(key));
+      }
+    });
+    this.#revision = keyspace.revision;
+  }
+
+  /** Whether the key is one that `begin` has put here for another shard. */
+  readonly isForeign = (key: NamedKey): boolean => this.#versions.has(idOfKey(key));
+
+  /** The error reply to a command that must not run in this transaction; else null. */
+  readonly refusalOf = (call: FoundCall): string | null => {
+    if (
+      call.command.usesAllKeys === true ||
+      (readsByPattern(call) && !this.#locked.isWhole && !hasPatternKeys(this.#locked, this.#calls))
+    )
+      return crossShardErrors.needsAllKeys;
+    const keys = namedKeysOf(call);
+    const foreign = keys.filter((key) => this.#versions.has(idOfKey(key)));
+    const unknown = keys.find((key) => !this.#versions.has(idOfKey(key)) && !this.#isOwn(key));
+    if (unknown !== undefined) return crossShardErrors.keyNotDeclared(unknown.key);
+    if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
+    if (foreign.some((key) => this.#withoutDocuments.has(idOfKey(key))) && this.#mayStoreDocument(call, keys))
+      return crossShardErrors.documentsRefused;
+    this.#measureWritten();
+    this.#lastWritten = foreign;
+    const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
+    return this.#writtenBytes + copiedBytes + addedBytesOf(call, this.#keyspace.level) > travelBytesMax
+      ? crossShardErrors.valuesTooLarge(travelMegabytesMax)
+      : null;
+  };
+
+  /** By shard. Null if they are too large to be sent, and can be dropped because nothing else has changed. */
+  changes(): ReadonlyMap<ShardId, Changes> | null {
+    const keyspace = this.#keyspace;
+    const changed = this.#gathered.map(({ shardId, keys }) => ({
+      shardId,
+      events: keyspace.feeds.foreignEventsOf(keys),
+      keys: keys.filter((key) => this.#hasChanged(key)),
+    }));
+    const sizeBytes = changed.reduce((sum, { keys }) => sum + sizeOfKeys(keyspace, keys), 0);
+    if (sizeBytes > travelBytesMax && this.#isOneStore) return null;
+    return new Map(
+      changed.map(({ shardId, events, keys }) => [
+        shardId,
+        {
+          events,
+          pieces: piecesOf(keyspace, keys),
+          removed: keys.filter((key) => this.#versionOf(key) === 0),
+        },
+      ]),
+    );
+  }
+
+  end(): void {
+    const keyspace = this.#keyspace;
+    keyspace.feeds.endGathering();
+    keyspace.changes.withOrigin("transaction", () => {
+      for (const { keys } of this.#gathered)
+        for (const { dbIndex, key } of keys) keyspace.db(dbIndex).remove(key);
+      for (const { dbIndex, key, value, expireAtMs, rawEncoded } of this.#displaced) {
+        const entry = keyspace.db(dbIndex).set(key, value);
+        if (rawEncoded) entry.rawEncoded = true;
+        if (expireAtMs !== 0) keyspace.db(dbIndex).setExpiry(entry, expireAtMs);
+      }
+    });
+  }
+
+  /** The transaction is one command that writes one key, so its result can be measured afterwards. It is often far smaller than its sources. */
+  get #isOneStore(): boolean {
+    const [call, ...others] = this.#calls;
+    if (call === undefined || others.length > 0 || isScript(call)) return false;
+    return call.command.stores === "copy";
+  }
+
+  /** Locks are by name, and in a pinned database that name may be another shard's. */
+  #isOwn({ dbIndex, key }: NamedKey): boolean {
+    const { pins, shard } = this.#keyspace;
+    return this.#ownNames.has(key) && shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) === true;
+  }
+
+  #mayStoreDocument({ command, args }: FoundCall, keys: readonly NamedKey[]): boolean {
+    if (command.storesDocument !== undefined) return command.storesDocument(args);
+    return command.group === "json" || (command.stores !== undefined && hasDocument(this.#keyspace, keys));
+  }
+
+  #isMeasuredBefore({ command }: FoundCall): boolean {
+    return command.stores !== undefined && !this.#isOneStore;
+  }
+
+  #measureWritten(): void {
+    for (const key of this.#lastWritten) {
+      const sizeBytes = sizeOfKeys(this.#keyspace, [key]);
+      this.#writtenBytes += sizeBytes - (this.#writtenSizes.get(idOfKey(key)) ?? 0);
+      this.#writtenSizes.set(idOfKey(key), sizeBytes);
+    }
+  }
+
+  #displace({ dbIndex, key }: NamedKey): void {
+    const database = this.#keyspace.db(dbIndex);
+    const entry = database.find(key);
+    if (entry !== undefined) {
+      const { value, expireAtMs, rawEncoded } = entry;
+      this.#displaced.push({ dbIndex, key, value, expireAtMs, rawEncoded });
+    }
+    database.remove(key);
+  }
+
+  /** A key that was created and removed again counts as removed, so that its shard fails the transactions that watch it. */
+  #hasChanged(named: NamedKey): boolean {
+    const version = this.#versionOf(named);
+    if (version !== this.#versions.get(idOfKey(named))) return true;
+    if (version !== 0 || !this.#keyspace.rules.recordsRemovedKeys) return false;
+    return mayHaveChanged(this.#keyspace, named.dbIndex, named.key, {
+      revision: this.#revision,
+      exists: false,
+    });
+  }
+
+  #versionOf({ dbIndex, key }: NamedKey): number {
+    return this.#keyspace.db(dbIndex).peek(key)?.version ?? 0;
+  }
+}

@@ -1,0 +1,289 @@
+// What the coordinator of a cross-shard transaction and its shards say to each other. A request is an internal command, and its reply
+// an array of bulk strings; text-lists.ts has the encoding. Every logged request has the sender's clock as its first argument.
+//
+//   RAFT.PREPARE   to each participant     locks keys, and stores the part
+//   RAFT.COMMIT    to the home             the decision; runs the home's part
+//   RAFT.RESOLVE   to the home             a participant asks for the decision, which is abort unless there is one
+//   RAFT.FINISH    to each participant     runs or drops the part
+//   RAFT.FORGET    to the home             all participants have finished
+//   RAFT.READ, RAFT.VALIDATE               the two rounds of a read; not logged
+//   RAFT.AWAIT                             waits until a blocking command may have something to take; not logged
+
+import type { UsedKeys } from "../../../engine/shard-facts.ts";
+import type { InnerCall } from "../../../engine/transactions/codec.ts";
+import type { WatchedKey } from "../../../engine/transactions/watch-tokens.ts";
+import type { KeyEvents } from "../../../keyspace/feeds/feed.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import { type NamedKey, type TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
+
+/** Keys with their values, as pieces of a slot migration (sharding/entries/key-copies.ts). */
+export type Pieces = readonly (readonly string[])[];
+
+/** What both a read and a PREPARE begin with. */
+export interface Opening extends UsedKeys {
+  /** The client's commands, for which the user needs permission; sent to one of the shards. */
+  readonly checked: readonly InnerCall[];
+  readonly watched: readonly WatchedKey[];
+  readonly protocol: 2 | 3;
+  /** The calls are separate commands of pipelines (pipelines.ts), whose permissions this shard checks. From feature level 15 on. */
+  readonly isPipeline: boolean;
+  readonly calls: readonly InnerCall[];
+}
+
+/** How a shard runs its calls. */
+export type PartCalls = Pick<Opening, "calls" | "isPipeline" | "protocol">;
+
+/** The protocol is written as 4 or 5 for a pipeline. */
+export function writePartCalls(writer: TextWriter, { calls, isPipeline, protocol }: PartCalls): TextWriter {
+  return writer.number(isPipeline ? protocol + 2 : protocol).calls(calls);
+}
+
+/** The inverse of `writePartCalls`. */
+export function readPartCalls(reader: TextReader): PartCalls {
+  const form = reader.number();
+  return {
+    protocol: form === 3 || form === 5 ? 3 : 2,
+    isPipeline: form === 4 || form === 5,
+    calls: reader.calls(),
+  };
+}
+
+export interface Prepare extends Opening {
+  readonly id: string;
+  readonly home: ShardId;
+  readonly needsMemory: boolean;
+  /** Reads to run now, on whose replies the rest of the transaction depends. */
+  readonly probes: readonly InnerCall[];
+  /** Keys to measure, and to send if they have at most `sentBytesMax` together. */
+  readonly sent: readonly NamedKey[];
+  readonly sentBytesMax: number;
+  /** Keys of which only the existence matters. */
+  readonly overwritten: readonly NamedKey[];
+}
+
+export interface Prepared {
+  /** `stale`: the id is too old or too new by this shard's clock, or has ended. `changed`: a watched key has. Neither locks anything. */
+  readonly outcome: "prepared" | "stale" | "changed";
+  readonly clockMs: number;
+  /** From this time on, a watched, probed or overwritten key may have expired; 0 for never. */
+  readonly expiryMs: number;
+  readonly probes: readonly string[];
+  readonly sentBytes: number;
+  readonly pieces: Pieces;
+  /** Those of `overwritten` that exist. */
+  readonly existing: readonly NamedKey[];
+  /** For a lock on the whole shard: all owners of slots that it knows. */
+  readonly owners: readonly ShardId[];
+}
+
+/** How a participant finishes a committed transaction. */
+export interface Ending {
+  /** The time at which all parts run. */
+  readonly atMs: number;
+  /** Whether it runs the calls that it has stored. */
+  readonly runsPart: boolean;
+  /** To run after those. */
+  readonly calls: readonly InnerCall[];
+  /** Its keys that the home has changed, and removed. */
+  readonly pieces: Pieces;
+  readonly removed: readonly NamedKey[];
+  /** What the home has done to those keys, for change feeds. Only a decision has them, at its end, and only if there are any. */
+  readonly events?: readonly KeyEvents[];
+}
+
+/** The keys of one other shard, for a home that runs the whole transaction. */
+export interface Gathered {
+  readonly shardId: ShardId;
+  readonly keys: readonly NamedKey[];
+  readonly pieces: Pieces;
+  readonly existing: readonly NamedKey[];
+}
+
+export interface Commit {
+  readonly id: string;
+  /** Of all participants, the home included. */
+  readonly endings: ReadonlyMap<ShardId, Ending>;
+  readonly gathered: readonly Gathered[];
+}
+
+/** The reply to COMMIT, RESOLVE and FINISH. */
+export interface Outcome {
+  /** `unknown`: the shard does not remember the transaction. */
+  readonly outcome: "committed" | "aborted" | "unknown";
+  readonly clockMs: number;
+  /** Of the part's calls, encoded for the client; null if they are not known any more. */
+  readonly replies: readonly string[] | null;
+  /** Encoded endings that the receiver cannot know by itself. */
+  readonly endings: ReadonlyMap<ShardId, readonly string[]>;
+}
+
+/** Begins a request. */
+export function requestWriter(name: string, clockMs: number, used?: UsedKeys): TextWriter {
+  const writer = new TextWriter().text(name).number(clockMs);
+  return used === undefined ? writer : writer.flag(used.isWhole).keys(used.keys);
+}
+
+/** Reads the keys with which a request begins. */
+export function readUsedKeys(reader: TextReader): UsedKeys {
+  return { isWhole: reader.flag(), keys: reader.keys() };
+}
+
+/** Begins a RAFT.PREPARE or RAFT.READ. */
+export function openingWriter(name: string, clockMs: number, opening: Opening): TextWriter {
+  const writer = requestWriter(name, clockMs, opening).calls(opening.checked);
+  writer.list(opening.watched, ({ dbIndex, key, token }) => writer.number(dbIndex).text(key).text(token));
+  return writePartCalls(writer, opening);
+}
+
+/** Reads what `openingWriter` wrote after the clock. */
+export function readOpening(reader: TextReader): Opening {
+  const { isWhole, keys } = readUsedKeys(reader);
+  const checked = reader.calls();
+  const watched = reader.list(() => ({ ...reader.key(), token: reader.text() }));
+  return { isWhole, keys, checked, watched, ...readPartCalls(reader) };
+}
+
+/** The id is the last argument. */
+export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[] {
+  const writer = openingWriter("raft.prepare", clockMs, prepare).text(prepare.home).flag(prepare.needsMemory);
+  writer.calls(prepare.probes).keys(prepare.sent).number(prepare.sentBytesMax).keys(prepare.overwritten);
+  return writer.text(prepare.id).texts;
+}
+
+/** Reads a RAFT.PREPARE after its clock. */
+export function readPrepare(reader: TextReader): Prepare {
+  return {
+    ...readOpening(reader),
+    home: reader.text(),
+    needsMemory: reader.flag(),
+    probes: reader.calls(),
+    sent: reader.keys(),
+    sentBytesMax: reader.number(),
+    overwritten: reader.keys(),
+    id: reader.text(),
+  };
+}
+
+/** The reply of RAFT.PREPARE. */
+export function preparedTexts(prepared: Prepared): readonly string[] {
+  const writer = new TextWriter().text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
+  writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
+  return writer.keys(prepared.existing).textList(prepared.owners).texts;
+}
+
+/** The inverse of `preparedTexts`. */
+export function readPrepared(reader: TextReader): Prepared {
+  const outcome = reader.text();
+  return {
+    outcome: outcome === "prepared" || outcome === "changed" ? outcome : "stale",
+    clockMs: reader.number(),
+    expiryMs: reader.number(),
+    probes: reader.textList(),
+    sentBytes: reader.number(),
+    pieces: readPieces(reader),
+    existing: reader.keys(),
+    owners: reader.textList(),
+  };
+}
+
+/** As a home stores it in a decision, and RAFT.FINISH carries it. */
+export function endingTexts({
+  atMs,
+  runsPart,
+  calls,
+  pieces,
+  removed,
+  events = [],
+}: Ending): readonly string[] {
+  const writer = writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed);
+  return (events.length > 0 ? writer.keyEvents(events) : writer).texts;
+}
+
+/** The inverse of `endingTexts`, up to the events. */
+export function readEnding(reader: TextReader): Ending {
+  return {
+    atMs: reader.number(),
+    runsPart: reader.flag(),
+    calls: reader.calls(),
+    pieces: readPieces(reader),
+    removed: reader.keys(),
+  };
+}
+
+/** The RAFT.COMMIT for the home. */
+export function commitArgs(clockMs: number, { id, endings, gathered }: Commit): readonly string[] {
+  const writer = requestWriter("raft.commit", clockMs).text(id);
+  writer.list([...endings], ([shardId, ending]) => {
+    writer.text(shardId);
+    for (const text of endingTexts(ending)) writer.text(text);
+  });
+  return writer.list(gathered, ({ shardId, keys, pieces, existing }) =>
+    writePieces(writer.text(shardId).keys(keys), pieces).keys(existing),
+  ).texts;
+}
+
+/** Reads a RAFT.COMMIT after its clock. */
+export function readCommit(reader: TextReader): Commit {
+  return {
+    id: reader.text(),
+    endings: new Map(reader.list(() => [reader.text(), readEnding(reader)] as const)),
+    gathered: reader.list(() => ({
+      shardId: reader.text(),
+      keys: reader.keys(),
+      pieces: readPieces(reader),
+      existing: reader.keys(),
+    })),
+  };
+}
+
+/** The RAFT.RESOLVE by which a participant asks the home. */
+export function resolveArgs(clockMs: number, id: string, participant: ShardId): readonly string[] {
+  return requestWriter("raft.resolve", clockMs).text(id).text(participant).texts;
+}
+
+/** `ending` is encoded; null to abort. */
+export function finishArgs(clockMs: number, id: string, ending: readonly string[] | null): readonly string[] {
+  return [
+    ...requestWriter("raft.finish", clockMs)
+      .text(id)
+      .flag(ending !== null).texts,
+    ...(ending ?? []),
+  ];
+}
+
+/** The RAFT.FORGET for the home of `ids`. */
+export function forgetArgs(clockMs: number, ids: readonly string[]): readonly string[] {
+  return requestWriter("raft.forget", clockMs).textList(ids).texts;
+}
+
+/** The reply of RAFT.COMMIT, RAFT.RESOLVE and RAFT.FINISH. */
+export function outcomeTexts({ outcome, clockMs, replies, endings }: Outcome): readonly string[] {
+  const writer = new TextWriter()
+    .text(outcome)
+    .number(clockMs)
+    .flag(replies !== null);
+  writer.textList(replies ?? []);
+  return writer.list([...endings], ([shardId, texts]) => writer.text(shardId).textList(texts)).texts;
+}
+
+/** The inverse of `outcomeTexts`. */
+export function readOutcome(reader: TextReader): Outcome {
+  const outcome = reader.text();
+  const clockMs = reader.number();
+  const hasReplies = reader.flag();
+  const replies = reader.textList();
+  return {
+    outcome: outcome === "committed" || outcome === "aborted" ? outcome : "unknown",
+    clockMs,
+    replies: hasReplies ? replies : null,
+    endings: new Map(reader.list(() => [reader.text(), reader.textList()] as const)),
+  };
+}
+
+function writePieces(writer: TextWriter, pieces: Pieces): TextWriter {
+  return writer.list(pieces, (texts) => writer.textList(texts));
+}
+
+function readPieces(reader: TextReader): Pieces {
+  return reader.list(() => reader.textList());
+}

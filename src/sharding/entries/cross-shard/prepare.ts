@@ -1,0 +1,108 @@
+// RAFT.PREPARE: a participant checks its part of a transaction, locks its keys and stores it. From then on the part cannot be refused.
+// That its keys are served here and not locked has been checked before it runs, as for any command.
+
+import { hasChanged } from "../../../engine/transactions/watch-tokens.ts";
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { isOutOfMemory } from "../../../keyspace/memory-limit.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import { errors } from "../../../resp/errors.ts";
+import { noReply } from "../../../resp/no-reply.ts";
+import { shardErrors } from "../../../resp/shard-errors.ts";
+import { isPinned, pinName } from "../../state/pins.ts";
+import { takesDocuments } from "../../state/remote-levels.ts";
+import type { Shard } from "../../state/shard.ts";
+import { startMsOf, transactionAgeMsMax } from "../../state/transactions.ts";
+import { HashValue } from "../../../values/hash/hash-value.ts";
+import type { DataCommand } from "../../../engine/command.ts";
+import type { DataContext } from "../../../engine/context.ts";
+import { foundCalls, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { type Prepare, type Prepared, preparedTexts, readPrepare, writePartCalls } from "./messages.ts";
+import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
+import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
+import { hasDocument, piecesOf, sizeOfKeys } from "./travelling-values.ts";
+
+export const prepareCommand: DataCommand = {
+  ...entryFacts,
+  name: "raft.prepare",
+  summary: "Internal: locks keys for a cross-shard transaction.",
+  runsOthers: true,
+  usedKeys: usedKeysIn,
+  run(context, args) {
+    const { keyspace, reply } = context;
+    const { shard } = keyspace;
+    const reader = openEntry(context, args);
+    const prepare = readPrepare(reader);
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    const refusal = reader.isValid ? refusalOf(context, shard, prepare) : errors.syntax;
+    if (refusal !== null) return reply.error(refusal);
+    const clockMs = Math.ceil(keyspace.clockMs);
+    const outcome = outcomeOf(context, shard, prepare);
+    const found = outcome === "prepared" ? lock(context, shard, prepare) : nothingFound;
+    answerTexts(reply, preparedTexts({ outcome, clockMs, ...found }));
+  },
+};
+
+type Found = Omit<Prepared, "outcome" | "clockMs">;
+
+const nothingFound: Found = { expiryMs: 0, probes: [], sentBytes: 0, pieces: [], existing: [], owners: [] };
+
+function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string | null {
+  const { keyspace, caller } = context;
+  if (keyspace.following !== null) return errors.following;
+  const fenced = prepare.isWhole ? fencedSlotOf(shard) : null;
+  if (fenced !== null) return shardErrors.slotOnTheWay(fenced);
+  const mayGetDocuments = prepare.home === shard.id || takesDocuments(keyspace.settings, prepare.home);
+  if (!mayGetDocuments && hasDocument(keyspace, prepare.sent)) return crossShardErrors.documentsRefused;
+  const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);
+  return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
+}
+
+function fencedSlotOf({ departures }: Shard): number | null {
+  return [...departures.values()].find(({ stage }) => stage === "fenced")?.slots[0]?.first ?? null;
+}
+
+function outcomeOf(context: DataContext, { transactions }: Shard, prepare: Prepare): Prepared["outcome"] {
+  const { id, watched } = prepare;
+  const isKnown = transactions.prepared.has(id) || transactions.ended.has(id);
+  if (isKnown || Math.abs(startMsOf(id) - context.keyspace.clockMs) > transactionAgeMsMax) return "stale";
+  return watched.some((key) => hasChanged(context.keyspace, key)) ? "changed" : "prepared";
+}
+
+function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
+  const { keyspace, caller, commands } = context;
+  const { id, home, isWhole, keys, sent, overwritten } = prepare;
+  const probes = runCalls(context, prepare.probes, 2);
+  const part = new TextWriter().text(caller.user).flag(caller.noMemory);
+  const { texts } = writePartCalls(part, prepare);
+  // Locks go by name. One more on a name in the slot of a pinned database makes a migration of that slot wait.
+  const pinned = new Set(
+    keys.map(({ dbIndex }) => dbIndex).filter((dbIndex) => isPinned(keyspace.pins, dbIndex)),
+  );
+  const names = [...keys.map(({ key }) => key), ...Array.from(pinned, pinName)];
+  // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
+  if (prepare.isPipeline && names.length === 0) names.push("");
+  shard.transactions.prepare(id, { home, isWhole, keys: names, texts });
+  if (context.reply === noReply) return nothingFound;
+  const probed = foundCalls(commands, prepare.probes).flatMap(namedKeysOf);
+  const sentBytes = sizeOfKeys(keyspace, sent);
+  return {
+    expiryMs: firstExpiryOf(keyspace, [...prepare.watched, ...probed, ...overwritten]),
+    probes,
+    sentBytes,
+    pieces: sentBytes <= prepare.sentBytesMax ? piecesOf(keyspace, sent) : [],
+    existing: overwritten.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined),
+    owners: isWhole ? [...new Set(shard.table.runs().map(({ owner }) => owner))] : [],
+  };
+}
+
+/** Of the keys and their fields; 0 if none has a TTL. */
+function firstExpiryOf(keyspace: Keyspace, keys: readonly NamedKey[]): number {
+  let firstMs = Infinity;
+  for (const { dbIndex, key } of keys) {
+    const entry = keyspace.db(dbIndex).peek(key, true);
+    const hash = entry?.type === "hash" ? entry.value : null;
+    const fieldMs = hash instanceof HashValue ? hash.deadlines?.earliestMs : undefined;
+    firstMs = Math.min(firstMs, entry?.expireAtMs || Infinity, fieldMs ?? Infinity);
+  }
+  return Number.isSafeInteger(firstMs) ? firstMs : 0;
+}

@@ -1,0 +1,28 @@
+// How the snapshots of a backup come to hold each cross-shard transaction whole or not at all. Before any snapshot begins, each shard
+// tells how many parts it has ever prepared, at a moment when none is open. If each snapshot has that same count, every transaction
+// that is in one of them had ended in all of them. The leader refuses new PREPAREs for a moment, so that this holds under load too.
+
+import { parseSafeInteger } from "../../../base/numbers/parse-integer.ts";
+import type { DataCommand } from "../../../engine/command.ts";
+import { readFacts } from "./parts.ts";
+
+const pauseMsMax = 4000;
+
+/** `RAFT.QUIESCE milliseconds`, which waits for all locks of the shard. Clients send RAFT.SNAPSHOT QUIESCE. */
+export const quiesceCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.quiesce",
+  summary: "Internal: returns how many parts of cross-shard transactions the shard has prepared.",
+  complexity: "O(1)",
+  arity: 2,
+  arguments: [{ name: "milliseconds", type: "integer" }],
+  usedKeys: () => ({ keys: [], isWhole: true }),
+  run({ keyspace, reply }) {
+    reply.integer(keyspace.shard?.transactions.preparedCount ?? 0);
+  },
+};
+
+/** For how long a leader refuses PREPAREs after that request. */
+export function pauseMsOf(args: readonly string[]): number {
+  return Math.min(parseSafeInteger(args[1] ?? "") ?? 0, pauseMsMax);
+}

@@ -1,0 +1,47 @@
+// Values on their way between the shards of a transaction, in the encoding of slot migrations.
+
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { ArrivedKeys, pieceKeysMax, pieceOf } from "../key-copies.ts";
+import type { Pieces } from "./messages.ts";
+import type { NamedKey } from "../../../engine/slots/text-lists.ts";
+
+/** The most that a transaction sends to its home, and from there. Changing it needs a feature level. */
+export const travelMegabytesMax = 16;
+export const travelBytesMax = travelMegabytesMax * 1024 * 1024;
+
+/** As MEMORY USAGE counts them. O(keys). */
+export function sizeOfKeys(keyspace: Keyspace, keys: readonly NamedKey[]): number {
+  return keys.reduce((sum, { dbIndex, key }) => sum + (keyspace.db(dbIndex).peek(key)?.recordBytes ?? 0), 0);
+}
+
+/** Whether one of the keys holds a JSON document. */
+export function hasDocument(keyspace: Keyspace, keys: readonly NamedKey[]): boolean {
+  return keys.some(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key)?.type === "rejson-rl");
+}
+
+/** Those of the keys, all different, that exist. */
+export function piecesOf(keyspace: Keyspace, keys: readonly NamedKey[]): Pieces {
+  const existing = keys.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined);
+  const pieces: (readonly string[])[] = [];
+  for (let at = 0; at < existing.length;) {
+    const { texts, count } = pieceOf(keyspace, existing.slice(at, at + pieceKeysMax));
+    pieces.push(texts);
+    at += count;
+  }
+  return pieces;
+}
+
+/** Creates or replaces the keys. */
+export function storePieces(keyspace: Keyspace, pieces: Pieces): void {
+  if (pieces.length === 0) return;
+  const keys = new ArrivedKeys();
+  keys.follow(pieces);
+  keys.moveTo(keyspace);
+}
+
+/** Removes a key that the home has removed. If it is missing here, the home has also created it, which is a change too. */
+export function removeTravelled(keyspace: Keyspace, { dbIndex, key }: NamedKey): void {
+  const database = keyspace.db(dbIndex);
+  if (keyspace.rules.recordsRemovedKeys && database.peek(key) === undefined) database.set(key, "");
+  database.remove(key);
+}

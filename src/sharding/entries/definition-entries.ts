@@ -1,0 +1,197 @@
+// The entries by which all shards come to the same users, function libraries and change feeds (keyspace/editions.ts).
+//
+//   RAFT.DEFINE begin                                                   from here on this shard notes which changes are the newest
+//   RAFT.DEFINE hear { kind name time shard present text } …            what another shard has; older than what is here, it is void
+//
+// Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { sharedDefinitionsLevel } from "../../base/version.ts";
+import { definitionLevels, isSearchKind } from "../../keyspace/definitions.ts";
+import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { formatPins, noPins, parsePins, type Pins } from "../state/pins.ts";
+import { isFounder } from "../state/sharded-cluster.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import { compiledLibrary } from "../../engine/scripts/programs.ts";
+import { shardEntryFacts } from "./facts.ts";
+import { addAllLibraries } from "../../engine/effects/rewrites.ts";
+
+/** A user or a library, or that there is none any more, as one shard tells another. */
+interface ToldDefinition extends Edition {
+  readonly kind: SharedKind;
+  readonly name: string;
+  /** Null for what is gone. */
+  readonly text: string | null;
+}
+
+const wordsEach = 6;
+const pinsWord = "pins";
+
+export const defineCommand: DataCommand = {
+  ...shardEntryFacts,
+  name: "raft.define",
+  effects: "from-handler",
+  summary: "Internal: applies ACL users and functions from another shard.",
+  complexity: "O(N) where N is the number of them.",
+  arity: -2,
+  level: sharedDefinitionsLevel,
+  arguments: [
+    { name: "word", type: "string" },
+    { name: "argument", type: "string", optional: true, multiple: true },
+  ],
+  run(context, [, word, ...rest]) {
+    const { keyspace, reply } = context;
+    if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (word === "begin") keyspace.editions ??= firstEditions(keyspace);
+    else {
+      const { pins, rows } = keyspace.rules.pinsDatabases ? splitPins(rest) : { pins: noPins, rows: rest };
+      const told = word === "hear" ? toldIn(rows) : null;
+      const { editions } = keyspace;
+      const isUnknown = told?.some(({ kind }) => keyspace.level < definitionLevels[kind]) === true;
+      if (told === null || isUnknown) return reply.error(errors.syntax);
+      if (editions === null) return reply.error(shardErrors.notListening);
+      if (told.some((each) => isUnreadable(each, keyspace.level)))
+        return reply.error(shardErrors.libraryTooNew);
+      // The lock may be that of the transaction which made the change, and whose part has yet to run here.
+      const mayBePrepared = (each: ToldDefinition): boolean =>
+        (isSearchKind(each.kind) || (keyspace.rules.locksDefinitions && each.kind !== "feed")) &&
+        editions.isNewer(each.kind, each.name, each);
+      if (keyspace.shard.transactions.locks.isWhole && told.some(mayBePrepared))
+        return reply.error(crossShardErrors.keysLocked);
+      const revision = keyspace.definitions.revision("library");
+      for (const definition of told) {
+        const { kind, name, text } = definition;
+        // Gossip can arrive before this shard's part of CHANGEFEED DROP.
+        if (kind === "feed" && text === null && editions.isNewer(kind, name, definition))
+          context.feedWriter.markDropped(name);
+        const feedBefore = keyspace.feeds.get(name);
+        hear(keyspace, editions, definition);
+        if (kind === "feed") context.feedWriter.markJoined(name, feedBefore);
+      }
+      if (keyspace.definitions.revision("library") !== revision) addAllLibraries(context);
+      adoptPins(keyspace, pins);
+    }
+    reply.ok();
+  },
+};
+
+/** What was there before counts as old, but where the sharded cluster began: a cluster that joins takes over what has the same name there. */
+function firstEditions({ clockMs, definitions, pins, shard }: Keyspace): Editions {
+  const editions = new Editions();
+  if (shard === null) return editions;
+  if (pins.epoch > 0) editions.revision++;
+  const atMs = isFounder(shard) ? clockMs : 1;
+  for (const kind of sharedKinds)
+    for (const [name] of definitions.entries(kind)) editions.take(kind, name, { atMs, shardId: shard.id });
+  return editions;
+}
+
+function hear({ definitions }: Keyspace, editions: Editions, told: ToldDefinition): void {
+  const { kind, name, text } = told;
+  if (!editions.isNewer(kind, name, told)) return;
+  if (text === null) definitions.delete(kind, name);
+  else definitions.set(kind, name, text);
+  editions.take(kind, name, told);
+}
+
+/** A library for a newer build than this one. */
+function isUnreadable({ kind, text }: ToldDefinition, level: number): boolean {
+  return kind === "library" && text !== null && typeof compiledLibrary(text, level) === "string";
+}
+
+/** The arguments behind `hear` for what has changed behind `revision`, as much as one entry takes; and how far that goes. */
+export function changesAfter(
+  { definitions, editions, pins }: Pick<Keyspace, "definitions" | "editions" | "pins">,
+  revision: number,
+): { readonly words: readonly string[]; readonly revision: number } {
+  const newest = editions?.revision ?? 0;
+  const words = pins.epoch > 0 && revision < newest ? [pinsWord, formatPins(pins)] : [];
+  let reached = revision;
+  let size = 0;
+  for (const edition of editions?.after(revision) ?? []) {
+    if (size >= entryBytes) return { words, revision: reached };
+    const row = definitionWords({ definitions, editions }, edition.kind, edition.name);
+    words.push(...row);
+    reached = edition.revision;
+    size += edition.name.length + row.at(-1)!.length;
+  }
+  return { words, revision: newest };
+}
+
+const entryBytes = 1024 * 1024;
+
+/** The arguments behind `hear` for one definition; none if it has never existed. */
+export function definitionWords(
+  { definitions, editions }: Pick<Keyspace, "definitions" | "editions">,
+  kind: SharedKind,
+  name: string,
+): readonly string[] {
+  const edition = editions?.of(kind, name);
+  const text = definitions.get(kind, name);
+  if (edition === undefined) return [];
+  return [kind, name, String(edition.atMs), edition.shardId, text === undefined ? "0" : "1", text ?? ""];
+}
+
+/** The same for all changes, in one list. */
+export function allDefinitionWords(keyspace: Keyspace): readonly string[] {
+  const parts: (readonly string[])[] = [];
+  for (
+    let next = changesAfter(keyspace, 0);
+    next.words.length > 0;
+    next = changesAfter(keyspace, next.revision)
+  )
+    parts.push(parts.length === 0 ? next.words : splitPins(next.words).rows);
+  return parts.flat();
+}
+
+/** Brings the users and functions of a restored shard up to date with `allDefinitionWords` of another shard. */
+export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): void {
+  const editions = (keyspace.editions ??= firstEditions(keyspace));
+  const { pins, rows } = splitPins(words);
+  for (const definition of toldIn(rows) ?? []) hear(keyspace, editions, definition);
+  adoptPins(keyspace, pins);
+}
+
+/** Whether the words of an entry tell anything new. */
+export function hasNewDefinitions(keyspace: Keyspace, [, , ...rest]: readonly string[]): boolean {
+  const { editions } = keyspace;
+  const { pins, rows } = splitPins(rest);
+  const told = toldIn(rows);
+  return (
+    pins.epoch > keyspace.pins.epoch ||
+    editions === null ||
+    told === null ||
+    told.some((definition) => editions.isNewer(definition.kind, definition.name, definition))
+  );
+}
+
+/** Takes over the pins of another shard if they are newer. */
+export function adoptPins(keyspace: Keyspace, pins: Pins): void {
+  if (pins.epoch > keyspace.pins.epoch) keyspace.pins = pins;
+}
+
+function splitPins(words: readonly string[]): { readonly pins: Pins; readonly rows: readonly string[] } {
+  const pins = words[0] === pinsWord ? parsePins(words[1] ?? "") : null;
+  return pins === null ? { pins: noPins, rows: words } : { pins, rows: words.slice(2) };
+}
+
+/** Null when the words are others. */
+function toldIn(words: readonly string[]): readonly ToldDefinition[] | null {
+  const told: ToldDefinition[] = [];
+  for (let at = 0; at < words.length; at += wordsEach) {
+    const [kind = "", name = "", time = "", shardId = "", isPresent = "", text] = words.slice(
+      at,
+      at + wordsEach,
+    );
+    const atMs = parseSafeInteger(time);
+    if (!isShared(kind) || atMs === null || text === undefined) return null;
+    told.push({ kind, name, atMs, shardId, text: isPresent === "1" ? text : null });
+  }
+  return told;
+}
+
+export const definitionEntryCommands: readonly Command[] = [defineCommand];

@@ -1,0 +1,304 @@
+// Keys on their way from one shard to another: pieces of texts that the source makes of them, that the target keeps in its log, and that
+// become keys there once it has accepted the slots.
+//
+//   emptied  databases all of whose keys went, "0 3"
+//   gone     count of keys that there are no more, then database and name of each
+//   versions of those that there are, "12 15", in the order of the last part
+//   chunks   those keys as a snapshot has them (keyspace/snapshots/snapshot.ts)
+//
+// Later pieces count. In the end the target has what the source had, which a digest of names and versions proves: each key is there, in
+// its last version, and no other.
+
+import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
+import { chunksOfKeys, type KeySource } from "../../keyspace/snapshots/snapshot-writer.ts";
+import type { Collection, FrozenValue } from "../../values/collections/collection.ts";
+import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { KeyDigest } from "../../keyspace/key-digest.ts";
+import type { KeyEntry, StoredKey, WrittenKey } from "../../keyspace/key-entry.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { ChunkWriter } from "../../keyspace/snapshots/snapshot-chunk.ts";
+import { storeKey } from "../../keyspace/staging.ts";
+import { copyOf, isString, type Value } from "../../values/value.ts";
+import { isPart, joinedPiece } from "./piece-parts.ts";
+import type { Change } from "../state/change-record.ts";
+
+/** A piece holds so many keys at most, and is full with so many bytes: to write one into the log must hold up nobody. */
+export const pieceKeysMax = 1000;
+const pieceBytesMax = 256 * 1024;
+
+export interface Piece {
+  readonly texts: readonly string[];
+  /** How many changes it tells of. */
+  readonly count: number;
+}
+
+/** The piece that tells of `changes`, of the first if they are many, whatever the keys hold now. */
+export function pieceOf(keyspace: Keyspace, changes: readonly Omit<Change, "revision">[]): Piece {
+  const piece = new PieceMaker(keyspace);
+  for (const { dbIndex, key } of changes) {
+    if (piece.count % lookAheadMax === 0) lookAhead(keyspace.db(dbIndex), changes, piece.count);
+    const entry = key === null ? undefined : keyspace.db(dbIndex).peek(key, true);
+    if (key === null) piece.addEmptied(dbIndex);
+    else if (entry === undefined) piece.addGone(dbIndex, key);
+    else piece.add(dbIndex, entry);
+    if (piece.isFull) break;
+  }
+  return piece.made();
+}
+
+/** The piece with the keys of one database, with the first if they are many. */
+export function pieceWith(keyspace: Keyspace, dbIndex: number, keys: readonly KeyEntry[]): Piece {
+  const piece = new PieceMaker(keyspace);
+  for (const key of keys) {
+    piece.add(dbIndex, key);
+    if (piece.isFull) break;
+  }
+  return piece.made();
+}
+
+/** One key as it was at one moment. */
+export interface KeyCopy {
+  /** May be read while the key changes. */
+  readonly chunks: Iterator<Uint8Array, void>;
+  /** To be called when no more chunks are wanted. */
+  release(): void;
+}
+
+/** O(1) for a value that can be frozen. Others are copied at once: lists and streams node by node. */
+export function copyOfKey(dbIndex: number, entry: KeyEntry): KeyCopy {
+  const { key, version, expireAtMs, rawEncoded, value: live } = entry;
+  const frozen = isString(live) ? null : (live.freeze?.() ?? null);
+  const value = frozen === null || isString(live) ? copyOf(live) : writtenAs(live, frozen);
+  const databases = Array.from({ length: databaseCount }, (_, index) => new CopiedKeys(index));
+  databases[dbIndex]?.add({
+    ...{ key, version, expireAtMs, rawEncoded, value, sequence: 1, isText: typeof value === "string" },
+    writeName: (output) => output.bulk(key),
+    writeString: (output) => output.bulk(String(value)),
+  });
+  const chunks = chunksOfKeys({ clockMs: 0, revision: version }, databases, new ChunkWriter());
+  return { chunks, release: () => frozen?.release() };
+}
+
+/** What the writer of chunks needs of a collection. */
+function writtenAs(live: Collection, frozen: FrozenValue): Collection {
+  const { type, encoding, size, isSpent, dataBytes } = live;
+  return {
+    type,
+    encoding,
+    size,
+    isSpent,
+    dataBytes,
+    copy: () => live.copy(),
+    write: (writer) => frozen.write(writer),
+  };
+}
+
+/** Most changes in a row are of one database. */
+function lookAhead(database: Database, changes: readonly Omit<Change, "revision">[], from: number): void {
+  const names = changes.slice(from, from + lookAheadMax).map(({ key }) => key ?? "");
+  database.lookAhead(names, names.length);
+}
+
+class PieceMaker {
+  /** How many changes it tells of. */
+  count = 0;
+  readonly #keyspace: Keyspace;
+  readonly #copied: readonly CopiedKeys[];
+  readonly #emptied: number[] = [];
+  readonly #gone: string[] = [];
+  #bytes = 0;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+    this.#copied = keyspace.databases.map(({ index }) => new CopiedKeys(index));
+  }
+
+  get isFull(): boolean {
+    return this.count >= pieceKeysMax || this.#bytes >= pieceBytesMax;
+  }
+
+  add(dbIndex: number, entry: KeyEntry): void {
+    this.count++;
+    this.#copied[dbIndex]?.add(entry);
+    this.#bytes += entry.recordBytes;
+  }
+
+  addGone(dbIndex: number, key: string): void {
+    this.count++;
+    this.#gone.push(String(dbIndex), key);
+  }
+
+  addEmptied(dbIndex: number): void {
+    this.count++;
+    this.#emptied.push(dbIndex);
+  }
+
+  made(): Piece {
+    const versions = this.#copied.map((keys) => keys.versions).filter((text) => text !== "");
+    const chunks = Array.from(chunksOfKeys(this.#keyspace, this.#copied, new ChunkWriter()), (chunk) =>
+      byteStringOf(chunk),
+    );
+    const gone = [String(this.#gone.length / 2), ...this.#gone];
+    const texts = [this.#emptied.join(" "), ...gone, versions.join(" "), ...chunks];
+    return { texts, count: this.count };
+  }
+}
+
+/** Keys of one database that go into a piece, as if they had been created in this order. */
+class CopiedKeys implements KeySource {
+  readonly index: number;
+  readonly isStable = true;
+  readonly #keys: CopiedKey[] = [];
+  #next = 0;
+
+  constructor(index: number) {
+    this.index = index;
+  }
+
+  get lastSequence(): number {
+    return this.#keys.length;
+  }
+
+  /** Apart by spaces. */
+  get versions(): string {
+    return this.#keys.map(({ version }) => version).join(" ");
+  }
+
+  add(entry: WrittenKey): void {
+    this.#keys.push(new CopiedKey(entry, this.#keys.length + 1));
+  }
+
+  next(): WrittenKey | undefined {
+    return this.#keys[this.#next++];
+  }
+
+  hold(): void {}
+}
+
+class CopiedKey implements WrittenKey {
+  readonly sequence: number;
+  readonly #entry: WrittenKey;
+
+  constructor(entry: WrittenKey, sequence: number) {
+    this.#entry = entry;
+    this.sequence = sequence;
+  }
+
+  get key(): string {
+    return this.#entry.key;
+  }
+
+  get value(): Value {
+    return this.#entry.value;
+  }
+
+  get expireAtMs(): number {
+    return this.#entry.expireAtMs;
+  }
+
+  get version(): number {
+    return this.#entry.version;
+  }
+
+  get rawEncoded(): boolean {
+    return this.#entry.rawEncoded;
+  }
+
+  get isText(): boolean {
+    return this.#entry.isText;
+  }
+
+  writeName(output: TextOutput): void {
+    this.#entry.writeName(output);
+  }
+
+  writeString(output: TextOutput): void {
+    this.#entry.writeString(output);
+  }
+}
+
+interface ArrivedKey {
+  readonly stored: StoredKey;
+  /** That which it has at its source. */
+  readonly version: number;
+}
+
+/** What has arrived in pieces. */
+export class ArrivedKeys {
+  /** By database, then by name. */
+  readonly #databases = Array.from({ length: databaseCount }, () => new Map<string, ArrivedKey>());
+  readonly #digest = new KeyDigest();
+  #pieceCount = 0;
+
+  get digest(): string {
+    return this.#digest.text;
+  }
+
+  /** Takes the pieces that have come since the last call. Throws a SnapshotFormatError when one is none that `pieceOf` has made. */
+  follow(pieces: readonly (readonly string[])[]): void {
+    for (; this.#pieceCount < pieces.length; this.#pieceCount++) {
+      const staged = pieces[this.#pieceCount] ?? [];
+      const piece = isPart(staged) ? joinedPiece(pieces, this.#pieceCount) : staged;
+      if (piece !== null) this.#add(piece);
+    }
+  }
+
+  /** Makes them keys of `keyspace`, which has none of their names. Those whose deadline has come there are gone. */
+  moveTo(keyspace: Keyspace): void {
+    for (const [dbIndex, copies] of this.#databases.entries()) {
+      const database = keyspace.db(dbIndex);
+      for (const { stored } of copies.values()) storeKey(database, stored);
+    }
+  }
+
+  #add(piece: readonly string[]): void {
+    readPiece(piece, {
+      emptied: (dbIndex) => {
+        for (const key of [...(this.#databases[dbIndex]?.keys() ?? [])]) this.#delete(dbIndex, key);
+      },
+      gone: (dbIndex, key) => this.#delete(dbIndex, key),
+      put: (dbIndex, stored, version) => {
+        this.#delete(dbIndex, stored.key);
+        this.#databases[dbIndex]?.set(stored.key, { stored, version });
+        this.#digest.add(dbIndex, stored.key, version);
+      },
+    });
+  }
+
+  #delete(dbIndex: number, key: string): void {
+    const copies = this.#databases[dbIndex];
+    const copy = copies?.get(key);
+    if (copies === undefined || copy === undefined) return;
+    copies.delete(key);
+    this.#digest.remove(dbIndex, key, copy.version);
+  }
+}
+
+/** Who is told what a piece holds. */
+export interface PieceReceiver {
+  emptied(dbIndex: number): void;
+  gone(dbIndex: number, key: string): void;
+  /** `version` is the key's at its source. */
+  put(dbIndex: number, stored: StoredKey, version: number): void;
+}
+
+/** Throws a SnapshotFormatError when the piece is none that `pieceOf` has made. */
+export function readPiece(piece: readonly string[], receiver: PieceReceiver): void {
+  const [emptied = "", goneCount = "0", ...rest] = piece;
+  const goneEnd = 2 * Number(goneCount);
+  for (const dbIndex of numbersOf(emptied)) receiver.emptied(dbIndex);
+  for (let at = 0; at < goneEnd; at += 2) receiver.gone(Number(rest[at]), rest[at + 1] ?? "");
+  const versions = numbersOf(rest[goneEnd] ?? "");
+  let at = 0;
+  const loader = keyLoader((dbIndex, stored) => receiver.put(dbIndex, stored, versions[at++] ?? 0));
+  for (const chunk of rest.slice(goneEnd + 1)) loader.load(bytesOf(chunk));
+  loader.finish();
+}
+
+function numbersOf(text: string): readonly number[] {
+  return text === "" ? [] : text.split(" ").map(Number);
+}

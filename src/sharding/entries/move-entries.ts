@@ -1,0 +1,240 @@
+// The entries of a move of slots, in the logs of its two shards (sharding/state/move.ts has the states that they lead to).
+//
+//   source   RAFT.MOVE begin { id target slots } … , all or none · fence id · release id · lift id · cancel id · end id     answer 1, or 0 when void
+//            RAFT.MOVE free id database key …        keys that are the target's now
+//            RAFT.MOVE copied id revision            the target knows all changes up to that one
+//   target   RAFT.MOVE prepare id source slots epoch cluster [stepwise] · piece id count progress text … · accept id … (accept-codec.ts)
+//            RAFT.MOVE refuse id source slots epoch · forget id     answer how the move stands: stage, count of pieces, progress
+//
+// Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
+
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
+import { KeyDigest } from "../../keyspace/key-digest.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
+import { Staging } from "../../keyspace/staging.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import type { Arrival, ArrivalStatus } from "../state/move.ts";
+import { slotOfKey } from "../state/pins.ts";
+import { stepwise } from "../state/progress.ts";
+import type { Shard } from "../state/shard.ts";
+import { hasSlot, overlap, parseSlots, type SlotRange } from "../state/slots.ts";
+import type { Command, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { acceptFeeds } from "./migrating-feeds.ts";
+import { decodeAccept } from "./accept-codec.ts";
+import { adoptPins } from "./definition-entries.ts";
+import { shardEntryFacts } from "./facts.ts";
+import { ArrivedKeys } from "./key-copies.ts";
+import { isPart } from "./piece-parts.ts";
+import { namesInSlots } from "../../engine/slots/slot-keys.ts";
+import { applyPiece } from "./staged-pieces.ts";
+
+/** Words of the source's log. */
+export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "end" | "free" | "copied";
+/** Words of the target's. */
+export type TargetWord = "prepare" | "piece" | "accept" | "refuse" | "forget";
+
+export const moveCommand: DataCommand = {
+  ...shardEntryFacts,
+  name: "raft.move",
+  effects: "from-handler",
+  summary: "Internal: advances a slot migration by one step.",
+  complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
+  // Keys must not arrive in a shard that is locked as a whole. The empty name conflicts with that lock, and with next to no other.
+  footprint: (args) => ({ keys: args[1] === "accept" ? [""] : [], isWhole: false }),
+  run(context, args) {
+    const { keyspace, reply } = context;
+    const { shard } = keyspace;
+    const word = args[1] ?? "";
+    const id = args[2] ?? "";
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (word === "begin" && keyspace.following !== null)
+      return reply.error(shardErrors.migrationDuringImport);
+    shard.nowMs = keyspace.clockMs;
+    if (Object.hasOwn(sourceEntries, word)) {
+      const entry = sourceEntries[word as SourceWord];
+      return reply.integer(entry(context, shard, id, args.slice(3)) ? 1 : 0);
+    }
+    if (!isTargetWord(word) || !targetEntries[word](context, shard, id, args.slice(3)))
+      return reply.error(errors.syntax);
+    const status = shard.statusOf(id);
+    // That it is not known says only after `refuse` and `forget` that it never will be.
+    const isUnready = word === "prepare" && status.stage === "gone";
+    reply.bulk(formatStatus(isUnready ? { ...status, stage: "unready" } : status));
+  },
+};
+
+/** How an entry is applied, given what follows the move's id; false when it is void. */
+type SourceEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;
+/** The same; false when it is no such entry. */
+type TargetEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;
+
+const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
+  begin(_context, shard, first, rest) {
+    const words = [first, ...rest];
+    for (let at = 0; at < words.length; at += 3) {
+      const [id = "", target = "", text = ""] = words.slice(at, at + 3);
+      const slots = parseSlots(text);
+      if (slots !== null && shard.begin(id, target, slots)) continue;
+      for (let before = 0; before < at; before += 3) shard.withdraw(words[before] ?? "");
+      return false;
+    }
+    return true;
+  },
+  fence(context, shard, id) {
+    if (!shard.fence(id)) return false;
+    const slots = shard.departures.get(id)?.slots ?? [];
+    // Who waits for one of their keys asks anew, and is sent to the new owner then.
+    for (const waiter of context.keyspace.waiters.all())
+      if (
+        waiter.wait.keys.some((key) => hasSlot(slots, slotOfKey(context.keyspace.pins, waiter.dbIndex, key)))
+      )
+        context.end(waiter.id, null);
+    return true;
+  },
+  release: (_context, shard, id) => shard.release(id),
+  lift: (_context, shard, id) => shard.lift(id),
+  cancel: (_context, shard, id) => shard.cancel(id),
+  end: (_context, shard, id) => shard.end(id),
+  free({ keyspace, effects }, shard, id, [dbText = "", ...keys]) {
+    const database = keyspace.databases[parseSafeInteger(dbText) ?? -1];
+    if (shard.departures.get(id)?.stage !== "released" || database === undefined) return false;
+    for (let from = 0; from < keys.length; from += lookAheadMax) {
+      const some = keys.slice(from, from + lookAheadMax);
+      database.lookAhead(some, some.length);
+      const freed = some.filter(
+        (key) =>
+          shard.standingOf(slotOfKey(keyspace.pins, database.index, key)) === "elsewhere" &&
+          database.remove(key, ""),
+      );
+      if (effects.isOn && freed.length > 0) effects.addToStep(database.index, ["DEL", ...freed]);
+    }
+    return true;
+  },
+  copied(_context, shard, id, [revision = ""]) {
+    shard.departures.get(id)?.changes.forget(parseSafeInteger(revision) ?? 0);
+    return true;
+  },
+};
+
+const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
+  prepare(context, shard, id, [source = "", text = "", epochText = "", shardedClusterId = "", way]) {
+    const { keyspace } = context;
+    const slots = parseSlots(text);
+    const epoch = parseSafeInteger(epochText);
+    if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
+    if (keyspace.following !== null || shard.arrivals.has(id)) return true;
+    const isStepwise = way === stepwise && keyspace.rules.migratesStepwise;
+    if (!shard.prepare({ id, source, slots, epoch })) return true;
+    // An earlier migration of these slots has left keys, which are being removed.
+    if ([...keyspace.stagings.values()].some((other) => overlap(other.slots, slots))) {
+      shard.arrivals.delete(id);
+      return true;
+    }
+    if (keyspace.rules.removesLeftKeys) removeLeftKeys(context, slots);
+    if (isStepwise) {
+      keyspace.stagings.set(id, new Staging(slots));
+      (shard.arrivals.get(id) as Arrival).progress = stepwise;
+    }
+    return true;
+  },
+  piece(context, shard, id, [countText = "", progress = "", ...texts]) {
+    const count = parseSafeInteger(countText);
+    if (count === null || progress === "" || texts.length === 0) return false;
+    const arrival = shard.arrivals.get(id);
+    const staging = context.keyspace.stagings.get(id);
+    if (staging !== undefined) {
+      if (arrival?.stage !== "staging" || arrival.pieces.length !== count) return true;
+      context.keyspace.changes.withOrigin("migration", () => {
+        // The piece is only counted.
+        if (applyPiece(context, staging, texts)) shard.stage(id, count, { progress, texts: [""] });
+      });
+      return true;
+    }
+    shard.stage(id, count, { progress, texts });
+    // Here and not with `accept`, which holds up everybody.
+    if (arrival?.stage === "staging") arrivedKeys(arrival);
+    return true;
+  },
+  accept({ keyspace }, shard, id, words) {
+    const accept = decodeAccept(words, keyspace.level);
+    if (accept === null) return false;
+    const { clockMs, digest, feeds, pieceCount, pins } = accept;
+    const arrival = shard.arrivals.get(id);
+    if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount) return true;
+    const isReadable = keyspace.rules.takesPieceParts || !arrival.pieces.some(isPart);
+    const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(arrival) : null);
+    // What is not as the source has it must never be served.
+    if (keys?.digest !== digest) shard.refuse(arrival);
+    else {
+      if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
+      // What was seen expired there is gone here.
+      if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
+      adoptPins(keyspace, pins);
+      shard.accept(id);
+      keyspace.stagings.delete(id);
+      // Redis replicas get the keys by a full sync.
+      if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
+      keyspace.changes.withOrigin("accept", () => keys.moveTo(keyspace));
+    }
+    return true;
+  },
+  refuse(_context, shard, id, [source = "", text = "", epochText = ""]) {
+    const slots = parseSlots(text);
+    const epoch = parseSafeInteger(epochText);
+    if (slots === null || epoch === null) return false;
+    shard.refuse({ id, source, slots, epoch });
+    return true;
+  },
+  forget(_context, shard, id) {
+    shard.forget(id);
+    return true;
+  },
+};
+
+/** Versions before 0.15 could miss a key when they freed a slot that had migrated away. It must not come back with the slot. */
+function removeLeftKeys({ effects, keyspace }: DataContext, slots: readonly SlotRange[]): void {
+  for (const database of keyspace.databases) {
+    const names = namesInSlots(database, slots);
+    for (const name of names) database.remove(name, "");
+    if (effects.isOn && names.length > 0) effects.addToStep(database.index, ["DEL", ...names]);
+  }
+}
+
+/** Whether another shard may ask for an entry with that word. */
+export function isTargetWord(word: string): word is TargetWord {
+  return Object.hasOwn(targetEntries, word);
+}
+
+/** What this node has made of the pieces so far. */
+const arrived = new WeakMap<Arrival, ArrivedKeys>();
+
+/** The keys that have come with a move; null when the pieces are none. */
+function arrivedKeys(arrival: Arrival): ArrivedKeys | null {
+  const keys = arrived.get(arrival) ?? new ArrivedKeys();
+  arrived.set(arrival, keys);
+  try {
+    keys.follow(arrival.pieces);
+    return keys;
+  } catch (error) {
+    if (!(error instanceof SnapshotFormatError)) throw error;
+    return null;
+  }
+}
+
+/** How a move stands at its target, as that answers. */
+function formatStatus({ stage, pieceCount, progress }: ArrivalStatus): string {
+  return `${stage} ${pieceCount} ${progress}`;
+}
+
+/** The status that the target has answered with; null for anything else. */
+export function parseStatus(text: string): ArrivalStatus | null {
+  const [, stage, count, progress = ""] =
+    /^(staging|accepted|refused|unready|gone) (\d+) (.*)$/.exec(text) ?? [];
+  if (stage === undefined) return null;
+  return { stage: stage as ArrivalStatus["stage"], pieceCount: Number(count), progress };
+}
+
+export const moveEntryCommands: readonly Command[] = [moveCommand];

@@ -1,0 +1,343 @@
+// One of several shards, as its own log has it: which slots it owns, which are on their way to or from it, and what it has heard
+// of others. All replicas of the shard hold the same, and ask it before each command.
+//
+// A slot is handed over in the log of the shard that gets it, and in no other place. Between FENCE here and the word of the other shard nobody
+// answers for it. Why that leaves each slot exactly one owner, whatever fails, is told in docs/architecture.md.
+
+import { assert } from "../../base/assert.ts";
+import { keySlot } from "../../base/key-slot.ts";
+import { ChangeRecord } from "./change-record.ts";
+import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
+import { type Pins, slotOfKey } from "./pins.ts";
+import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
+import { type ShardId, SlotTable } from "./slot-table.ts";
+import { hasSlot, overlap, slotCount, type SlotRange, slotsOf } from "./slots.ts";
+import { claim, isPledged } from "./sharded-cluster.ts";
+import type { LostShard } from "./lost-shard.ts";
+import { Transactions } from "./transactions.ts";
+
+/** Whether a shard answers for a slot: not while it is fenced, and not when it is another's. */
+export type SlotStanding = "served" | "fenced" | "elsewhere";
+
+/** As much of a move as its source tells with each word. */
+type ArrivingMove = Pick<Arrival, "id" | "slots" | "epoch" | "source">;
+
+const pastMovesMax = 1000;
+
+export class Shard {
+  readonly id: ShardId;
+  /** Shards of one sharded cluster hand slots to each other: the id of that which has founded it. */
+  shardedClusterId: ShardId;
+  readonly table: SlotTable;
+  readonly remoteShards = new Map<ShardId, RemoteShard>();
+  /** Shards that have left the sharded cluster, and do not come back under that name: whatever is said of them is old. */
+  readonly departed = new Set<ShardId>();
+  /** Shards that were declared lost (takeover.ts). They are never forgotten, because their nodes may come back at any time. */
+  readonly lost = new Map<ShardId, LostShard>();
+  readonly departures = new Map<string, Departure>();
+  readonly arrivals = new Map<string, Arrival>();
+  readonly transactions = new Transactions();
+  /** For each shard, the position in its log of the last numbered message that was delivered here. */
+  readonly lastMessages = new Map<ShardId, { readonly index: number; readonly ordinal: number }>();
+  /** How often another shard has dropped messages that it had yet to relay here. Of this node alone. */
+  messageGapCount = 0;
+  /** The newest last. Of this node alone, from its start on. */
+  readonly past: PastMove[] = [];
+  /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */
+  pastSinceMs = 0;
+  /** Time of the entry at hand. */
+  nowMs = 0;
+  /** Rises with each gossip message from other shards; local to this node. */
+  revision = 0;
+  /** Moves with all that happens to departures; of this node alone. */
+  departuresRevision = 0;
+  /** The move that a slot leaves with, until it is cancelled or its keys are freed here. */
+  readonly #departing = new Map<number, Departure>();
+
+  constructor(id: ShardId, shardedClusterId: ShardId) {
+    this.id = id;
+    this.shardedClusterId = shardedClusterId;
+    this.table = new SlotTable(id);
+  }
+
+  /** The first shard of a sharded cluster, which owns all slots. */
+  static first(id: ShardId): Shard {
+    const shard = new Shard(id, id);
+    shard.table.setRun({ first: 0, last: slotCount - 1, owner: id, epoch: 1, settledEpoch: 0 });
+    return shard;
+  }
+
+  /** The same with some of the slots; the others are nobody's (sharded-cluster.ts). */
+  static founder(id: ShardId, slots: readonly SlotRange[]): Shard {
+    const shard = new Shard(id, id);
+    claim(shard, slots);
+    return shard;
+  }
+
+  standingOf(slot: number): SlotStanding {
+    if (!this.table.isOwn(slot)) return "elsewhere";
+    return this.#departing.size > 0 && this.#departing.get(slot)?.stage === "fenced" ? "fenced" : "served";
+  }
+
+  /** A client has published a numbered message in the entry at `index`. */
+  notePublished(index: number): void {
+    const last = this.lastMessages.get(this.id);
+    this.lastMessages.set(this.id, { index, ordinal: last?.index === index ? last.ordinal + 1 : 1 });
+  }
+
+  /** No other shard can have keys. */
+  get servesAllSlots(): boolean {
+    if ([...this.departures.values()].some(({ stage }) => stage === "fenced")) return false;
+    return this.table.runs().every(({ owner }) => owner === this.id);
+  }
+
+  /** It has joined others and has no slots, never had any, and none are on their way to it. */
+  get isNewcomer(): boolean {
+    if (this.id === this.shardedClusterId || this.arrivals.size > 0) return false;
+    return this.table.runs().every(({ owner, settledEpoch }) => owner !== this.id && settledEpoch === 0);
+  }
+
+  /** The move of the slot away from here that is not over yet. */
+  departureOf(slot: number): Departure | undefined {
+    return this.#departing.get(slot);
+  }
+
+  /** The leader of the slot's owner, another shard; undefined when nobody is known. */
+  nodeFor(slot: number): ShardNode | undefined {
+    return this.remoteShards.get(this.table.ownerOf(slot))?.nodes[0];
+  }
+
+  // ── The source's log ────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Begins to move `slots` to `target`; false when that cannot be. */
+  begin(id: string, target: ShardId, slots: readonly SlotRange[]): boolean {
+    if (this.departures.has(id) || !this.remoteShards.has(target)) return false;
+    let epoch = 0;
+    for (const slot of slotsOf(slots)) {
+      if (!this.table.isOwn(slot) || this.#departing.has(slot)) return false;
+      epoch = Math.max(epoch, this.table.epochOf(slot) + 1);
+    }
+    for (const slot of slotsOf(slots)) this.table.set(slot, this.id, epoch);
+    const { nowMs } = this;
+    const stage = { stage: "copying", isGivenUp: false, begunMs: nowMs, changedMs: nowMs } as const;
+    this.addDeparture({ id, target, slots, epoch, ...stage, changes: new ChangeRecord() });
+    return true;
+  }
+
+  /** Undoes `begin`, in the same entry. */
+  withdraw(id: string): void {
+    this.cancel(id);
+    this.end(id);
+    this.past.pop();
+  }
+
+  /** Nobody is answered for the slots from here on, until the target has decided. */
+  fence(id: string): boolean {
+    return !this.hasLocksIn(this.departures.get(id)?.slots ?? []) && this.#advance(id, "copying", "fenced");
+  }
+
+  /** Whether a cross-shard transaction has locked a key of these slots. */
+  hasLocksIn(slots: readonly SlotRange[]): boolean {
+    const { locks } = this.transactions;
+    return locks.isWhole || [...locks.keys].some((key) => hasSlot(slots, keySlot(key)));
+  }
+
+  /** The target has accepted: the slots are its own. */
+  release(id: string): boolean {
+    if (!this.#advance(id, "fenced", "released")) return false;
+    const { slots, target, epoch } = this.departures.get(id) as Departure;
+    for (const slot of slotsOf(slots)) this.table.set(slot, target, epoch + 1);
+    return true;
+  }
+
+  /** The target has refused, for good: the slots are served here again. */
+  lift(id: string): boolean {
+    return this.#advance(id, "fenced", "cancelled");
+  }
+
+  /** Gives up a move, if the target has yet to accept it; false when it is over. */
+  cancel(id: string): boolean {
+    const departure = this.departures.get(id);
+    if (departure === undefined || this.#advance(id, "copying", "cancelled")) return departure !== undefined;
+    departure.isGivenUp = true;
+    this.departuresRevision++;
+    return departure.stage === "fenced";
+  }
+
+  /** The target has forgotten the move, and no key of the slots is left here. */
+  end(id: string): boolean {
+    const departure = this.departures.get(id);
+    if (departure?.stage !== "released" && departure?.stage !== "cancelled") return false;
+    this.departures.delete(id);
+    this.departuresRevision++;
+    for (const slot of slotsOf(departure.slots)) this.#departing.delete(slot);
+    this.#notePast({ ...departure, source: this.id, isDone: departure.stage === "released" });
+    return true;
+  }
+
+  #advance(id: string, from: Departure["stage"], to: Departure["stage"]): boolean {
+    const departure = this.departures.get(id);
+    if (departure?.stage !== from) return false;
+    // Only the takeover ends a fence for a lost shard: an answer from before may still arrive.
+    if (from === "fenced" && this.lost.has(departure.target)) return false;
+    if (from === "fenced") departure.pausedMs = this.nowMs - departure.changedMs;
+    departure.stage = to;
+    departure.changedMs = this.nowMs;
+    this.departuresRevision++;
+    return true;
+  }
+
+  // ── The target's log ────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Makes room for slots that are to come; no effect on a move that is known. False when they cannot come, now or ever. */
+  prepare({ id, slots, epoch, source }: ArrivingMove): boolean {
+    if (this.arrivals.has(id)) return true;
+    if (this.lost.has(source)) return false;
+    for (const slot of slotsOf(slots)) {
+      if (this.table.settledEpochOf(slot) >= epoch || this.table.isOwn(slot)) return false;
+      // Keys of an earlier stay may still be here.
+      if (this.#departing.has(slot)) return false;
+    }
+    const others = this.#openArrivalsOf(slots);
+    if (others.some((other) => other.epoch >= epoch)) return false;
+    // A move begins only when the one before it is over, whatever this shard was told of that.
+    for (const older of others) {
+      this.arrivals.delete(older.id);
+      for (const slot of slotsOf(older.slots)) this.table.settle(slot, older.epoch);
+    }
+    this.arrivals.set(id, this.#newArrival({ id, source, slots, epoch }, "staging"));
+    return true;
+  }
+
+  /** Moves hither of some of these slots that are not decided. */
+  #openArrivalsOf(slots: readonly SlotRange[]): readonly Arrival[] {
+    return [...this.arrivals.values()].filter(
+      (arrival) => arrival.stage === "staging" && overlap(arrival.slots, slots),
+    );
+  }
+
+  /** Takes the piece that follows `pieceCount` others. One that comes late, or twice, is not taken. */
+  stage(id: string, pieceCount: number, piece: { progress: string; texts: readonly string[] }): void {
+    const arrival = this.arrivals.get(id);
+    if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount) return;
+    arrival.pieces.push(piece.texts);
+    arrival.progress = piece.progress;
+  }
+
+  /** The one moment at which the slots become this shard's. The keys are the caller's affair; the move is `staging`. */
+  accept(id: string): void {
+    const arrival = this.arrivals.get(id);
+    assert(arrival?.stage === "staging", "a move that is not decided yet");
+    for (const slot of slotsOf(arrival.slots)) this.table.set(slot, this.id, arrival.epoch + 1);
+    this.#settle(arrival, "accepted");
+  }
+
+  /** Decides that the slots do not come with this move, unless it is decided already. It need not be known. */
+  refuse(move: ArrivingMove): void {
+    const known = this.arrivals.get(move.id);
+    if (known !== undefined) {
+      if (known.stage === "staging") this.#settle(known, "refused");
+      return;
+    }
+    if (this.lost.has(move.source)) return;
+    for (const slot of slotsOf(move.slots)) if (this.table.settledEpochOf(slot) >= move.epoch) return;
+    const arrival = this.#newArrival(move, "refused");
+    this.arrivals.set(move.id, arrival);
+    this.#settle(arrival, "refused");
+  }
+
+  /** The source has acted on the decision. */
+  forget(id: string): void {
+    const arrival = this.arrivals.get(id);
+    if (arrival === undefined || arrival.stage === "staging") return;
+    this.arrivals.delete(id);
+    this.#notePast({ ...arrival, target: this.id, isDone: arrival.stage === "accepted" });
+  }
+
+  statusOf(id: string): ArrivalStatus {
+    const arrival = this.arrivals.get(id);
+    if (arrival === undefined) return { stage: "gone", pieceCount: 0, progress: "" };
+    return { stage: arrival.stage, pieceCount: arrival.pieces.length, progress: arrival.progress };
+  }
+
+  #newArrival({ id, source, slots, epoch }: ArrivingMove, stage: Arrival["stage"]): Arrival {
+    const { nowMs } = this;
+    const content = { pieces: [], progress: "" };
+    return { id, source, slots, epoch, stage, begunMs: nowMs, changedMs: nowMs, ...content };
+  }
+
+  #notePast({ id, slots, begunMs, changedMs, pausedMs = 0, source, target, isDone }: PastMove): void {
+    this.past.push({ id, slots, begunMs, changedMs, pausedMs, source, target, isDone });
+    if (this.past.length <= pastMovesMax) return;
+    this.pastSinceMs = Math.max(this.pastSinceMs, this.past.shift()?.begunMs ?? 0);
+  }
+
+  #settle(arrival: Arrival, stage: "accepted" | "refused"): void {
+    arrival.stage = stage;
+    arrival.changedMs = this.nowMs;
+    arrival.pieces.length = 0;
+    arrival.progress = "";
+    for (const slot of slotsOf(arrival.slots)) this.table.settle(slot, arrival.epoch);
+  }
+
+  // ── Other shards ────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Whether `hear` would change anything. */
+  isNew({ id, asOf, nodes, slots }: ShardGossip): boolean {
+    const known = this.remoteShards.get(id);
+    if (this.lost.has(id) || this.lost.has(this.id)) return false;
+    if (id === this.id || this.departed.has(id) || (known !== undefined && asOf <= known.asOf)) return false;
+    if (known === undefined || formatNodes(known.nodes) !== formatNodes(nodes)) return true;
+    return slots.some((run) => [...slotsOf([run])].some((slot) => this.#isNewOwner(slot, id, run.epoch)));
+  }
+
+  /** Notes what another shard says of itself. Nothing that is said changes which slots are this shard's own. */
+  hear(gossip: ShardGossip): void {
+    // Who has yet to enter a sharded cluster takes nobody's word but the founder's.
+    if (!isPledged(this)) this.meet(gossip);
+  }
+
+  /** As `hear`, from whoever says that this shard belongs to the sharded cluster. */
+  meet(gossip: ShardGossip): void {
+    if (!this.isNew(gossip)) return;
+    const { id, asOf, nodes, slots } = gossip;
+    this.remoteShards.set(id, { asOf, nodes });
+    this.revision++;
+    for (const { first, last, epoch } of slots)
+      for (let slot = first; slot <= last; slot++)
+        if (!this.table.isOwn(slot) && epoch > this.table.epochOf(slot)) this.table.set(slot, id, epoch);
+  }
+
+  #isNewOwner(slot: number, owner: ShardId, epoch: number): boolean {
+    const known = this.table.ownerOf(slot);
+    return known !== this.id && known !== owner && epoch > this.table.epochOf(slot);
+  }
+
+  // ── Keys ────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** A key has changed, with `revision`. Returns the migration that has to send it. */
+  keyChanged(dbIndex: number, key: string, revision: number, pins: Pins): Departure | undefined {
+    if (this.#departing.size === 0) return undefined;
+    const departure = this.#departing.get(slotOfKey(pins, dbIndex, key));
+    if (departure === undefined || !isSending(departure)) return undefined;
+    departure.changes.note(dbIndex, key, revision);
+    return departure;
+  }
+
+  /** All keys of a database were removed. */
+  databaseEmptied(dbIndex: number, revision: number): void {
+    for (const departure of this.departures.values())
+      if (isSending(departure)) departure.changes.noteEmptied(dbIndex, revision);
+  }
+
+  /** Takes up a move as it is; for `begin`, and for whoever restores a state. */
+  addDeparture(departure: Departure): void {
+    this.departures.set(departure.id, departure);
+    this.departuresRevision++;
+    for (const slot of slotsOf(departure.slots)) this.#departing.set(slot, departure);
+  }
+}
+
+function isSending({ stage }: Departure): boolean {
+  return stage === "copying" || stage === "fenced";
+}

@@ -1,0 +1,101 @@
+// One shard's share of the cross-shard transactions, as its log has it (docs/architecture.md has the protocol).
+//
+//   prepared    parts whose keys are locked. Only the decision of the transaction's home ends one.
+//   decisions   at the home: commits that some participant may not have finished
+//   ended       ids that must not be prepared again, until they are too old for that anyway
+
+import { type Footprint, LockSet } from "./lock-set.ts";
+import type { ShardId } from "./slot-table.ts";
+
+/** A PREPARE is void if its transaction began more than this before or after the shard's clock. Changing it needs a feature level. */
+export const transactionAgeMsMax = 10_000;
+const prunedAtOnceMax = 1000;
+const keptRepliesBytesMax = 16 * 1024 * 1024;
+
+export interface PreparedPart extends Footprint {
+  readonly home: ShardId;
+  /** What to run on commit; see sharding/entries/cross-shard/messages.ts. */
+  readonly texts: readonly string[];
+}
+
+/** For each participant but the home, how it is to finish. */
+export type Decision = ReadonlyMap<ShardId, readonly string[]>;
+
+/** An id begins with the time at which its transaction began, in milliseconds since 1970. */
+export function startMsOf(id: string): number {
+  return Number.parseInt(id, 10) || 0;
+}
+
+/** Replicated state, except where a member says otherwise. */
+export class Transactions {
+  readonly prepared = new Map<string, PreparedPart>();
+  readonly decisions = new Map<string, Decision>();
+  /** Whether each was committed; in the order in which they ended. */
+  readonly ended = new Map<string, boolean>();
+  /** How many parts were ever prepared here. Backups compare it (sharding/entries/cross-shard/quiesce.ts). */
+  preparedCount = 0;
+  /** Of all prepared parts. */
+  readonly locks = new LockSet();
+  /** Rises whenever locks are taken or released; of this node alone. */
+  revision = 0;
+  /** The replies of ended parts, for a coordinator that asks again; of this node alone. */
+  readonly #replies = new Map<string, readonly string[]>();
+  #repliesBytes = 0;
+
+  /** Another shard may still need this one. */
+  get isOpen(): boolean {
+    return this.prepared.size + this.decisions.size > 0;
+  }
+
+  /** The id is neither prepared nor ended, and the keys are not locked. */
+  prepare(id: string, part: PreparedPart): void {
+    this.prepared.set(id, part);
+    this.preparedCount++;
+    this.locks.add(part);
+    this.revision++;
+  }
+
+  /** Releases the locks of a part, and returns it; undefined if none is prepared. A later PREPARE of the id is void. */
+  end(id: string, isCommitted: boolean, clockMs: number): PreparedPart | undefined {
+    const part = this.prepared.get(id);
+    const isTooNew = part === undefined && startMsOf(id) > clockMs + transactionAgeMsMax;
+    if (!this.ended.has(id) && !isTooNew) this.ended.set(id, isCommitted);
+    if (part === undefined) return undefined;
+    this.prepared.delete(id);
+    this.locks.delete(part);
+    this.revision++;
+    return part;
+  }
+
+  /** Forgets some of the ended ids that are too old to be prepared. */
+  prune(clockMs: number): void {
+    let left = prunedAtOnceMax;
+    for (const id of this.ended.keys()) {
+      if (left-- === 0 || startMsOf(id) >= clockMs - transactionAgeMsMax) return;
+      this.ended.delete(id);
+      this.#dropReplies(id);
+    }
+  }
+
+  repliesOf(id: string): readonly string[] | undefined {
+    return this.#replies.get(id);
+  }
+
+  keepReplies(id: string, replies: readonly string[]): void {
+    this.#replies.set(id, replies);
+    this.#repliesBytes += bytesOf(replies);
+    for (const oldest of this.#replies.keys()) {
+      if (this.#repliesBytes <= keptRepliesBytesMax) return;
+      this.#dropReplies(oldest);
+    }
+  }
+
+  #dropReplies(id: string): void {
+    this.#repliesBytes -= bytesOf(this.#replies.get(id) ?? []);
+    this.#replies.delete(id);
+  }
+}
+
+function bytesOf(texts: readonly string[]): number {
+  return texts.reduce((sum, { length }) => sum + length, 0);
+}

@@ -296,7 +296,7 @@ class ServingProcess {
   #makeHeartbeats(): HeartbeatThread {
     const heartbeats = new HeartbeatThread({
       start: (memory) => this.#startHeartbeats(memory),
-      encryption: () => this.#security.exitWish,
+      encryption: () => this.#security.exitRequest,
     });
     this.#security.onChange = () => heartbeats.encryptionChanged();
     return heartbeats;

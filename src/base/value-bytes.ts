@@ -2,7 +2,7 @@
 // arguments holds "" meanwhile, so whoever shows or forwards such a command must get the arguments from `argumentsOf`.
 
 import { assert } from "./assert.ts";
-import { giveBack } from "./give-back.ts";
+import { freeBytes } from "./free-bytes.ts";
 
 /** A shorter value may be an integer, which is stored as a number. */
 export const valueBytesMin = 21;
@@ -42,7 +42,7 @@ export class ValueBytes {
 
   /** Frees the bytes. Only for their owner. */
   free(): void {
-    giveBack(this.bytes);
+    freeBytes(this.bytes);
   }
 }
 

@@ -96,13 +96,13 @@ export function makeAll(directory: string, hosts: readonly (readonly string[])[]
   const hasClient = ["crt", "key"].some((ending) => existsSync(join(directory, `${forClients}.${ending}`)));
   const made = [...hosts, ...(isClientNamed || hasClient ? [] : [[forClients]])].map((names) => {
     const [name = ""] = names;
-    const wish = {
+    const request = {
       name,
       hosts: name === forClients ? names.slice(1) : [...names, ...ownMachine],
       fromMs,
       untilMs,
     };
-    const issued = makeCertificate(authority, wish);
+    const issued = makeCertificate(authority, request);
     verify(issued, authority, nowMs);
     return { name, issued: { ...issued, certificate: issued.certificate + authority.intermediate } };
   });

@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { departuresIn, isUnderWay } from "../health/shard-places.ts";
+import { outgoingMigrationsIn, isUnderWay } from "../health/shard-places.ts";
 import { askNode } from "./ask-node.ts";
 import { makeAll } from "./certs.ts";
 import {
@@ -140,7 +140,7 @@ async function slotsShared({ firstPort, shardCount }: DemoPlan): Promise<void> {
     const text = state.kind === "bulk" || state.kind === "verbatim" ? state.text : "";
     // In this order: a node that knows of a shard's first slots knows of the moves that bring it the rest.
     const moves = await askNode(first, null, ["CLUSTER", "GETSLOTMIGRATIONS"]);
-    const isAtRest = moves.kind === "array" && !departuresIn(moves).some(isUnderWay);
+    const isAtRest = moves.kind === "array" && !outgoingMigrationsIn(moves).some(isUnderWay);
     if (text.includes(`cluster_size:${shardCount}\r\n`) && isAtRest) return;
     await pause(sharingLookMs);
   }
@@ -155,9 +155,9 @@ async function watch(node: DemoNode, isStopping: () => boolean): Promise<void> {
 /** Asks all to end, and waits until they have. One that is paused, or waits for clients to move to the others, is ended. */
 async function stopAll(nodes: readonly DemoNode[]): Promise<void> {
   for (const node of nodes) node.process.kill("SIGTERM");
-  const patience = systemClock.after(stopTimeoutMs, () => {
+  const timeoutTimer = systemClock.after(stopTimeoutMs, () => {
     for (const node of nodes) node.process.kill("SIGKILL");
   });
   await Promise.all(nodes.map((node) => node.process.exited));
-  patience.cancel();
+  timeoutTimer.cancel();
 }

@@ -69,7 +69,7 @@ import { sortCommands } from "./keys/sort.ts";
 import { timeToLiveCommands } from "./keys/time-to-live.ts";
 import { transactionExecutionCommands } from "./transactions/execute.ts";
 import { transactionCommands } from "./transactions/session.ts";
-import { giveBackCommands } from "./waiting/give-back.ts";
+import { requeueCommands } from "./waiting/requeue.ts";
 import { unblockCommands } from "./waiting/unblock.ts";
 import { waitCommands } from "./waiting/wait.ts";
 import { moveEntryCommands } from "../sharding/entries/move-entries.ts";
@@ -210,7 +210,7 @@ export const allCommands: readonly Command[] = [
   ...subscriptionInspectionCommands,
   ...transactionCommands,
   ...transactionExecutionCommands,
-  ...giveBackCommands,
+  ...requeueCommands,
   ...unblockCommands,
   ...waitCommands,
   ...evaluationCommands,

@@ -192,7 +192,7 @@ export interface DataCommand extends CommandFacts, ShardFacts {
    * For a command that takes elements away: gives back those that its answer named, of which `taken` has all texts in a row. Writes
    * no answer, and drops what the key cannot have any more.
    */
-  giveBack?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
+  requeue?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
   /** It goes through the log without the flag `write`: all nodes have to do it together, though it may change no key. */
   readonly isLogged?: true;
   /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */

@@ -37,7 +37,7 @@ import { FeedWriter } from "./feeds/writer.ts";
 import { unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./limits/memory-guard.ts";
-import { runWatched } from "./slots/departure-watcher.ts";
+import { runWatched } from "./slots/migration-watcher.ts";
 import { innerRefusalOf, lockRefusalOf, slotRefusalOf } from "./slots/refusals.ts";
 import { BlockedCommands } from "./waiting/blocked-commands.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";

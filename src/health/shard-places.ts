@@ -51,7 +51,9 @@ export function shardPlacesIn(reply: ReplyValue, isEncrypted: boolean): readonly
 }
 
 /** Those that slots leave a shard with, also when they are over; none for what is no list of moves. */
-export function departuresIn(reply: ReplyValue | { readonly kind: "unreachable" }): readonly KnownMove[] {
+export function outgoingMigrationsIn(
+  reply: ReplyValue | { readonly kind: "unreachable" },
+): readonly KnownMove[] {
   if (reply.kind !== "array") return [];
   return reply.items.flatMap((item) => {
     const fields = fieldsIn(item);

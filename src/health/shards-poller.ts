@@ -23,7 +23,13 @@ import {
   type SlotClaim,
   vacantSlots,
 } from "./slot-rules.ts";
-import { departuresIn, isUnderWay, type KnownMove, type ShardPlace, shardPlacesIn } from "./shard-places.ts";
+import {
+  outgoingMigrationsIn,
+  isUnderWay,
+  type KnownMove,
+  type ShardPlace,
+  shardPlacesIn,
+} from "./shard-places.ts";
 
 export interface ShardView extends ClusterView {
   readonly id: string;
@@ -141,7 +147,7 @@ export class ShardsPoller {
     if (leader === undefined) return [];
     const address = this.#known.find((known) => formatAddress(known) === leader.address);
     if (address === undefined) return [];
-    const known = departuresIn(await this.#options.ask(address, ["CLUSTER", "GETSLOTMIGRATIONS"]));
+    const known = outgoingMigrationsIn(await this.#options.ask(address, ["CLUSTER", "GETSLOTMIGRATIONS"]));
     return [...Map.groupBy(known, ({ target }) => target)].flatMap(([to, moves]) =>
       moveView({ from: id, to }, moves, parseSlots(slots) ?? []),
     );

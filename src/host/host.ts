@@ -27,7 +27,7 @@ export interface HostOptions extends Pick<HostedNodeOptions, "command" | "input"
 
 const retryMs = 100;
 /** For so long systemd is asked to wait for the next word, and how often. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export class Host {
   readonly #options: HostOptions;
@@ -109,11 +109,11 @@ export class Host {
         ? ["READY=1"]
         : this.#isReady
           ? []
-          : [`EXTEND_TIMEOUT_USEC=${patienceMs * 1000}`];
+          : [`EXTEND_TIMEOUT_USEC=${timeoutMs * 1000}`];
       const isTaken = notify([...fields, `STATUS=${state}`, ""].join("\n"));
       const isWaiting = isTaken && !this.#isReady && !becomesReady;
       if (!isTaken || isWaiting)
-        this.#timer = clock.after(isTaken ? patienceMs / 2 : retryMs, () => this.#tell());
+        this.#timer = clock.after(isTaken ? timeoutMs / 2 : retryMs, () => this.#tell());
       if (!isTaken) return;
       this.#told = state;
     }

@@ -21,7 +21,7 @@ export type EvictionPolicy =
   | "allkeys-lfu"
   | "allkeys-random";
 
-export interface EvictionWish {
+export interface EvictionRequest {
   readonly policy: EvictionPolicy;
   /** Keys looked at for each that goes, at least 1. */
   readonly samples: number;
@@ -52,20 +52,20 @@ const groupSize = 32;
 const frequencyWeight = 2 ** 42;
 
 /** The keys that are to go, by database; none when the policy leaves nothing to evict. 6 µs a key with a million of them, on two busy cores. */
-export function chooseVictims(keyspace: Keyspace, wish: EvictionWish): Victims[] {
-  const isVolatile = wish.policy.startsWith("volatile");
+export function chooseVictims(keyspace: Keyspace, request: EvictionRequest): Victims[] {
+  const isVolatile = request.policy.startsWith("volatile");
   const sizes = keyspace.databases.map((database) => (isVolatile ? database.volatileSize : database.size));
   const total = sizes.reduce((sum, size) => sum + size, 0);
-  const groupMax = Math.min(groupSize, Math.ceil(total / wish.samples));
+  const groupMax = Math.min(groupSize, Math.ceil(total / request.samples));
   const chosen = new Set<number>();
   const victims = new Map<number, Victims>();
   let bytes = 0;
-  for (let before = -1; before < chosen.size && bytes < wish.bytes;) {
+  for (let before = -1; before < chosen.size && bytes < request.bytes;) {
     before = chosen.size;
-    const candidates = drawCandidates(keyspace, wish, sizes);
+    const candidates = drawCandidates(keyspace, request, sizes);
     candidates.sort((a, b) => a.worth - b.worth);
-    const countMax = Math.min(wish.countMax, before + groupMax);
-    for (let at = 0; at < candidates.length && chosen.size < countMax && bytes < wish.bytes; at++) {
+    const countMax = Math.min(request.countMax, before + groupMax);
+    for (let at = 0; at < candidates.length && chosen.size < countMax && bytes < request.bytes; at++) {
       const { dbIndex, entry } = candidates[at]!;
       // Drawn twice, or before.
       if (chosen.has(entry.id)) continue;
@@ -82,26 +82,26 @@ export function chooseVictims(keyspace: Keyspace, wish: EvictionWish): Victims[]
 /** Keys drawn evenly from those that the policy is about, of which each database has as many as `sizes` says. */
 function drawCandidates(
   { databases, feeds, frequency }: Keyspace,
-  wish: EvictionWish,
+  request: EvictionRequest,
   sizes: readonly number[],
 ): Candidate[] {
-  const isVolatile = wish.policy.startsWith("volatile");
+  const isVolatile = request.policy.startsWith("volatile");
   const total = sizes.reduce((sum, size) => sum + size, 0);
   const candidates: Candidate[] = [];
-  for (let draws = total === 0 ? 0 : groupSize * wish.samples; draws > 0; draws--) {
-    let place = wish.random.below(total);
+  for (let draws = total === 0 ? 0 : groupSize * request.samples; draws > 0; draws--) {
+    let place = request.random.below(total);
     let dbIndex = 0;
     while (place >= sizes[dbIndex]!) place -= sizes[dbIndex++]!;
-    const entry = databases[dbIndex]!.listing.sample(wish.random, isVolatile);
+    const entry = databases[dbIndex]!.listing.sample(request.random, isVolatile);
     if (entry !== undefined && !feeds.isSpared(dbIndex, entry))
-      candidates.push({ dbIndex, entry, worth: worthOf(entry, wish, frequency) });
+      candidates.push({ dbIndex, entry, worth: worthOf(entry, request, frequency) });
   }
   return candidates;
 }
 
 function worthOf(
   { accessedMs, expireAtMs }: KeyEntry,
-  { policy, nowMs }: EvictionWish,
+  { policy, nowMs }: EvictionRequest,
   frequency: AccessFrequency | null,
 ): number {
   if (policy.endsWith("lru")) return accessedMs;

@@ -15,7 +15,8 @@ export function pauseSettingOf(nodeId: number): string {
 /** Whether expired keys stay stored at `atMs`. */
 export function isExpiryPaused({ level, settings, shard }: Keyspace, atMs: number): boolean {
   // A slot migration waits until expired keys are freed.
-  if (settings.size === 0 || !rulesAt(level).pausesExpiry || (shard?.departures.size ?? 0) > 0) return false;
+  if (settings.size === 0 || !rulesAt(level).pausesExpiry || (shard?.outgoingMigrations.size ?? 0) > 0)
+    return false;
   for (const [name, text] of settings) if (name.startsWith(prefix) && Number(text) > atMs) return true;
   return false;
 }

@@ -15,8 +15,8 @@ export class MigrationChanges implements ChangeSubscriber {
 
   keyChanged(event: ChangeEvent): void {
     const { pins, revision, shard } = this.#timeline;
-    const departure = shard?.keyChanged(event.dbIndex, event.key, revision, pins);
-    if (departure !== undefined) this.watchers.get(departure.id)?.keyChanged(event);
+    const outgoing = shard?.keyChanged(event.dbIndex, event.key, revision, pins);
+    if (outgoing !== undefined) this.watchers.get(outgoing.id)?.keyChanged(event);
   }
 
   databaseChanged(dbIndex: number): void {

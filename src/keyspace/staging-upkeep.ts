@@ -11,7 +11,7 @@ const purgedPerEntryMax = 500;
 
 /** The id of a staging whose migration was refused or dropped. */
 export function abandonedStaging({ stagings, shard }: Keyspace): string | undefined {
-  for (const id of stagings.keys()) if (shard?.arrivals.get(id)?.stage !== "staging") return id;
+  for (const id of stagings.keys()) if (shard?.incomingMigrations.get(id)?.stage !== "staging") return id;
   return undefined;
 }
 
@@ -29,10 +29,10 @@ export function purgeStagings(keyspace: Keyspace): void {
 /** A flush has taken staged keys with it, so their sources must copy them again. The extra piece voids those that are in transit. */
 export function restartStagings({ stagings, shard }: Timeline, dbIndex: number): void {
   for (const [id, staging] of stagings) {
-    const arrival = shard?.arrivals.get(id);
-    if (!staging.forgetDatabase(dbIndex) || arrival === undefined) continue;
-    const progress = restartedProgress(arrival.progress);
-    shard?.stage(id, arrival.pieces.length, { progress, texts: [""] });
+    const incoming = shard?.incomingMigrations.get(id);
+    if (!staging.forgetDatabase(dbIndex) || incoming === undefined) continue;
+    const progress = restartedProgress(incoming.progress);
+    shard?.stage(id, incoming.pieces.length, { progress, texts: [""] });
   }
 }
 

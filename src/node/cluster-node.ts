@@ -173,10 +173,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     else member.replica.unblock(requester, how, done);
   }
 
-  waitForCopies(who: object, wanted: number, patienceMs: number, done: (count: number) => void): void {
+  waitForCopies(who: object, wanted: number, timeoutMs: number, done: (count: number) => void): void {
     // How many have a write of another shard only that could tell: it is the majority, at once.
     const certain = this.remoteShards?.certainCopiesOf(who) ?? Infinity;
-    this.#present().copyWaits.add(who, Math.min(wanted, certain), patienceMs, (count) =>
+    this.#present().copyWaits.add(who, Math.min(wanted, certain), timeoutMs, (count) =>
       done(Math.min(count, certain)),
     );
   }

@@ -51,7 +51,7 @@ export class Eviction {
     keyspace.counters.noteShortage(excess > 0, nowMs);
     if (excess === 0 || !hasEvictableKeys(keyspace, limits)) return;
     const limitBytes = limits.memoryBytes;
-    const wish = {
+    const wanted = {
       policy,
       samples: Math.min(config.get("maxmemory-samples"), samplesMax),
       random,
@@ -59,7 +59,7 @@ export class Eviction {
       bytes: excess + limitBytes * reserveShare,
       countMax: keysAtOnce(config.get("maxmemory-eviction-tenacity"), excess / limitBytes),
     };
-    for (const chosen of chooseVictims(keyspace, wish)) this.#remove(chosen, keyspace.revision);
+    for (const chosen of chooseVictims(keyspace, wanted)) this.#remove(chosen, keyspace.revision);
   }
 
   #remove({ dbIndex, keys }: Victims, revision: number): void {

@@ -21,14 +21,14 @@ const requestIdsMax = 2 ** 48;
 /** Requeues elements that were popped for clients which have gone. */
 export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
   return new UnheardAnswers({
-    mayGiveBack: () => member.rules.requeuesElements,
+    mayRequeue: () => member.rules.requeuesElements,
     submit: (request) => {
       const { leaderId, role, canServe } = member.raft;
       if (role === "leader")
         return canServe && !member.sharding.locks.holds(request) && member.replica.submitWrite(request);
       return leaderId !== noNode && member.proxyOrigin.submit(request, leaderId);
     },
-    sendOn: (givenBack, done) => member.sharding.sendOn(givenBack, done),
+    sendOn: (requeued, done) => member.sharding.sendOn(requeued, done),
     forget: (requester) => member.proxyOrigin.forget(requester),
   });
 }

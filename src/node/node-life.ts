@@ -27,7 +27,7 @@ import { Bootstrap, bootstrapFields, type BootstrapState } from "./membership/bo
 import { ClusterMember } from "./cluster-member.ts";
 import { credentialsOf, firstSlotsOf, segmentSizeOf } from "./configured.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { Joiner, type JoinWish } from "./membership/join.ts";
+import { Joiner, type JoinRequest } from "./membership/join.ts";
 import { bootstrapLevel } from "./membership/feature-level.ts";
 import { firstState } from "./membership/first-state.ts";
 import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
@@ -325,7 +325,7 @@ export class NodeLife {
     this.#join({ addresses, replacedId, failed }, done);
   }
 
-  #join({ addresses, replacedId, failed }: JoinWish, done: Done): void {
+  #join({ addresses, replacedId, failed }: JoinRequest, done: Done): void {
     if (this.#state !== "uninitialized") return done(errors.clusterAlreadyMember);
     const { config, clock, logger, network, featureLevel } = this.#options;
     const nodeId = newNodeId(this.#options);

@@ -14,7 +14,7 @@
 // log bytes that a queued frame only points to: should they have changed before they left, the receiver refuses the frame.
 
 import { crc32 } from "../base/crc32.ts";
-import { giveBack } from "../base/give-back.ts";
+import { freeBytes } from "../base/free-bytes.ts";
 import { headerBytesMax, packHeader, unpackHeader } from "./header-codec.ts";
 import type { HeaderField } from "./header-codec.ts";
 
@@ -141,7 +141,7 @@ export class FrameParser {
   /** The next whole frame, or null when more bytes are needed or `error` is set. Never throws. */
   next(): Frame | null {
     if (this.#spent !== null) {
-      giveBack(this.#spent);
+      freeBytes(this.#spent);
       this.#spent = null;
     }
     if (this.error !== null) return null;

@@ -23,7 +23,7 @@ import type { LogIndex, NodeId } from "./types.ts";
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /** An answer that comes so much later than usual is overdue. */
-const echoPatienceMs = 4;
+const echoTimeoutMs = 4;
 /** The most by which the wait before entries are sent again is multiplied. */
 const resendFactorMax = 64;
 
@@ -112,7 +112,7 @@ export class Progress {
   /** Whether a round is unanswered for much longer than the last answer took. */
   isEchoOverdue(nowMs: number): boolean {
     const usualMs = this.echoMs === Infinity ? 0 : this.echoMs;
-    return this.roundEchoed < this.roundSent && nowMs - this.roundSentMs > echoPatienceMs + 2 * usualMs;
+    return this.roundEchoed < this.roundSent && nowMs - this.roundSentMs > echoTimeoutMs + 2 * usualMs;
   }
 
   /** The follower has stored everything up to `matchIndex`; true if that is news. */

@@ -12,7 +12,7 @@
 // It knows nothing of RESP's types. It has no limit of its own on the queue: whoever pushes watches `unreadBytes`.
 
 import { assert } from "../base/assert.ts";
-import { freedBytesMin, giveBack } from "../base/give-back.ts";
+import { freedBytesMin, freeBytes } from "../base/free-bytes.ts";
 
 /** Parts of a cut string at least this long become pieces as they are; smaller ones are gathered to such pieces first. */
 const pieceBytesMin = 64 * 1024;
@@ -241,7 +241,7 @@ export class ByteInput {
   }
 
   #replaceGathered(buffer: Buffer): void {
-    if (this.#gathered.length >= freedBytesMin) giveBack(this.#gathered);
+    if (this.#gathered.length >= freedBytesMin) freeBytes(this.#gathered);
     this.#gathered = buffer;
   }
 

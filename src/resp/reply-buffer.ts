@@ -15,7 +15,7 @@
 // latin1Write wins (32 chars: 18 ns against 48 ns).
 
 import { assert } from "../base/assert.ts";
-import { giveBack } from "../base/give-back.ts";
+import { freeBytes } from "../base/free-bytes.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import type { Reply } from "./reply.ts";
 import { workErrors } from "./work-errors.ts";
@@ -248,7 +248,7 @@ export class ReplyBuffer implements Reply {
     this.#from = 0;
     this.#to = 0;
     if (this.#open.length > keptBufferBytes) {
-      giveBack(this.#open);
+      freeBytes(this.#open);
       this.#open = emptyBuffer;
     }
     return true;

@@ -81,7 +81,7 @@ export class IndexView {
 
 /** Whether some slots are being handed over, so that neither this shard nor the other one knows who has their keys. */
 export function hasFencedSlots({ shard }: Keyspace): boolean {
-  return shard !== null && [...shard.departures.values()].some(({ stage }) => stage === "fenced");
+  return shard !== null && [...shard.outgoingMigrations.values()].some(({ stage }) => stage === "fenced");
 }
 
 /** As `IndexView.isVisible`. */

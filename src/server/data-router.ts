@@ -10,7 +10,7 @@ import type { RunnableCommand } from "../engine/command.ts";
 import { slotOfCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import { obstacleTo, slotHandover, submit } from "../node/requests/leader-admission.ts";
+import { obstacleTo, mustWait, submit } from "../node/requests/leader-admission.ts";
 import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
@@ -133,7 +133,7 @@ export class DataRouter {
     const node = this.#node;
     if (client.pendingProxied > 0) return false;
     const obstacle = (isOwn ? null : this.#shardRefusal(client, request)) ?? obstacleTo(node, request);
-    if (obstacle === slotHandover)
+    if (obstacle === mustWait)
       return this.#held.hold(client, sentArgs(requester, request), node.holdRefusal());
     if (obstacle !== null)
       return pendingHere(client) === 0 && this.refuse(client, sentArgs(requester, request), obstacle);
@@ -235,7 +235,7 @@ export class DataRouter {
     const queues = new ShardQueues(client, {
       node: this.#node,
       clock: this.#clock,
-      patienceMs: () => this.#config.get("leader-wait-timeout"),
+      timeoutMs: () => this.#config.get("leader-wait-timeout"),
       spansShards: () => this.#routing.spansShards(client),
       keepsOrder: () => this.#routing.seesOneServer(client),
       isCoordinated: (call) => this.#routing.isCoordinated(client, call),

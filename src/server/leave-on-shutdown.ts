@@ -15,7 +15,7 @@ export interface LeavingOptions {
 
 /** Members change one at a time, and several nodes may be leaving. */
 const retryMs = 200;
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 /** Calls `done` once: when the node has left, has to stay, or has tried for too long. */
 export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, done: () => void): void {
@@ -33,7 +33,7 @@ export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, do
       );
     done();
   };
-  const timer = clock.after(patienceMs, () => end(false));
+  const timer = clock.after(timeoutMs, () => end(false));
   const attempt = (): void => {
     if (isOver) return;
     const votersMin = Math.max(1, config.get("bootstrap-expect"));

@@ -32,7 +32,7 @@ export function supervisorOf(
 
 const lookMs = 100;
 /** For so long systemd is asked to wait for the next word. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export interface SupervisionOptions {
   readonly supervisor: Supervisor | null;
@@ -52,7 +52,7 @@ export class Supervision {
   #isAtRest = false;
   #isReady = false;
   #told = "";
-  #patientUntilMs = 0;
+  #timeoutAtMs = 0;
 
   constructor(options: SupervisionOptions) {
     this.#options = options;
@@ -99,9 +99,9 @@ export class Supervision {
 
   #extension(): readonly string[] {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs < this.#patientUntilMs - patienceMs / 2) return [];
-    this.#patientUntilMs = nowMs + patienceMs;
-    return [`EXTEND_TIMEOUT_USEC=${patienceMs * 1000}`];
+    if (nowMs < this.#timeoutAtMs - timeoutMs / 2) return [];
+    this.#timeoutAtMs = nowMs + timeoutMs;
+    return [`EXTEND_TIMEOUT_USEC=${timeoutMs * 1000}`];
   }
 }
 

@@ -15,7 +15,7 @@ export interface IssuedCertificate {
   readonly key: string;
 }
 
-export interface CertificateWish {
+export interface CertificateRequest {
   /** Its common name. */
   readonly name: string;
   /** Host names, IP addresses and URIs that it is valid for. */
@@ -40,29 +40,29 @@ const signsCertificates = der.bits(Buffer.of(0b0000_0110), 1);
 const signsHandshakes = der.bits(Buffer.of(0b1000_0000), 7);
 
 /** Makes an authority, which vouches for itself. */
-export function makeAuthority(wish: Omit<CertificateWish, "hosts">): IssuedCertificate {
+export function makeAuthority(request: Omit<CertificateRequest, "hosts">): IssuedCertificate {
   const { publicKey, privateKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const self = { name: nameOf(wish.name), key: privateKey, keyId: keyIdOf(publicKey) };
+  const self = { name: nameOf(request.name), key: privateKey, keyId: keyIdOf(publicKey) };
   const extra = [
     extension(extensions.constraints, der.sequence(der.yes()), true),
     extension(extensions.usage, signsCertificates, true),
   ];
-  return { certificate: issue({ ...wish, publicKey, extra }, self), key: pemOf(privateKey) };
+  return { certificate: issue({ ...request, publicKey, extra }, self), key: pemOf(privateKey) };
 }
 
 /** Has `authority` sign a new certificate, by which its owner can serve as well as ask. Throws CertificateError if its key cannot sign. */
-export function makeCertificate(authority: IssuedCertificate, wish: CertificateWish): IssuedCertificate {
+export function makeCertificate(authority: IssuedCertificate, request: CertificateRequest): IssuedCertificate {
   const { publicKey, privateKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = new (crypto().X509Certificate)(authority.certificate);
   const extra = [
     extension(extensions.usage, signsHandshakes, true),
     extension(extensions.purposes, der.sequence(...serverAndClient.map(der.objectId))),
-    ...(wish.hosts.length === 0
+    ...(request.hosts.length === 0
       ? []
-      : [extension(extensions.otherNames, der.sequence(...wish.hosts.map(otherName)))]),
+      : [extension(extensions.otherNames, der.sequence(...request.hosts.map(otherName)))]),
   ];
   const certificate = issue(
-    { ...wish, publicKey, extra },
+    { ...request, publicKey, extra },
     {
       // Verifiers find the issuer by these two, so they are copied, not derived.
       name: der.sequence(subjectOf(issuer.raw) ?? Buffer.alloc(0)),
@@ -80,7 +80,7 @@ interface Issuer {
   readonly keyId: Uint8Array | undefined;
 }
 
-interface Subject extends Omit<CertificateWish, "hosts"> {
+interface Subject extends Omit<CertificateRequest, "hosts"> {
   readonly publicKey: KeyObject;
   readonly extra: readonly Uint8Array[];
 }

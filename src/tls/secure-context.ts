@@ -16,7 +16,7 @@ const noTickets = 0x0000_4000;
 /** What is asked of the other side: nothing, a certificate if it has one, or one that is in order. */
 export type Demand = "nothing" | "certificate" | "valid certificate";
 
-export interface ContextWish {
+export interface ContextOptions {
   /** Null for a client that shows none. */
   readonly keyPair: KeyPair | null;
   /** PEM. Without any, those that the runtime brings count. */
@@ -41,9 +41,9 @@ export interface Upgrade {
 }
 
 /** Makes one, or throws CertificateError. */
-export function makeUpgrade(wish: ContextWish): Upgrade {
-  const { keyPair, authorities, ciphers, prefersOwnCiphers, sessionSeconds, demand } = wish;
-  const allowed = versionsIn(wish.protocols);
+export function makeUpgrade(wanted: ContextOptions): Upgrade {
+  const { keyPair, authorities, ciphers, prefersOwnCiphers, sessionSeconds, demand } = wanted;
+  const allowed = versionsIn(wanted.protocols);
   const asks = {
     requestCert: demand !== "nothing",
     rejectUnauthorized: demand === "valid certificate",

@@ -19,7 +19,7 @@ import {
 } from "./certificate-files.ts";
 import { namesIn } from "./certificate-names.ts";
 import type { Exit } from "./dial.ts";
-import { type ContextWish, type Demand, makeUpgrade, type Upgrade } from "./secure-context.ts";
+import { type ContextOptions, type Demand, makeUpgrade, type Upgrade } from "./secure-context.ts";
 
 export interface SecurityOptions {
   readonly config: Config;
@@ -40,7 +40,7 @@ interface Materials {
   readonly entrance: Upgrade;
   /** For connections that are opened from here, and what it was made of. */
   readonly exit: Upgrade;
-  readonly exitWish: ContextWish;
+  readonly exitRequest: ContextOptions;
 }
 
 /** Options from which the materials follow. */
@@ -161,10 +161,10 @@ export class Security {
   }
 
   /** The same for another thread, which has to make the upgrade itself; null when connections to other nodes are not encrypted. */
-  get exitWish(): ContextWish | null {
+  get exitRequest(): ContextOptions | null {
     if (linkEncryptionOf(this.#options.config) === "no") return null;
     this.#look();
-    return this.#materials?.exitWish ?? null;
+    return this.#materials?.exitRequest ?? null;
   }
 
   readonly #fellBack = (host: string, reason: string): void => {
@@ -315,7 +315,7 @@ function materialsOf(read: OptionReader): Materials | null {
   const asked = areLinksEncrypted && demand === "nothing" ? "certificate" : demand;
   const shownToNodes = clientKeyPair(read) ?? keyPair;
   const ofServers = areLinksEncrypted ? readAuthorities(place, ["server"]) : authorities;
-  const exitWish: ContextWish = {
+  const exitRequest: ContextOptions = {
     ...common,
     keyPair: shownToNodes,
     authorities: ofServers,
@@ -333,8 +333,8 @@ function materialsOf(read: OptionReader): Materials | null {
     keyPairs: [...new Set([keyPair, shownToNodes])],
     uses,
     entrance: makeUpgrade({ ...common, demand: asked }),
-    exit: makeUpgrade(exitWish),
-    exitWish,
+    exit: makeUpgrade(exitRequest),
+    exitRequest,
   };
 }
 

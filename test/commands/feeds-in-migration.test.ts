@@ -5,7 +5,7 @@ import { keySlot } from "../../src/base/key-slot.ts";
 import { migratingFeeds } from "../../src/sharding/entries/migrating-feeds.ts";
 import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { pieceOf } from "../../src/sharding/entries/key-copies.ts";
-import { digestOfSlots } from "../../src/sharding/coordination/departing-keys.ts";
+import { digestOfSlots } from "../../src/sharding/coordination/outgoing-keys.ts";
 import { stepwise } from "../../src/sharding/state/progress.ts";
 import { Shard } from "../../src/sharding/state/shard.ts";
 import { CommandHarness } from "./harness.ts";
@@ -45,10 +45,10 @@ class Migration {
 
   accept(): string {
     const { keyspace } = this.source;
-    const departure = keyspace.shard!.departures.get("id")!;
+    const outgoing = keyspace.shard!.outgoingMigrations.get("id")!;
     const { clockMs, pins } = keyspace;
-    const digest = digestOfSlots(keyspace, departure);
-    const feeds = migratingFeeds(keyspace, departure.slots);
+    const digest = digestOfSlots(keyspace, outgoing);
+    const feeds = migratingFeeds(keyspace, outgoing.slots);
     const args = encodeAccept({ pieceCount: this.#pieceCount, digest, clockMs, pins, feeds });
     return this.target.runArgs(["RAFT.MOVE", "accept", "id", ...args]);
   }

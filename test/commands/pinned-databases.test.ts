@@ -71,9 +71,9 @@ test("with several shards, the pins do not change while a slot migrates or has n
   const harness = pinnedWithout("a");
   const { shard } = harness.keyspace;
   expect(harness.run("RAFT.PINCHECK pindb 4")).toBe("OK");
-  shard!.departures.set("migration", { stage: "copying", slots: [{ first: 0, last: 0 }] });
+  shard!.outgoingMigrations.set("migration", { stage: "copying", slots: [{ first: 0, last: 0 }] });
   expect(harness.run("RAFT.PINCHECK pindb 4")).toBe(`(error) ${crossShardErrors.pinsWhileShardsChange}`);
-  shard!.departures.clear();
+  shard!.outgoingMigrations.clear();
   shard!.table.set(0, "", 2);
   expect(harness.run("RAFT.PINCHECK pindb 4")).toBe(`(error) ${crossShardErrors.pinsWithUnownedSlots}`);
 });

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { AccessFrequency } from "../../src/keyspace/access-frequency.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
-import { chooseVictims, type EvictionPolicy, type EvictionWish } from "../../src/keyspace/eviction.ts";
+import { chooseVictims, type EvictionPolicy, type EvictionRequest } from "../../src/keyspace/eviction.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 const nowMs = 1_790_000_000_000;
@@ -25,7 +25,11 @@ function filled(): Keyspace {
   return keyspace;
 }
 
-function numbersOf(keyspace: Keyspace, policy: EvictionPolicy, wish: Partial<EvictionWish> = {}): number[] {
+function numbersOf(
+  keyspace: Keyspace,
+  policy: EvictionPolicy,
+  wish: Partial<EvictionRequest> = {},
+): number[] {
   const random = new SeededRandom(7);
   const usual = { policy, samples: 5, random, nowMs, bytes: Infinity, countMax: 200 };
   return chooseVictims(keyspace, { ...usual, ...wish }).flatMap(({ dbIndex, keys }) => {

@@ -44,7 +44,7 @@ test("keys count only while their slot is this shard's, and a query is refused w
   expect(node.ask(["FT.SEARCH", "i", "all", "NOCONTENT"])).toEqual([1, "k0"]);
   shard.table.set(other, "a", 5);
   expect(totalOf(node)).toBe(2);
-  shard.addDeparture({ id: "m", target: "b", slots: [{ first: own, last: own }], epoch: 6, stage: "fenced" });
+  shard.addOutgoing({ id: "m", target: "b", slots: [{ first: own, last: own }], epoch: 6, stage: "fenced" });
   expect(node.ask(["FT.SEARCH", "i", "all"])).toStartWith("-TRYAGAIN");
 });
 

@@ -57,7 +57,7 @@ class World {
       clock: { monotonicMs: () => this.nowMs, endOfTurn: () => undefined },
       keepsOrder: () => false,
       isCoordinated: () => false,
-      patienceMs: () => 1000,
+      timeoutMs: () => 1000,
       spansShards: () => false,
       hidesRedirects: () => false,
       stalled: () => undefined,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { DataCommand } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import type { TrackingWish } from "../../src/engine/ports/client-port.ts";
+import type { TrackingOptions } from "../../src/engine/ports/client-port.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { Request, type Requester } from "../../src/node/requests/request.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
@@ -12,7 +12,7 @@ import { RecentChanges } from "../../src/server/messaging/recent-changes.ts";
 import { Tracking, type TrackingClient } from "../../src/server/messaging/tracking.ts";
 import { RecordingTarget } from "./recording-target.ts";
 
-const plainWish: TrackingWish = {
+const plainWish: TrackingOptions = {
   redirectId: 0,
   isBroadcast: false,
   optIn: false,
@@ -48,7 +48,7 @@ class World {
     });
   }
 
-  client(wish: Partial<TrackingWish> = {}): { client: TrackedClient; tracked: ClientTracking } {
+  client(wish: Partial<TrackingOptions> = {}): { client: TrackedClient; tracked: ClientTracking } {
     const client = new TrackedClient(this.clients.size + 1);
     const tracked = new ClientTracking(client, this.tracking);
     tracked.configure({ ...plainWish, ...wish });

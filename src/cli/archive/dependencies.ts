@@ -38,7 +38,8 @@ export interface ShardState {
 
 /** Those of `entry`, which is about to be applied to `shard`. */
 export function dependenciesOf(entry: ArchivedEntry, shard: Shard): readonly Dependency[] {
-  if (entry.kind !== "command" || (!shard.transactions.isOpen && shard.arrivals.size === 0)) return [];
+  if (entry.kind !== "command" || (!shard.transactions.isOpen && shard.incomingMigrations.size === 0))
+    return [];
   const found: Dependency[] = [];
   forEachCommand(bodyOf(entry.record), (_, args) => {
     const name = args[0]!.toLowerCase();
@@ -50,11 +51,11 @@ export function dependenciesOf(entry: ArchivedEntry, shard: Shard): readonly Dep
 
 function migrationDependencies(
   [, word, id = "", , , clock]: readonly string[],
-  { arrivals }: Shard,
+  { incomingMigrations }: Shard,
 ): Dependency[] {
-  const arrival = arrivals.get(id);
-  if (word !== "accept" || arrival?.stage !== "staging") return [];
-  const { source, slots, epoch } = arrival;
+  const incoming = incomingMigrations.get(id);
+  if (word !== "accept" || incoming?.stage !== "staging") return [];
+  const { source, slots, epoch } = incoming;
   return [{ kind: "fence", id, shardId: source, latestMs: Number(clock), slot: slots[0]!.first, epoch }];
 }
 
@@ -94,7 +95,7 @@ export function isMet(dependency: Dependency, { shard, clockMs }: ShardState): b
     const epoch = shard.table.epochOf(dependency.slot);
     return (
       epoch > dependency.epoch ||
-      (epoch === dependency.epoch && shard.departures.get(id)?.stage !== "copying")
+      (epoch === dependency.epoch && shard.outgoingMigrations.get(id)?.stage !== "copying")
     );
   }
   const { prepared, ended } = shard.transactions;

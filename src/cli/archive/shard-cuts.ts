@@ -237,8 +237,8 @@ export class ShardCuts {
             shard.table.epochOf(slot) > newest.table.epochOf(slot) ? shard : newest,
           )
           .table.ownerOf(slot) === id;
-      const isTarget = shards.some(({ departures }) =>
-        departures.values().some(({ target }) => target === id),
+      const isTarget = shards.some(({ outgoingMigrations }) =>
+        outgoingMigrations.values().some(({ target }) => target === id),
       );
       if (!this.#cuts.has(folderName(id)) && !isTarget && rangesOf(isOwner).length === 0)
         this.#gone.add(folderName(id));

@@ -4,7 +4,7 @@ import { ArchiveError } from "../../archive/archive-error.ts";
 import { folderName } from "../../archive/object-names.ts";
 import type { Task } from "../../archive/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import type { Departure } from "../../sharding/state/move.ts";
+import type { OutgoingMigration } from "../../sharding/state/move.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
@@ -24,7 +24,7 @@ export interface Part {
   searchedIndex: LogIndex;
   foreignEpochs: Float64Array;
   /** The entries that have released slots, as far as they have been replayed. */
-  readonly releases: (Pick<Departure, "slots" | "epoch"> & Pick<ChainPoint, "index" | "stampMs">)[];
+  readonly releases: (Pick<OutgoingMigration, "slots" | "epoch"> & Pick<ChainPoint, "index" | "stampMs">)[];
 }
 
 /** Before anything has been replayed. */
@@ -45,16 +45,16 @@ export function* searchReleases(
   part.foreignEpochs = Float64Array.from({ length: slotCount }, (_, slot) =>
     table === undefined || table.isOwn(slot) ? 0 : table.epochOf(slot),
   );
-  const fencedNow = (): Departure[] =>
-    [...(keyspace.shard?.departures.values() ?? [])].filter(({ stage }) => stage === "fenced");
+  const fencedNow = (): OutgoingMigration[] =>
+    [...(keyspace.shard?.outgoingMigrations.values() ?? [])].filter(({ stage }) => stage === "fenced");
   let fenced = fencedNow();
-  let revision = keyspace.shard?.departuresRevision;
+  let revision = keyspace.shard?.outgoingRevision;
   const applied: ReplayObserver["applied"] = ({ index, stampMs }) => {
-    if (keyspace.shard?.departuresRevision === revision) return;
+    if (keyspace.shard?.outgoingRevision === revision) return;
     for (const { slots, epoch, stage } of fenced)
       if (stage === "released") part.releases.push({ slots, epoch, index, stampMs });
     fenced = fencedNow();
-    revision = keyspace.shard?.departuresRevision;
+    revision = keyspace.shard?.outgoingRevision;
   };
   yield* replay.advance(target, { admits, applied });
 }

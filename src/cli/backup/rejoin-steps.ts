@@ -25,7 +25,7 @@ export class RejoinError extends Error {}
 /** One command to the node at `host:port`: its reply, or why there is none. */
 export type AskNode = (address: string, args: readonly string[]) => Promise<ReplyValue | string>;
 
-export interface RejoinWish {
+export interface RejoinOptions {
   readonly ask: AskNode;
   /** Any node of a surviving shard. */
   readonly address: string;
@@ -45,7 +45,7 @@ const absencePattern = /^(?:CLUSTERDOWN|NOLEADER|NOCLUSTER|TIMEOUT|TRYAGAIN|LOAD
 const rerun = "Run the same command again: it continues safely.";
 
 /** Finds out what a takeover would do, and changes nothing. Throws RejoinError. */
-export async function prepareTakeover({ ask, address, sources, named }: RejoinWish): Promise<Takeover> {
+export async function prepareTakeover({ ask, address, sources, named }: RejoinOptions): Promise<Takeover> {
   const answer = await ask(address, ["RAFT.INTRODUCE"]);
   if (typeof answer === "string" || answer.kind === "error")
     throw new RejoinError(`${address}: ${typeof answer === "string" ? answer : answer.text}`);

@@ -47,7 +47,7 @@ export class DownloadError extends Error {
 const pieceBytes = 128 * 1024;
 /** Asked for before they have come, so that a long line stays full. */
 const piecesAhead = 8;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const pauseMs = 250;
 const answerMsMax = 10_000;
 /** All data have to be written before the answer comes. */
@@ -87,7 +87,7 @@ class RunningDownload {
       try {
         const problem = (await this.#create(connection)) ?? (await this.#read(connection));
         if (problem === null && this.#snapshot !== null) return this.#snapshot;
-        if (systemClock.monotonicMs() - this.#forwardAtMs > patienceMs)
+        if (systemClock.monotonicMs() - this.#forwardAtMs > timeoutMs)
           throw new DownloadError(`${formatAddress(address)}: ${problem}`);
       } finally {
         connection.close();

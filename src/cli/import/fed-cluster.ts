@@ -36,18 +36,18 @@ interface Run {
 }
 
 /** What to do while a cluster that has answered before does not. */
-export interface Patience {
+export interface OutagePolicy {
   /** After so long the import fails. */
   readonly outageMsMax: number;
   /** Gets a line when an outage has lasted some seconds, and one when it is over. */
   readonly say: (line: string) => void;
 }
 
-const endless: Patience = { outageMsMax: Infinity, say: () => undefined };
+const endless: OutagePolicy = { outageMsMax: Infinity, say: () => undefined };
 
 /** One importer of one shard. */
 export class FedCluster {
-  readonly #patience: Patience;
+  readonly #policy: OutagePolicy;
   #outage: { readonly sinceMs: number; isTold: boolean } | null = null;
   readonly #login: Credentials | null;
   readonly #importer = randomHex(systemRandom(), 16);
@@ -61,8 +61,8 @@ export class FedCluster {
   /** The cluster has answered: whatever is wrong now may pass. */
   #hasAnswered = false;
 
-  constructor(address: Address, login: Credentials | null, patience = endless) {
-    this.#patience = patience;
+  constructor(address: Address, login: Credentials | null, policy = endless) {
+    this.#policy = policy;
     this.#login = login;
     this.#addresses = [address];
     this.#connection = this.#connect();
@@ -175,7 +175,7 @@ export class FedCluster {
   async #mayAskAgain(answer: ReplyValue | Lost): Promise<boolean> {
     const problem = problemIn(answer);
     if (problem === null) {
-      if (this.#outage?.isTold === true) this.#patience.say(`${formatAddress(this.address)} answers again`);
+      if (this.#outage?.isTold === true) this.#policy.say(`${formatAddress(this.address)} answers again`);
       this.#outage = null;
       return false;
     }
@@ -192,10 +192,10 @@ export class FedCluster {
   #noteOutage(problem: string): void {
     const nowMs = systemClock.monotonicMs();
     const outage = (this.#outage ??= { sinceMs: nowMs, isTold: false });
-    if (nowMs - outage.sinceMs > this.#patience.outageMsMax) throw this.#failure(problem);
+    if (nowMs - outage.sinceMs > this.#policy.outageMsMax) throw this.#failure(problem);
     if (outage.isTold || nowMs - outage.sinceMs < silentOutageMs) return;
     outage.isTold = true;
-    this.#patience.say(`Waiting for the cluster: ${formatAddress(this.address)}: ${problem}`);
+    this.#policy.say(`Waiting for the cluster: ${formatAddress(this.address)}: ${problem}`);
   }
 
   #failure(problem: string): FollowError {

@@ -12,7 +12,7 @@ import { fieldsOf, leaderOf } from "../backup/shard-backups.ts";
 import type { NodeTarget } from "../connection-flags.ts";
 import { callsByShard } from "./call-routing.ts";
 import { itemsOf } from "./cluster-view.ts";
-import { FedCluster, type Patience } from "./fed-cluster.ts";
+import { FedCluster, type OutagePolicy } from "./fed-cluster.ts";
 import { FollowError } from "./follow-error.ts";
 
 /** One importer, with a connection to each shard that has slots. */
@@ -27,7 +27,7 @@ export class FedShards {
   }
 
   /** The cluster of the node. Throws FollowError. */
-  static async of({ address, login }: NodeTarget, patience: Patience): Promise<FedShards> {
+  static async of({ address, login }: NodeTarget, policy: OutagePolicy): Promise<FedShards> {
     const reply = await askNode(address, login, ["CLUSTER", "SHARDS"]);
     // Why a node gives no list is told by the first command that is sent to it.
     const listed = reply.kind === "array" ? reply.items.filter((shard) => boundsOf(shard).length > 0) : [];
@@ -42,7 +42,7 @@ export class FedShards {
       );
     const isSharded = reply.kind === "array" && reply.items.length > 1;
     const leaders = isSharded ? listed.map((shard) => leaderOf(shard) ?? unknownLeader(address)) : [address];
-    const shards = leaders.map((leader) => new FedCluster(leader, login, patience));
+    const shards = leaders.map((leader) => new FedCluster(leader, login, policy));
     // Every import sends functions to the same shard, whichever node it was given.
     const order = [...new Set(owners)];
     return new FedShards(

@@ -6,7 +6,7 @@ import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flag
 import { withFailuresTold } from "../failures.ts";
 import { subcommandFlags } from "../flags.ts";
 import { Progress } from "../progress.ts";
-import type { Patience } from "./fed-cluster.ts";
+import type { OutagePolicy } from "./fed-cluster.ts";
 import { FedShards } from "./fed-shards.ts";
 import { TakenOverError } from "./follow-error.ts";
 import { isComplete } from "./followed-position.ts";
@@ -85,8 +85,8 @@ export async function followData(
     console.log(line);
   };
   const settings = { progress, say, skipsUnsupported: flags.has("skip-unsupported") };
-  const patience: Patience = { say, outageMsMax: flags.has("promote") ? promotionOutageMsMax : Infinity };
-  const connect = (): Promise<FedShards> => FedShards.of(node, patience);
+  const policy: OutagePolicy = { say, outageMsMax: flags.has("promote") ? promotionOutageMsMax : Infinity };
+  const connect = (): Promise<FedShards> => FedShards.of(node, policy);
   return withFailuresTold("import", async () => {
     if (flags.has("as-is")) await promoteAsIs(await connect());
     else {

@@ -2,7 +2,7 @@
 // options mean is in the server; here they are read, and refused where they contradict each other.
 
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
-import type { TrackingPort, TrackingWish } from "../../engine/ports/client-port.ts";
+import type { TrackingPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -45,15 +45,15 @@ const tracking: LocalCommand = {
     !spansShards && args.some((word, at) => /^bcast$/i.test(word) && !/^prefix$/i.test(args[at - 1] ?? "")),
   run(context, args) {
     const { client, reply } = context;
-    const wish = readWish(context, args);
-    if (typeof wish === "string") return reply.error(wish);
+    const options = readWish(context, args);
+    if (typeof options === "string") return reply.error(options);
     const status = (args[2] as string).toLowerCase();
     if (status === "off") client.inbox.track(null);
     else if (status !== "on") return reply.error(errors.syntax);
     else {
-      const conflict = conflictOf(wish, client.inbox.tracking);
+      const conflict = conflictOf(options, client.inbox.tracking);
       if (conflict !== null) return reply.error(conflict);
-      client.inbox.track(wish);
+      client.inbox.track(options);
     }
     reply.ok();
   },
@@ -150,37 +150,37 @@ function flagsOf(tracked: TrackingPort | null): string[] {
 }
 
 /** The options behind ON or OFF, or the text of the error to answer. */
-function readWish({ server }: LocalContext, args: readonly string[]): TrackingWish | string {
+function readWish({ server }: LocalContext, args: readonly string[]): TrackingOptions | string {
   const prefixes: string[] = [];
-  const wish = { redirectId: 0, isBroadcast: false, optIn: false, optOut: false, noLoop: false, prefixes };
+  const options = { redirectId: 0, isBroadcast: false, optIn: false, optOut: false, noLoop: false, prefixes };
   for (let at = 3; at < args.length; at++) {
     const word = (args[at] as string).toLowerCase();
     const hasMore = at + 1 < args.length;
-    if (word === "bcast") wish.isBroadcast = true;
-    else if (word === "optin") wish.optIn = true;
-    else if (word === "optout") wish.optOut = true;
-    else if (word === "noloop") wish.noLoop = true;
+    if (word === "bcast") options.isBroadcast = true;
+    else if (word === "optin") options.optIn = true;
+    else if (word === "optout") options.optOut = true;
+    else if (word === "noloop") options.noLoop = true;
     else if (word === "prefix" && hasMore) prefixes.push(args[++at] as string);
     else if (word === "redirect" && hasMore) {
-      if (wish.redirectId !== 0) return errors.trackingTwoRedirects;
+      if (options.redirectId !== 0) return errors.trackingTwoRedirects;
       const id = parseInt64(args[++at] as string);
       if (id === null) return errors.notAnInteger;
       if (server.clientById(Number(id)) === undefined) return errors.trackingNoRedirect;
-      wish.redirectId = Number(id);
+      options.redirectId = Number(id);
     } else return errors.syntax;
   }
-  return wish;
+  return options;
 }
 
 /** What is wrong with the options, by themselves or for a client with tracking on; null when nothing is. */
-function conflictOf(wish: TrackingWish, now: TrackingPort | null): string | null {
-  if (wish.prefixes.length > 0 && !wish.isBroadcast) return errors.trackingPrefixWithoutBroadcast;
-  if (now !== null && now.isBroadcast !== wish.isBroadcast) return errors.trackingSwitchedBroadcast;
-  if (wish.isBroadcast && (wish.optIn || wish.optOut)) return errors.trackingBroadcastOptions;
-  if (wish.optIn && wish.optOut) return errors.trackingBothOptions;
-  if (now !== null && ((wish.optIn && now.optOut) || (wish.optOut && now.optIn)))
+function conflictOf(options: TrackingOptions, now: TrackingPort | null): string | null {
+  if (options.prefixes.length > 0 && !options.isBroadcast) return errors.trackingPrefixWithoutBroadcast;
+  if (now !== null && now.isBroadcast !== options.isBroadcast) return errors.trackingSwitchedBroadcast;
+  if (options.isBroadcast && (options.optIn || options.optOut)) return errors.trackingBroadcastOptions;
+  if (options.optIn && options.optOut) return errors.trackingBothOptions;
+  if (now !== null && ((options.optIn && now.optOut) || (options.optOut && now.optIn)))
     return errors.trackingSwitchedOption;
-  return prefixConflictOf(wish.prefixes, now?.prefixes ?? []);
+  return prefixConflictOf(options.prefixes, now?.prefixes ?? []);
 }
 
 /** Prefixes may be many: each is compared with all others only when it is known to overlap with one. */

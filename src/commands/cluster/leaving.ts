@@ -102,13 +102,13 @@ function forgetStranger(cluster: ClusterPort, { shardId, shard, nodeId }: Strang
       const isRefused = answer?.kind === "error" && answer.text === shardErrors.shardNeeded;
       // Nobody there, or somebody else: as in Redis that is reason enough, unless the shard has slots as far as this one knows.
       if (isRefused) done(answer.text);
-      else noteDeparture(cluster, shardId, done);
+      else recordOutgoing(cluster, shardId, done);
     },
   );
 }
 
 /** The others hear of it from this shard. */
-function noteDeparture(cluster: ClusterPort, shardId: string, done: Done): void {
+function recordOutgoing(cluster: ClusterPort, shardId: string, done: Done): void {
   const args = [shardedClusterCommand.name, "part", shardIdOf(cluster), shardId];
   cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
 }

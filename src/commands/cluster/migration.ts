@@ -144,10 +144,10 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
 
 /** The one shard that owns all of them, or the error reply. */
 function sourceOf(shard: Shard, slots: readonly SlotRange[]): { readonly id: string } | string {
-  for (const arrival of shard.arrivals.values()) {
-    if (arrival.stage !== "staging") continue;
+  for (const incoming of shard.incomingMigrations.values()) {
+    if (incoming.stage !== "staging") continue;
     for (const { first, last } of slots)
-      if (arrival.slots.some((range) => range.first <= last && first <= range.last))
+      if (incoming.slots.some((range) => range.first <= last && first <= range.last))
         return shardErrors.importsOverlap(first, last);
   }
   const owners = new Set<string>();

@@ -2,7 +2,7 @@
 // is one job, and several moves if there are many keys: each has the job's id with its number and their count behind it, so that
 // either shard can tell when the last has come.
 
-import type { Arrival } from "../../sharding/state/move.ts";
+import type { IncomingMigration } from "../../sharding/state/move.ts";
 import { parseProgress } from "../../sharding/state/progress.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import type { SlotRange } from "../../sharding/state/slots.ts";
@@ -117,7 +117,7 @@ function placeIn(moveId: string): { readonly job: string; readonly number: numbe
   return { job, number: Number(number), count: Number(count) };
 }
 
-const departurePhases = {
+const outgoingPhases = {
   copying: "sending",
   fenced: "fenced",
   released: "done",
@@ -125,11 +125,12 @@ const departurePhases = {
 } as const;
 
 /** Those under way first, then those that are over, the last one before the others. */
-function movesOf({ id, departures, arrivals, past }: Shard): readonly MoveInView[] {
+function movesOf({ id, outgoingMigrations, incomingMigrations, past }: Shard): readonly MoveInView[] {
   const shown: MoveInView[] = [];
-  for (const move of departures.values())
-    shown.push(viewOf({ ...move, source: id }, departurePhases[move.stage]));
-  for (const move of arrivals.values()) shown.push(viewOf({ ...move, target: id }, arrivalPhase(move)));
+  for (const move of outgoingMigrations.values())
+    shown.push(viewOf({ ...move, source: id }, outgoingPhases[move.stage]));
+  for (const move of incomingMigrations.values())
+    shown.push(viewOf({ ...move, target: id }, incomingPhase(move)));
   for (const move of past.toReversed()) {
     const givenUp = move.source === id ? "sending-given-up" : "receiving-given-up";
     shown.push(viewOf(move, move.isDone ? "done" : givenUp));
@@ -137,7 +138,7 @@ function movesOf({ id, departures, arrivals, past }: Shard): readonly MoveInView
   return shown;
 }
 
-function arrivalPhase({ stage, progress }: Arrival): MovePhase {
+function incomingPhase({ stage, progress }: IncomingMigration): MovePhase {
   if (stage === "accepted") return "done";
   if (stage === "refused") return "receiving-given-up";
   return parseProgress(progress)?.kind === "tail" ? "following" : "receiving";

@@ -121,7 +121,7 @@ function refusalOf(keyspace: Keyspace, dbIndex: number, isWanted: boolean): stri
   // A cluster that owns the other slots could be merged with this one, and bring keys of the database.
   if (shard.table.runs().some(({ owner }) => owner === "")) return crossShardErrors.pinsWithUnownedSlots;
   // A migration has chosen its keys by the slots that they had when it began.
-  if (shard.departures.size > 0) return crossShardErrors.pinsWhileShardsChange;
+  if (shard.outgoingMigrations.size > 0) return crossShardErrors.pinsWhileShardsChange;
   return keyspace.db(dbIndex).size > 0 ? crossShardErrors.pinOfUsedDatabase(dbIndex) : null;
 }
 
@@ -129,5 +129,5 @@ function refusalOf(keyspace: Keyspace, dbIndex: number, isWanted: boolean): stri
 export function isOnlyShard({ shard }: Keyspace): boolean {
   if (shard === null) return true;
   const ownsAll = shard.table.runs().every(({ owner }) => owner === shard.id);
-  return ownsAll && shard.remoteShards.size === 0 && shard.departures.size === 0;
+  return ownsAll && shard.remoteShards.size === 0 && shard.outgoingMigrations.size === 0;
 }

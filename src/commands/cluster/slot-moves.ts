@@ -102,7 +102,7 @@ function begin(
 function jobError(shard: Shard, slots: readonly SlotRange[], target: string): string | null {
   for (const slot of slotsOf(slots)) {
     if (shard.table.ownerOf(slot) !== shard.id) return shardErrors.slotsNotServedHere;
-    if (shard.departureOf(slot) !== undefined) return shardErrors.slotAlreadyMoving(slot);
+    if (shard.outgoingMigrationOf(slot) !== undefined) return shardErrors.slotAlreadyMoving(slot);
   }
   return target === shard.id ? shardErrors.targetIsThisNode : null;
 }
@@ -217,8 +217,8 @@ const cancelSlotMigrations: LocalCommand = {
   since: "9.0.0",
   complexity: "O(N) where N is the number of moves.",
   run({ reply, client, cluster }) {
-    const departures = [...(cluster.keyspace?.shard?.departures.values() ?? [])];
-    const ids = departures
+    const outgoingMigrations = [...(cluster.keyspace?.shard?.outgoingMigrations.values() ?? [])];
+    const ids = outgoingMigrations
       .filter(({ stage }) => stage === "copying" || stage === "fenced")
       .map(({ id }) => id);
     if (ids.length === 0) return reply.error(shardErrors.noMigrations);
@@ -315,7 +315,8 @@ interface Awaited extends Pick<LocalContext, "cluster" | "server"> {
 function awaitOwner(awaited: Awaited, done: (error: string | null) => void): void {
   const { cluster, server, slot, target, id } = awaited;
   const shard = cluster.keyspace?.shard ?? null;
-  if (shard?.table.ownerOf(slot) === target && shard.departureOf(slot) === undefined) return done(null);
+  if (shard?.table.ownerOf(slot) === target && shard.outgoingMigrationOf(slot) === undefined)
+    return done(null);
   if (shard?.past.some((move) => move.id === id && !move.isDone) === true) return done(shardErrors.slotStays);
   server.after(lookMs, () => awaitOwner(awaited, done));
 }

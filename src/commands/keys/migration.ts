@@ -75,21 +75,21 @@ function wishOf(args: readonly string[]): Wish | string {
 
 /** One MIGRATE under way. */
 class Migration {
-  readonly #wish: Wish;
+  readonly #options: Wish;
   readonly #cluster: ClusterPort;
   readonly #dbIndex: number;
   readonly #later: LaterReply;
   #copiesMade = 0;
 
-  constructor({ cluster, client }: LocalContext, wish: Wish) {
-    this.#wish = wish;
+  constructor({ cluster, client }: LocalContext, options: Wish) {
+    this.#options = options;
     this.#cluster = cluster;
     this.#dbIndex = client.dbIndex;
     this.#later = client.answerLater();
   }
 
   begin(): void {
-    this.#copy(this.#wish.keys);
+    this.#copy(this.#options.keys);
   }
 
   #copy(keys: readonly string[]): void {
@@ -104,7 +104,7 @@ class Migration {
   }
 
   #send(copied: readonly KeyCopy[]): void {
-    const { host, port, login, targetDb, replaces, timeoutMs } = this.#wish;
+    const { host, port, login, targetDb, replaces, timeoutMs } = this.#options;
     const opening = [...(login === null ? [] : [login]), ["SELECT", targetDb]];
     const mayReplace = replaces || this.#copiesMade > 1;
     const restoring = copied.map(({ key, leftMs, payload }) => [
@@ -127,7 +127,7 @@ class Migration {
     const refusal = refused?.kind === "error" ? errorFor.migrationRefused(refused.text) : null;
     const arrived = opening === undefined ? copied.filter((_, at) => isTaken(restored[at]?.kind)) : [];
     const failure = refusal ?? (problem === null ? null : errorFor.migrationInterrupted(problem));
-    if (arrived.length === 0 || this.#wish.isCopy) return this.#end(failure);
+    if (arrived.length === 0 || this.#options.isCopy) return this.#end(failure);
     this.#cluster.ask({ args: handoverArgs(arrived), dbIndex: this.#dbIndex }, (answer) => {
       const changed = changedSince(answer, arrived);
       if (typeof changed === "string") return this.#fail(changed);
@@ -225,13 +225,13 @@ const migrate: LocalCommand = {
   ],
   run(context, args) {
     const { cluster, reply } = context;
-    const wish = wishOf(args);
-    if (typeof wish === "string") return reply.error(wish);
-    if (wish.keys.length === 0) return reply.simple("NOKEY");
+    const options = wishOf(args);
+    if (typeof options === "string") return reply.error(options);
+    if (options.keys.length === 0) return reply.simple("NOKEY");
     const stateError = cluster.stateError();
     if (stateError !== null) return reply.error(stateError);
     if (!cluster.sharesSettings) return reply.error(errors.migrationTooEarly);
-    new Migration(context, wish).begin();
+    new Migration(context, options).begin();
   },
 };
 

@@ -67,7 +67,12 @@ export const keysCommand: DataCommand = {
  */
 export function slotsOfPart({ keyspace, part }: DataContext): ((slot: number) => boolean) | null {
   const { level, shard } = keyspace;
-  if (part === null || shard === null || shard.departures.size === 0 || !rulesAt(level).countsOwnSlots)
+  if (
+    part === null ||
+    shard === null ||
+    shard.outgoingMigrations.size === 0 ||
+    !rulesAt(level).countsOwnSlots
+  )
     return null;
   return (slot) => shard.table.isOwn(slot);
 }

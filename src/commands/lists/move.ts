@@ -65,7 +65,7 @@ const blmove = {
     if (from === null || to === null) return context.reply.error(errors.syntax);
     moveOrWait(context, args, from, to);
   },
-  giveBack(context, args, [element]) {
+  requeue(context, args, [element]) {
     const from = parseEnd(args[3] ?? "");
     const to = parseEnd(args[4] ?? "");
     if (from !== null && to !== null) moveBack(context, args, { element, from, to });
@@ -108,7 +108,7 @@ const brpoplpush = {
   run(context, args) {
     moveOrWait(context, args, "right", "left");
   },
-  giveBack(context, args, [element]) {
+  requeue(context, args, [element]) {
     moveBack(context, args, { element, from: "right", to: "left" });
   },
 } as const satisfies DataCommand;

@@ -45,7 +45,7 @@ const blpop = {
   run(context, args) {
     popOne(context, args, "left");
   },
-  giveBack(context, _args, taken) {
+  requeue(context, _args, taken) {
     putBack(context, "left", taken);
   },
 } as const satisfies DataCommand;
@@ -70,7 +70,7 @@ const brpop = {
   run(context, args) {
     popOne(context, args, "right");
   },
-  giveBack(context, _args, taken) {
+  requeue(context, _args, taken) {
     putBack(context, "right", taken);
   },
 } as const satisfies DataCommand;
@@ -105,7 +105,7 @@ const blmpop = {
     if (!popFirstList(context, wanted))
       waitOrAnswerNull(context, { type: "list", keys: wanted.keys, deadlineMs, args }, 1);
   },
-  giveBack(context, args, taken) {
+  requeue(context, args, taken) {
     const wanted = readPopArguments(args, 2, parseEnd);
     if (typeof wanted !== "string") putBack(context, wanted.end, taken);
   },

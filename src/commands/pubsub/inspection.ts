@@ -178,7 +178,7 @@ function answerSeen(
   if (shards === null)
     return write(reply, seesAllNodes(context) ? cluster.keyspace!.subscribers : server.subscriptions);
   const later = client.answerLater();
-  askSubscribers(shards, { kind, names, patienceMs: config.get("leader-wait-timeout") }, (seen) =>
+  askSubscribers(shards, { kind, names, timeoutMs: config.get("leader-wait-timeout") }, (seen) =>
     later.answer((out) => (seen === null ? out.error(crossShardErrors.shardSilent) : write(out, seen))),
   );
 }

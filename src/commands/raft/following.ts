@@ -119,8 +119,10 @@ function begin(context: DataContext, name: string): void {
   reply.bulk(position);
 }
 
-function isMigrating({ departures, arrivals }: Shard): boolean {
-  return departures.size > 0 || [...arrivals.values()].some(({ stage }) => stage === "staging");
+function isMigrating({ outgoingMigrations, incomingMigrations }: Shard): boolean {
+  return (
+    outgoingMigrations.size > 0 || [...incomingMigrations.values()].some(({ stage }) => stage === "staging")
+  );
 }
 
 /** Runs all until one fails: it did not where it comes from, so that the data are others here, and have to come anew. */

@@ -11,7 +11,7 @@ import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
 import { defineCommand, hasNewDefinitions } from "../../sharding/entries/definition-entries.ts";
 import { isTargetWord, moveCommand } from "../../sharding/entries/move-entries.ts";
-import { giveBackCommand } from "../waiting/give-back.ts";
+import { requeueCommand } from "../waiting/requeue.ts";
 import { gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
 import { messagesCommand, spreadCommand } from "../../sharding/entries/spreading.ts";
 import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
@@ -87,7 +87,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
   if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   if (name === takeoverCommand.name || name === messagesCommand.name) return true;
   // What was taken here before the slot went.
-  if (name === spreadCommand.name || name === giveBackCommand.name) return true;
+  if (name === spreadCommand.name || name === requeueCommand.name) return true;
   if (name === shardedClusterCommand.name) return word === "part" || word === "leave";
   return (name === shardCommand.name || name === defineCommand.name) && word === "hear";
 }

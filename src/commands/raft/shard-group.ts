@@ -56,11 +56,11 @@ function describe(context: LocalContext): void {
   if (shard === null) ranges.push({ first: 0, last: slotCount - 1, type: stable });
   else {
     const isOwn = (slot: number): boolean => shard.table.isOwn(slot);
-    const isLeaving = (slot: number): boolean => isOwn(slot) && shard.departureOf(slot) !== undefined;
+    const isLeaving = (slot: number): boolean => isOwn(slot) && shard.outgoingMigrationOf(slot) !== undefined;
     for (const range of rangesOf((slot) => isOwn(slot) && !isLeaving(slot)))
       ranges.push({ ...range, type: stable });
     for (const range of rangesOf(isLeaving)) ranges.push({ ...range, type: migrating });
-    for (const { slots, stage } of shard.arrivals.values())
+    for (const { slots, stage } of shard.incomingMigrations.values())
       if (stage === "staging") for (const range of slots) ranges.push({ ...range, type: importing });
   }
   reply.array(3);

@@ -13,7 +13,7 @@ import { countInSlots } from "../keys/shard-counts.ts";
 import { answerTexts, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 
 /** INFO must work while a shard is down. */
-const infoPatienceMs = 250;
+const infoTimeoutMs = 250;
 
 /** Null unless the client's commands cover several shards. */
 export function shardsFor({ client, cluster, config }: LocalContext): ShardsPort | null {
@@ -26,7 +26,7 @@ export function askDatabases(
   { cluster, server }: LocalContext,
   done: (databases: readonly DatabaseFigures[]) => void,
 ): void {
-  shards.askAll([figuresCommand.name, "keyspace"], infoPatienceMs, (replies) => {
+  shards.askAll([figuresCommand.name, "keyspace"], infoTimeoutMs, (replies) => {
     const sums = new Map<number, DatabaseFigures>();
     for (const [at, reply] of replies.entries()) {
       const own = at === 0 ? cluster.keyspace : null;
@@ -51,11 +51,11 @@ function added(one: DatabaseFigures, other: DatabaseFigures | undefined): Databa
 /** The subscribers of all shards to `names`, or to anything if there are none. Null if a shard does not answer. */
 export function askSubscribers(
   shards: ShardsPort,
-  wanted: { readonly kind: SubscriptionKind; readonly names: readonly string[]; readonly patienceMs: number },
+  wanted: { readonly kind: SubscriptionKind; readonly names: readonly string[]; readonly timeoutMs: number },
   done: (subscriptions: SubscriptionsPort | null) => void,
 ): void {
-  const { kind, names, patienceMs } = wanted;
-  shards.askAll([figuresCommand.name, kind, ...names], patienceMs, (replies) => {
+  const { kind, names, timeoutMs } = wanted;
+  shards.askAll([figuresCommand.name, kind, ...names], timeoutMs, (replies) => {
     if (!replies.every(isArray)) return done(null);
     const counts = new SubscriberCounts();
     for (const [shardAt, texts] of replies.map(textsIn).entries())

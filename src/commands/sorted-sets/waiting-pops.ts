@@ -36,7 +36,7 @@ const bzpopmin = {
   run(context, args) {
     popOne(context, args, "min");
   },
-  giveBack: putBack,
+  requeue: putBack,
 } as const satisfies DataCommand;
 
 const bzpopmax = {
@@ -59,7 +59,7 @@ const bzpopmax = {
   run(context, args) {
     popOne(context, args, "max");
   },
-  giveBack: putBack,
+  requeue: putBack,
 } as const satisfies DataCommand;
 
 const bzmpop = {
@@ -93,7 +93,7 @@ const bzmpop = {
     if (!popFromFirst(context, wanted))
       waitOrAnswerNull(context, { type: "zset", keys: wanted.keys, deadlineMs, args }, 1);
   },
-  giveBack: putBack,
+  requeue: putBack,
 } as const satisfies DataCommand;
 
 export const sortedSetWaitingPopCommands: readonly Command[] = [bzpopmin, bzpopmax, bzmpop];

@@ -36,7 +36,7 @@ export function pendingCountLeft(
   const { feeds, level, limits, shard } = keyspace;
   if (limits.memoryBytes === 0 || !rulesAt(level).boundsFeedMemory || dbIndex !== 0) return Infinity;
   // The target of a migration repeats the command, and must get the same result.
-  if (feeds.ownerOf(key)?.cursor.key !== key || shard?.departureOf(keySlot(key)) !== undefined)
+  if (feeds.ownerOf(key)?.cursor.key !== key || shard?.outgoingMigrationOf(keySlot(key)) !== undefined)
     return Infinity;
   const share = shareBytes(keyspace);
   const freeBytes = Math.max(

@@ -71,7 +71,7 @@ export function currentKeyOf(keyspace: Keyspace, feed: Feed): string | null {
 }
 
 function isStaying(shard: Shard, slot: number): boolean {
-  return shard.table.isOwn(slot) && (shard.departureOf(slot)?.stage ?? "cancelled") === "cancelled";
+  return shard.table.isOwn(slot) && (shard.outgoingMigrationOf(slot)?.stage ?? "cancelled") === "cancelled";
 }
 
 /** Prefers a stream that exists, so that few accumulate. Tools move the lowest slots first, so a new one is in the highest. */

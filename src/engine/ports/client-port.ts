@@ -36,7 +36,7 @@ export interface SubscriberPort {
 }
 
 /** How a client that caches what it reads wants to hear of changes (CLIENT TRACKING). */
-export interface TrackingWish {
+export interface TrackingOptions {
   /** The client that hears in its place; 0 for itself. */
   readonly redirectId: number;
   /** It hears of all keys with its prefixes, read or not. */
@@ -49,7 +49,7 @@ export interface TrackingWish {
   readonly prefixes: readonly string[];
 }
 
-export interface TrackingPort extends TrackingWish {
+export interface TrackingPort extends TrackingOptions {
   readonly isRedirectBroken: boolean;
   /** CLIENT CACHING was the last command: it speaks of the next one. */
   isCachingGiven: boolean;
@@ -63,7 +63,7 @@ export interface InboxPort {
   /** Null while it is off. */
   readonly tracking: TrackingPort | null;
   /** Turns tracking on with these options, or off for null. Prefixes add to those that it has. */
-  track(wish: TrackingWish | null): void;
+  track(options: TrackingOptions | null): void;
   /** Shows the client all that the clients of this node send from now on. */
   monitor(): void;
   /** Holds the client's replies until the replicated subscriber counts have its last change. */

@@ -90,9 +90,9 @@ export interface ClusterPort {
   readonly halts: HaltPort | null;
   /**
    * Tells `done` on how many other nodes' disks everything is that is committed now, when there are `wanted`, and after
-   * `patienceMs` (0: never) at the latest. `who` waits once at a time.
+   * `timeoutMs` (0: never) at the latest. `who` waits once at a time.
    */
-  waitForCopies(who: ClientPort, wanted: number, patienceMs: number, done: (count: number) => void): void;
+  waitForCopies(who: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void;
   /** Has a snapshot made of all that is applied here; `done` is told when it is in force. */
   save(done: (error: string | null) => void): void;
   /** A snapshot is being made. */

@@ -5,11 +5,11 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 export interface ShardsPort {
   /**
    * Has the leader of each shard run a repeatable data command, as this node. `done` gets the encoded replies in a later turn, this node's
-   * shard first, with null for a shard that has not answered within `patienceMs`.
+   * shard first, with null for a shard that has not answered within `timeoutMs`.
    */
   askAll(
     args: readonly string[],
-    patienceMs: number,
+    timeoutMs: number,
     done: (replies: readonly (string | null)[]) => void,
   ): void;
   /** Sends a command to the node at `address`, on a connection that is kept until `hangUp`. Null when no answer came. */

@@ -138,7 +138,7 @@ export function needsOneShard(commands: CommandTable, call: Invocation): boolean
 export type SlotOwners = Pick<Keyspace, "pins" | "settings" | "shard">;
 
 /** How a client is told of other nodes. */
-export interface Sight extends ClientLink {
+export interface ClientView extends ClientLink {
   /** It is to go to the host that it knows. */
   readonly hidesHost?: boolean;
 }
@@ -148,46 +148,46 @@ export function refusalByShard(
   keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
   commands: CommandTable,
   call: SlottedCall,
-  sight: Sight,
+  view: ClientView,
 ): string | null {
   const slot = keyspace.shard === null ? "none" : slotOfCall(commands, call, keyspace.pins);
-  if (typeof slot === "number") return refusalOfSlot(keyspace, slot, sight);
-  return slot === "none" ? null : refusalOfSlots(keyspace, commands, call, sight);
+  if (typeof slot === "number") return refusalOfSlot(keyspace, slot, view);
+  return slot === "none" ? null : refusalOfSlots(keyspace, commands, call, view);
 }
 
 function refusalOfSlots(
   keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
   commands: CommandTable,
   call: SlottedCall,
-  sight: Sight,
+  view: ClientView,
 ): string | null {
   if (!keyspace.rules.spansSlots && call.command.usedKeys === undefined) return shardErrors.crossSlot;
   for (const each of slotsOfCall(commands, call, keyspace.pins)) {
-    const refusal = refusalOfSlot(keyspace, each, sight);
+    const refusal = refusalOfSlot(keyspace, each, view);
     if (refusal !== null) return refusal;
   }
   return null;
 }
 
 /** The same for a call with keys of one slot. */
-export function refusalOfSlot(keyspace: SlotOwners, slot: number, sight: Sight): string | null {
+export function refusalOfSlot(keyspace: SlotOwners, slot: number, view: ClientView): string | null {
   const standing = keyspace.shard?.standingOf(slot) ?? "served";
   if (standing === "served") return null;
-  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, sight);
+  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, view);
 }
 
 /** Sends a client to the owner of a slot that is another shard's. */
-export function redirectionTo({ shard, settings }: SlotOwners, slot: number, sight: Sight): string {
+export function redirectionTo({ shard, settings }: SlotOwners, slot: number, view: ClientView): string {
   const node = shard?.nodeFor(slot);
   if (shard !== null && isRetired(shard)) return shardErrors.shardReplaced;
   if (shard === null || node === undefined) return shardErrors.slotNotServed;
   const announced = announcedIn(settings, shard.table.ownerOf(slot), node.id);
   const { host, port } = addressFor(
-    sight,
+    view,
     { ...addressParts(node.address), tlsPort: node.tlsPort },
     announced,
   );
-  return errorFor.moved(slot, sight.hidesHost === true ? "" : host, port);
+  return errorFor.moved(slot, view.hidesHost === true ? "" : host, port);
 }
 
 /** The error reply to a command within another that names a key which is not for this shard to touch; else null. */

@@ -11,7 +11,7 @@
 // gives it back: a few records at a time, and never while somebody looks at one.
 
 import { assert } from "../../base/assert.ts";
-import { giveBack } from "../../base/give-back.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import { platform } from "../../platform/platform.ts";
 import { classFor, classUnits, unitBytes } from "./size-classes.ts";
 
@@ -237,7 +237,7 @@ export class Blocks {
       if (block === null) continue;
       const bytes = this.bytes[block.index]!;
       this.#forget(block.index);
-      giveBack(bytes);
+      freeBytes(bytes);
     }
     return true;
   }
@@ -286,7 +286,7 @@ export class Blocks {
     this.#place(block.index, larger);
     this.#totalBytes += larger.length - old.length;
     block.end = larger.length / unitBytes;
-    giveBack(old);
+    freeBytes(old);
   }
 
   #drop(block: Block): void {
@@ -297,7 +297,7 @@ export class Blocks {
     this.#blocks[block.index] = null;
     this.#forget(block.index);
     this.#gone.push(block.index);
-    giveBack(bytes);
+    freeBytes(bytes);
   }
 
   #forget(index: number): void {

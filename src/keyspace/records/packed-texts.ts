@@ -1,7 +1,7 @@
 // String values that are too long for a block, each in a buffer outside the JavaScript heap. Its memory is freed as soon as the value is
 // replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than a command.
 
-import { giveBack } from "../../base/give-back.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import { ValueBytes } from "../../base/value-bytes.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { Objects } from "./objects.ts";
@@ -53,12 +53,12 @@ export class PackedTexts {
   }
 
   delete(at: number): void {
-    giveBack(this.#buffers.delete(at));
+    freeBytes(this.#buffers.delete(at));
   }
 
   /** See `Objects.discard`. */
   discard(): boolean {
-    return this.#buffers.discard(giveBack);
+    return this.#buffers.discard(freeBytes);
   }
 }
 

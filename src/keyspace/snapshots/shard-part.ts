@@ -1,7 +1,7 @@
 // What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see sharding/state/shard.ts.
 
 import { ChangeRecord } from "../../sharding/state/change-record.ts";
-import type { ArrivalStage, DepartureStage } from "../../sharding/state/move.ts";
+import type { IncomingStage, OutgoingStage } from "../../sharding/state/move.ts";
 import { formatNodes, type ShardNode } from "../../sharding/state/remote-shard.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
@@ -13,8 +13,8 @@ const { MAX_SAFE_INTEGER } = Number;
 /** A shard that has left stands among the others, with gossip that nothing can be newer than. So does a lost one, with its successor after its id. */
 const departedAge = MAX_SAFE_INTEGER;
 const nowhere = "0/0/-:0";
-const departureStages: readonly DepartureStage[] = ["copying", "fenced", "released", "cancelled"];
-const arrivalStages: readonly ArrivalStage[] = ["staging", "accepted", "refused"];
+const outgoingStages: readonly OutgoingStage[] = ["copying", "fenced", "released", "cancelled"];
+const incomingStages: readonly IncomingStage[] = ["staging", "accepted", "refused"];
 
 /** Writes what there is only where there are several shards. Pauses after every few texts. */
 export function* writeShard({ shard }: Keyspace, writer: PartWriter): Generator<void, void, void> {
@@ -49,12 +49,12 @@ export function* writeShard({ shard }: Keyspace, writer: PartWriter): Generator<
     writer.text(formatNodes(nodes));
     yield;
   }
-  yield* writeDepartures(shard, writer);
-  yield* writeArrivals(shard, writer);
+  yield* writeOutgoing(shard, writer);
+  yield* writeIncoming(shard, writer);
 }
 
-function* writeDepartures({ departures }: Shard, writer: PartWriter): Generator<void, void, void> {
-  writer.number(departures.size);
+function* writeOutgoing({ outgoingMigrations }: Shard, writer: PartWriter): Generator<void, void, void> {
+  writer.number(outgoingMigrations.size);
   for (const {
     id,
     target,
@@ -65,11 +65,11 @@ function* writeDepartures({ departures }: Shard, writer: PartWriter): Generator<
     stage,
     isGivenUp,
     changes,
-  } of departures.values()) {
+  } of outgoingMigrations.values()) {
     writer.number(epoch);
     writer.number(begunMs);
     writer.number(changedMs);
-    writer.number(departureStages.indexOf(stage));
+    writer.number(outgoingStages.indexOf(stage));
     writer.number(isGivenUp ? 1 : 0);
     writer.text(id);
     writer.text(target);
@@ -87,13 +87,23 @@ function* writeDepartures({ departures }: Shard, writer: PartWriter): Generator<
   }
 }
 
-function* writeArrivals({ arrivals }: Shard, writer: PartWriter): Generator<void, void, void> {
-  writer.number(arrivals.size);
-  for (const { id, source, slots, epoch, begunMs, changedMs, stage, pieces, progress } of arrivals.values()) {
+function* writeIncoming({ incomingMigrations }: Shard, writer: PartWriter): Generator<void, void, void> {
+  writer.number(incomingMigrations.size);
+  for (const {
+    id,
+    source,
+    slots,
+    epoch,
+    begunMs,
+    changedMs,
+    stage,
+    pieces,
+    progress,
+  } of incomingMigrations.values()) {
     writer.number(epoch);
     writer.number(begunMs);
     writer.number(changedMs);
-    writer.number(arrivalStages.indexOf(stage));
+    writer.number(incomingStages.indexOf(stage));
     writer.text(id);
     writer.text(source);
     yield;
@@ -137,19 +147,19 @@ export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<voi
       shard.lost.set(lostId, { successor, nodes: listed });
     else shard.remoteShards.set(id, { asOf, nodes: listed });
   }
-  reader = yield* readDepartures(yield* more(reader), shard);
-  yield* readArrivals(yield* more(reader), shard);
+  reader = yield* readOutgoing(yield* more(reader), shard);
+  yield* readIncoming(yield* more(reader), shard);
   keyspace.shard = shard;
 }
 
-function* readDepartures(first: PartReader, shard: Shard): PartSteps<PartReader> {
+function* readOutgoing(first: PartReader, shard: Shard): PartSteps<PartReader> {
   let reader = first;
   for (let count = reader.integer("count of slot migrations", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const epoch = anyInteger(reader, "epoch");
     const begunMs = anyInteger(reader, "time");
     const times = { begunMs, changedMs: anyInteger(reader, "time") };
-    const stage = departureStages[reader.integer("stage", 0, departureStages.length - 1)] ?? "copying";
+    const stage = outgoingStages[reader.integer("stage", 0, outgoingStages.length - 1)] ?? "copying";
     const isGivenUp = reader.integer("flag", 0, 1) === 1;
     const id = reader.text();
     const target = reader.text();
@@ -166,19 +176,19 @@ function* readDepartures(first: PartReader, shard: Shard): PartSteps<PartReader>
       if (isEmptied) changes.noteEmptied(dbIndex, revision);
       else changes.note(dbIndex, key, revision);
     }
-    shard.addDeparture({ id, target, slots, epoch, ...times, stage, isGivenUp, changes });
+    shard.addOutgoing({ id, target, slots, epoch, ...times, stage, isGivenUp, changes });
   }
   return reader;
 }
 
-function* readArrivals(first: PartReader, shard: Shard): PartSteps<void> {
+function* readIncoming(first: PartReader, shard: Shard): PartSteps<void> {
   let reader = first;
   for (let count = reader.integer("count of slot migrations", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
     const epoch = anyInteger(reader, "epoch");
     const begunMs = anyInteger(reader, "time");
     const times = { begunMs, changedMs: anyInteger(reader, "time") };
-    const stage = arrivalStages[reader.integer("stage", 0, arrivalStages.length - 1)] ?? "staging";
+    const stage = incomingStages[reader.integer("stage", 0, incomingStages.length - 1)] ?? "staging";
     const id = reader.text();
     const source = reader.text();
     reader = yield* more(reader);
@@ -195,7 +205,7 @@ function* readArrivals(first: PartReader, shard: Shard): PartSteps<void> {
       }
       pieces.push(texts);
     }
-    shard.arrivals.set(id, { id, source, slots, epoch, ...times, stage, pieces, progress });
+    shard.incomingMigrations.set(id, { id, source, slots, epoch, ...times, stage, pieces, progress });
   }
 }
 

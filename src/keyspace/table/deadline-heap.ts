@@ -3,7 +3,7 @@
 //
 // Deadlines and rows lie in pages, so that no growth copies more than one. The first page begins small.
 
-import { giveBack } from "../../base/give-back.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import type { KeyRows } from "../records/key-rows.ts";
 
 /** A page has 2^this places. */
@@ -83,8 +83,8 @@ export class DeadlineHeap {
   }
 
   #dropPage(): void {
-    giveBack(this.#members.pop()!);
-    giveBack(this.#deadlines.pop()!);
+    freeBytes(this.#members.pop()!);
+    freeBytes(this.#deadlines.pop()!);
   }
 
   /** Whether a row with this deadline comes before the one at `place`. */

@@ -6,7 +6,7 @@
 // A Map would stop the node for up to 60 ms when it grows past half a million keys, as it moves all at once; here a full segment
 // splits in two (extendible hashing, Fagin et al. 1979), and two that have become sparse join.
 
-import { giveBack } from "../../base/give-back.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import type { KeyRecords } from "../records/key-records.ts";
 
 const firstSlots = 8;
@@ -44,7 +44,7 @@ class Segment {
   /** Takes all rows of `other`, which is of no use afterwards. */
   takeOver({ slots }: Segment): void {
     for (let at = 0; at < slots.length; at += 2) if (slots[at] !== 0) this.add(slots[at]!, slots[at + 1]!);
-    giveBack(slots);
+    freeBytes(slots);
   }
 }
 
@@ -179,7 +179,7 @@ export class RowTable {
     for (let left = countMax; left > 0; left--) {
       const segment = directory.pop();
       if (segment === undefined) return false;
-      if (segment !== directory[directory.length - 1]) giveBack(segment.slots);
+      if (segment !== directory[directory.length - 1]) freeBytes(segment.slots);
     }
     return true;
   }

@@ -7,7 +7,7 @@ import { packRecords } from "../../archive/log-objects.ts";
 import { gapName, type LogObject, logName } from "../../archive/object-names.ts";
 import { objectBytesMax } from "../../archive/shard-archive.ts";
 import type { Task } from "../../archive/task.ts";
-import { giveBack } from "../../base/give-back.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { Alarm, type ArchivingContext, retried, snapshotCovering } from "./archiving-context.ts";
 
@@ -87,7 +87,7 @@ export class LogUploader {
     const last = Math.min(stateMachine.appliedIndex, log.lastIndexWithin(first, objectBytesMax));
     const packed = packRecords(log.records(first, last), this.#space);
     progress.uploaded(yield* shard.write(logName(packed.log), packed.contents));
-    if (packed.contents.length > objectBytesMax) giveBack(packed.contents);
+    if (packed.contents.length > objectBytesMax) freeBytes(packed.contents);
     progress.loggedIndex = last;
     this.newest = packed.log;
     this.extendChain();

@@ -24,7 +24,7 @@ export class AbandonedPops {
 
   /** Does nothing for a command that takes no elements. */
   readonly add = ({ request, requestId, reply, returned, term, waiterId }: Outstanding): void => {
-    if (request.command.giveBack === undefined) return;
+    if (request.command.requeue === undefined) return;
     if (reply !== null) this.#options.unheard.add(request, reply);
     else if (waiterId !== 0) this.#watch(request, waiterId);
     else if (term !== 0 && !returned)

@@ -93,7 +93,7 @@ export class FollowerReads {
     if (isWrite || command.internal === true || command.waits?.(args) === true) return false;
     if (this.#isLagging || !this.#member.replica.stateMachine.isLoaded) return false;
     // The leader holds commands whose slots are about to go.
-    if ((this.#member.replica.stateMachine.keyspace.shard?.departures.size ?? 0) > 0) return false;
+    if ((this.#member.replica.stateMachine.keyspace.shard?.outgoingMigrations.size ?? 0) > 0) return false;
     return !this.#returned.has(requester);
   }
 

@@ -17,7 +17,7 @@ import type { ProxySession } from "../../peer/incoming-link.ts";
 import type { NodeId, Term } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import { type AdmittingLeader, obstacleTo, slotHandover, submit } from "../requests/leader-admission.ts";
+import { type AdmittingLeader, obstacleTo, mustWait, submit } from "../requests/leader-admission.ts";
 import {
   isOfOtherShard,
   originInOtherShard,
@@ -317,8 +317,8 @@ class ProxiedClient implements Requester {
     // Admission copies the user into the log entry.
     this.user = item.user;
     const obstacle = denied?.text ?? obstacleTo(this.#options, request);
-    this.#isHeld = obstacle === slotHandover;
-    if (obstacle === slotHandover) return false;
+    this.#isHeld = obstacle === mustWait;
+    if (obstacle === mustWait) return false;
     if (denied === null && this.#redirectionOf(request) !== null) return this.#sendBack(item);
     if (denied !== null)
       reportDenial(request, { context: "toplevel", denial: denied, found, args: item.args });

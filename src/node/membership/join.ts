@@ -53,7 +53,7 @@ const levelUnknown = errorFor.wrongArity("raft.node");
 const nonVotingUnknown = `this cluster does not support non-voting replicas yet: upgrade all its nodes, so that it reaches feature level ${memberRolesLevel}`;
 
 /** What an operator, or the start, wants of a node without cluster. */
-export interface JoinWish {
+export interface JoinRequest {
   readonly addresses: readonly Address[];
   /** Whose place this node is to take; `noNode` for a place of its own. */
   readonly replacedId: NodeId;

@@ -11,7 +11,7 @@
 // it is. Encoding three short arguments takes about 0.1 µs.
 
 import { assert } from "../../base/assert.ts";
-import { giveBack } from "../../base/give-back.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import { RecentArguments } from "../../base/recent-arguments.ts";
 import { argumentsOf, ValueBytes, valueBytesMax, valueBytesMin } from "../../base/value-bytes.ts";
 import { type Call, nobody } from "../../engine/call.ts";
@@ -148,7 +148,7 @@ export class BatchBuilder {
   clear(): void {
     // A burst of huge values must not pin its memory for ever.
     if (this.#buffer.length > keptCapacityBytes) {
-      giveBack(this.#buffer);
+      freeBytes(this.#buffer);
       this.#buffer = Buffer.allocUnsafe(initialCapacityBytes);
     }
     // An old record's header, or what else lay in this memory, must not be taken for that of the next.
@@ -168,7 +168,7 @@ export class BatchBuilder {
     if (this.#length > this.#buffer.length) {
       const grown = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#length));
       this.#buffer.copy(grown, 0, 0, at);
-      if (at > keptCapacityBytes) giveBack(this.#buffer);
+      if (at > keptCapacityBytes) freeBytes(this.#buffer);
       this.#buffer = grown;
     }
     return at;

@@ -99,12 +99,12 @@ export class BlockedRequests implements WaitingAnswers {
   }
 
   /**
-   * Gives up all that wait once no leader has been known for `patienceMs`: nothing is served here, and perhaps elsewhere. To be
+   * Gives up all that wait once no leader has been known for `timeoutMs`: nothing is served here, and perhaps elsewhere. To be
    * called now and then.
    */
-  tick(nowMs: number, hasLeader: boolean, patienceMs: number): void {
+  tick(nowMs: number, hasLeader: boolean, timeoutMs: number): void {
     if (hasLeader || this.#requests.size === 0) this.#leaderKnownMs = nowMs;
-    if (nowMs - this.#leaderKnownMs < patienceMs) return;
+    if (nowMs - this.#leaderKnownMs < timeoutMs) return;
     for (const waiterId of [...this.#requests.keys()]) {
       this.replyTo(waiterId).error(errors.timeoutNotCommitted);
       this.resolved(waiterId);

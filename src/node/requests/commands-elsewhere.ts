@@ -37,7 +37,7 @@ class Sending {
   /** Commands that have been encoded, and what is left of the last of them. */
   #encodedCount = 0;
   #unsent: Uint8Array = new Uint8Array(0);
-  #patience: Timer | null = null;
+  #timeoutTimer: Timer | null = null;
   #isOver = false;
 
   constructor(
@@ -71,7 +71,7 @@ class Sending {
       data: (chunk) => this.#take(chunk),
       closed: () => this.#end(this.#stage),
     });
-    this.#patience = this.#clock.after(timeoutMs, () => {
+    this.#timeoutTimer = this.#clock.after(timeoutMs, () => {
       dial.cancel();
       this.#end("connecting");
     });
@@ -84,8 +84,8 @@ class Sending {
 
   /** The other side has done something: it has its time anew. */
   #getsOn(): void {
-    this.#patience?.cancel();
-    this.#patience = this.#clock.after(this.#sent.timeoutMs, () => this.#end(this.#stage));
+    this.#timeoutTimer?.cancel();
+    this.#timeoutTimer = this.#clock.after(this.#sent.timeoutMs, () => this.#end(this.#stage));
   }
 
   #send(): void {
@@ -119,7 +119,7 @@ class Sending {
   #end(problem: SentElsewhere["problem"]): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#patience?.cancel();
+    this.#timeoutTimer?.cancel();
     this.#connection?.close();
     this.#done({ answers: this.#answers, problem });
   }

@@ -32,10 +32,10 @@ export class CopyWaits {
 
   /**
    * Tells `done` on how many other nodes everything is that is committed now, as soon as there are `wanted`, and after
-   * `patienceMs` (0: never) at the latest. A node that does not lead would never know of more: it answers at once.
+   * `timeoutMs` (0: never) at the latest. A node that does not lead would never know of more: it answers at once.
    */
-  add(who: object, wanted: number, patienceMs: number, done: (count: number) => void): void {
-    const untilMs = patienceMs === 0 ? Infinity : this.#clock.monotonicMs() + patienceMs;
+  add(who: object, wanted: number, timeoutMs: number, done: (count: number) => void): void {
+    const untilMs = timeoutMs === 0 ? Infinity : this.#clock.monotonicMs() + timeoutMs;
     this.#waits.push({ who, wanted, index: this.#raft.commitIndex, untilMs, done });
     this.check();
   }

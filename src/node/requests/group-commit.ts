@@ -19,7 +19,7 @@ import type { WriteTrace } from "./write-trace.ts";
 /** Bytes of a batch that are proposed at once, whatever is under way. */
 const flushBytes = 1024 * 1024;
 /** So long after its own disk has an entry, a leader waits for the others before it proposes the next. */
-const patienceMs = 1;
+const timeoutMs = 1;
 /** So long after the answers it waits at most for those who got them, and so much longer for each of them. */
 const returnMsMax = 3;
 const returnMsEach = 0.02;
@@ -97,7 +97,7 @@ export class GroupCommit {
     }
     const nowMs = clock.monotonicMs();
     if (this.#sinceMs === 0) this.#sinceMs = nowMs;
-    const waitMsMax = isFree ? returnMsMax + this.#expectedCount * returnMsEach : patienceMs;
+    const waitMsMax = isFree ? returnMsMax + this.#expectedCount * returnMsEach : timeoutMs;
     if (nowMs - this.#sinceMs >= waitMsMax) {
       if (isFree) this.#missed(missingCount);
       return true;

@@ -14,11 +14,11 @@ export interface AdmittingLeader {
 }
 
 /** The command has to wait until the handover of its slot has ended, or its keys are unlocked. */
-export const slotHandover: unique symbol = Symbol("slot handover");
+export const mustWait: unique symbol = Symbol("slot handover");
 
-/** `slotHandover`, the error reply to the request, or null if it may be submitted. */
-export function obstacleTo(leader: AdmittingLeader, request: Request): typeof slotHandover | string | null {
-  if (leader.holds(request)) return slotHandover;
+/** `mustWait`, the error reply to the request, or null if it may be submitted. */
+export function obstacleTo(leader: AdmittingLeader, request: Request): typeof mustWait | string | null {
+  if (leader.holds(request)) return mustWait;
   return request.isWrite ? leader.writeRefusal(request) : null;
 }
 

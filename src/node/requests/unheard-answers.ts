@@ -5,24 +5,24 @@
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { popArgsWith } from "../../engine/slots/pops.ts";
-import { giveBackArgs, giveBackCommand } from "../../commands/waiting/give-back.ts";
+import { requeueArgs, requeueCommand } from "../../commands/waiting/requeue.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { OwnCall } from "./own-call.ts";
 import { Request, type Requester } from "./request.ts";
 
 export interface UnheardAnswersOptions {
   /** All nodes know the command that gives back; until then what was taken is lost, as it is to a client that dies a moment later. */
-  readonly mayGiveBack: () => boolean;
+  readonly mayRequeue: () => boolean;
   /** Hands a write to the leader, be it this node or another; false when it cannot go now. */
   readonly submit: (request: Request) => boolean;
   /** If the key is another shard's by now, hands it to that: `done` is told whether it surely was not executed. Else false. */
-  readonly sendOn: (givenBack: GivenBack, done: (isUndone: boolean) => void) => boolean;
+  readonly sendOn: (requeued: Requeued, done: (wasNotExecuted: boolean) => void) => boolean;
   /** The requester wants nothing more. */
   readonly forget: (requester: Requester) => void;
 }
 
 /** A call of the command that gives back. */
-export interface GivenBack {
+export interface Requeued {
   readonly args: readonly string[];
   readonly dbIndex: number;
 }
@@ -30,7 +30,7 @@ export interface GivenBack {
 export class UnheardAnswers {
   readonly #options: UnheardAnswersOptions;
   /** Those that could not go, or surely were not executed. */
-  #waiting: GivenBack[] = [];
+  #waiting: Requeued[] = [];
 
   constructor(options: UnheardAnswersOptions) {
     this.#options = options;
@@ -38,36 +38,36 @@ export class UnheardAnswers {
 
   /** Whether `request` takes something and nobody will hear what. To be asked right before it is answered. */
   isUnheard({ command, requester }: Request): boolean {
-    return command.giveBack !== undefined && requester.hasGone?.() === true;
+    return command.requeue !== undefined && requester.hasGone?.() === true;
   }
 
   /** Nobody will hear the `encoded` answer to `request`. */
   add({ command, args, dbIndex }: Request, encoded: Uint8Array): void {
-    if (command.giveBack === undefined || !this.#options.mayGiveBack()) return;
+    if (command.requeue === undefined || !this.#options.mayRequeue()) return;
     const taken = textsOf(encoded);
     // The other keys of a pop may be on other shards.
     const narrowed = popArgsWith({ command, args }, taken.slice(0, 1));
-    if (taken.length > 0) this.#submit({ args: giveBackArgs(narrowed, taken), dbIndex });
+    if (taken.length > 0) this.#submit({ args: requeueArgs(narrowed, taken), dbIndex });
   }
 
   /** Tries again what could not go; to be called now and then. */
   retry(): void {
-    for (const givenBack of this.#waiting.splice(0)) this.#submit(givenBack);
+    for (const requeued of this.#waiting.splice(0)) this.#submit(requeued);
   }
 
-  #submit(givenBack: GivenBack): void {
+  #submit(requeued: Requeued): void {
     const { submit, sendOn, forget } = this.#options;
-    if (sendOn(givenBack, (isUndone) => isUndone && this.#waiting.push(givenBack))) return;
+    if (sendOn(requeued, (wasNotExecuted) => wasNotExecuted && this.#waiting.push(requeued))) return;
     const call = new OwnCall((reply) => {
       forget(call);
       const refusal = reply?.kind === "error" ? reply.text : "";
       // With any other error nobody knows whether it was done: to do it twice would be worse.
-      if (reply === null || /^(TRYAGAIN|MOVED) /.test(refusal)) this.#waiting.push(givenBack);
+      if (reply === null || /^(TRYAGAIN|MOVED) /.test(refusal)) this.#waiting.push(requeued);
     });
-    const { args, dbIndex } = givenBack;
-    if (submit(new Request(call, giveBackCommand, args, dbIndex, true))) return;
+    const { args, dbIndex } = requeued;
+    if (submit(new Request(call, requeueCommand, args, dbIndex, true))) return;
     forget(call);
-    this.#waiting.push(givenBack);
+    this.#waiting.push(requeued);
   }
 }
 

@@ -11,7 +11,7 @@ import type { SnapshotLending } from "./snapshot-lending.ts";
 
 const periodMs = 1000;
 /** A client that takes nothing for so long is given up. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const pieceBytes = 256 * 1024;
 /** Then other work gets its turn. */
 const piecesPerTurn = 4;
@@ -88,7 +88,7 @@ export class RdbTransfer implements ConnectionHandlers {
 
   #tick(): void {
     this.#timer = this.#clock.after(periodMs, () => {
-      if (this.#clock.monotonicMs() - this.#takenAtMs > patienceMs) return this.#end();
+      if (this.#clock.monotonicMs() - this.#takenAtMs > timeoutMs) return this.#end();
       if (this.#snapshot === null && this.#connection.write(newline) > 0)
         this.#takenAtMs = this.#clock.monotonicMs();
       this.#tick();

@@ -9,7 +9,7 @@
 import type { HeartbeatBoard } from "./heartbeat-board.ts";
 
 /** What can be seen of the main thread from another one. */
-export interface Sight {
+export interface ClientView {
   /** Whether it runs or is ready to. True too when nobody can tell. */
   isRunning(): boolean;
   /** Processor time that it and those who may work for it have taken so far. */
@@ -25,7 +25,7 @@ const workMsMin = 5;
 
 export class BusyWatch {
   readonly #board: HeartbeatBoard;
-  readonly #sight: Sight;
+  readonly #view: ClientView;
   #turns: number;
   #turnedMs: number;
   #signs: number;
@@ -36,15 +36,15 @@ export class BusyWatch {
   #workMs: number;
   #saidMs = 0;
 
-  constructor(board: HeartbeatBoard, sight: Sight, nowMs: number) {
+  constructor(board: HeartbeatBoard, view: ClientView, nowMs: number) {
     this.#board = board;
-    this.#sight = sight;
+    this.#view = view;
     this.#turns = board.turns;
     this.#signs = board.signs;
     this.#turnedMs = nowMs;
     this.#gotOnMs = nowMs;
     this.#workedMs = nowMs;
-    this.#workMs = sight.workMs();
+    this.#workMs = view.workMs();
   }
 
   /** Whether a heartbeat is to be sent now. To be asked several times an interval. */
@@ -70,9 +70,9 @@ export class BusyWatch {
   }
 
   #lookAtWork(nowMs: number): void {
-    const workMs = this.#sight.workMs();
+    const workMs = this.#view.workMs();
     const hasWorked = workMs - this.#workMs >= Math.max(workMsMin, workShareMin * (nowMs - this.#workedMs));
-    if (!hasWorked && !this.#sight.isRunning()) return;
+    if (!hasWorked && !this.#view.isRunning()) return;
     this.#workMs = workMs;
     this.#workedMs = nowMs;
   }

@@ -10,7 +10,7 @@
 
 import { closeSync } from "node:fs";
 import { platform } from "../../platform/platform.ts";
-import type { ContextWish } from "../../tls/secure-context.ts";
+import type { ContextOptions } from "../../tls/secure-context.ts";
 import type { Connection } from "../connection.ts";
 import type { Credentials, Hello } from "../hello.ts";
 import { HeartbeatBoard } from "./heartbeat-board.ts";
@@ -35,13 +35,13 @@ export type LinkOrder =
   | { readonly kind: "open"; readonly number: number; readonly link: WantedLink }
   | { readonly kind: "end"; readonly number: number }
   /** How connections are encrypted from now on. */
-  | { readonly kind: "encrypt"; readonly encryption: ContextWish };
+  | { readonly kind: "encrypt"; readonly encryption: ContextOptions };
 
 export interface HeartbeatThreadMeans {
   /** Begins the thread, which is given the memory of its board. */
   readonly start: (memory: SharedArrayBuffer) => { postMessage(order: LinkOrder): void };
   /** How links to other nodes are encrypted now; null when they are not. */
-  readonly encryption?: () => ContextWish | null;
+  readonly encryption?: () => ContextOptions | null;
 }
 
 /** The thread as the main one sees it. */
@@ -52,7 +52,7 @@ export class HeartbeatThread {
   #thread: { postMessage(order: LinkOrder): void } | null = null;
   #lastLinkNumber = 0;
   /** As the thread knows it. */
-  #encryption: ContextWish | null = null;
+  #encryption: ContextOptions | null = null;
   #isResting = false;
 
   constructor(means: HeartbeatThreadMeans) {

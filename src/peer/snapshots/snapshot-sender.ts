@@ -22,7 +22,7 @@ const restAfterFailureMs = 100;
 /** Twice as long after each further one, up to this: a full disk has to be emptied by someone. */
 const restMsMax = 10_000;
 /** How long a delivery waits for a lost link to come back: an open file holds on to its space on the disk. */
-const linkPatienceMs = 60_000;
+const linkTimeoutMs = 60_000;
 
 export interface SenderEnvironment {
   readonly clock: Clock;
@@ -115,7 +115,7 @@ export class SnapshotSender {
     const link = this.#linkTo(delivery.to);
     const stillMs = clock.monotonicMs() - delivery.movedMs;
     if (!this.#host.leads(delivery.term)) this.#end(delivery.to);
-    else if (link === null && stillMs >= linkPatienceMs) this.#end(delivery.to);
+    else if (link === null && stillMs >= linkTimeoutMs) this.#end(delivery.to);
     else if (link !== null && stillMs >= options.responseTimeoutMs) this.#ask(delivery);
   }
 

@@ -15,7 +15,7 @@ import { OpeningSocket } from "./opening-socket.ts";
 
 const keepAliveSeconds = 30;
 /** For a lookup, before an address known from before is tried; a quarter of the whole attempt at most. */
-const lookupPatienceMs = 200;
+const lookupTimeoutMs = 200;
 
 /** A socket of Bun as a connection; also for those that a listener accepted. */
 export class SocketConnection implements Connection {
@@ -82,7 +82,7 @@ class BunDial implements Dial {
   readonly #timer: Timer;
   #isOver = false;
   #isLookingUp = false;
-  #patience: Timer | null = null;
+  #timeoutTimer: Timer | null = null;
   readonly #tried = new Set<string>();
   /** Addresses to be tried next. */
   #waiting: string[] = [];
@@ -115,15 +115,15 @@ class BunDial implements Dial {
   #lookUp(): void {
     const { host, timeoutMs } = this.#target;
     this.#isLookingUp = true;
-    const patienceMs = Math.min(lookupPatienceMs, timeoutMs / 4);
-    this.#patience = this.#clock.after(patienceMs, () => this.#use(this.#lastReached()));
+    const lookupMs = Math.min(lookupTimeoutMs, timeoutMs / 4);
+    this.#timeoutTimer = this.#clock.after(lookupMs, () => this.#use(this.#lastReached()));
     void this.#names.lookUp(host).then((answer) => this.#lookedUp(answer));
   }
 
   #lookedUp(answer: Addresses): void {
     if (this.#isOver) return;
     this.#isLookingUp = false;
-    this.#patience?.cancel();
+    this.#timeoutTimer?.cancel();
     if (typeof answer === "string") this.#problem = this.#unresolved(answer);
     this.#use(typeof answer === "string" ? this.#lastReached() : answer);
   }
@@ -238,7 +238,7 @@ class BunDial implements Dial {
 
   #end(): void {
     this.#isOver = true;
-    for (const timer of [this.#timer, this.#patience, this.#attemptTimer]) timer?.cancel();
+    for (const timer of [this.#timer, this.#timeoutTimer, this.#attemptTimer]) timer?.cancel();
   }
 }
 

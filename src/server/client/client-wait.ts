@@ -44,7 +44,7 @@ export class ClientWait {
 
   /** The client has gone, and its request takes something away: that must not be for nobody. */
   get isInVain(): boolean {
-    return this.#hasGone && this.#request?.command.giveBack !== undefined;
+    return this.#hasGone && this.#request?.command.requeue !== undefined;
   }
 
   /** The client has ended its side of the connection, so long after its last command. */

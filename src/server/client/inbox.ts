@@ -1,7 +1,7 @@
 // What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
 // may hold in a cache, what others send. Also what such a client may still send itself.
 
-import type { InboxPort, TrackingWish } from "../../engine/ports/client-port.ts";
+import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
 import type { Request } from "../../node/requests/request.ts";
@@ -100,14 +100,14 @@ export class Inbox implements InboxPort, TrackingClient {
     return true;
   }
 
-  track(wish: TrackingWish | null): void {
-    if (wish === null) this.tracking = null;
+  track(options: TrackingOptions | null): void {
+    if (options === null) this.tracking = null;
     else {
       this.tracking ??= new ClientTracking(this, this.#messaging.tracking);
-      this.tracking.configure(wish);
+      this.tracking.configure(options);
     }
     this.#messaging.trackingChanged(this);
-    if (wish !== null) this.#awaitOthers((done) => this.#messaging.shardChanges.keyReaders.afterStart(done));
+    if (options !== null) this.#awaitOthers((done) => this.#messaging.shardChanges.keyReaders.afterStart(done));
   }
 
   confirmWhenReported(): void {

@@ -13,7 +13,7 @@ const redirectionMs = 500;
 
 export class LeftBehind {
   readonly #clock: Clock;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #isLeading = false;
   /** When this node ceased to lead. */
   #ledUntilMs = Number.NEGATIVE_INFINITY;
@@ -23,7 +23,7 @@ export class LeftBehind {
   /** `mayFollow`: there are clients that go by redirections. */
   constructor(clock: Clock, mayFollow: boolean) {
     this.#clock = clock;
-    this.#patienceMs = mayFollow ? redirectionMs : 0;
+    this.#timeoutMs = mayFollow ? redirectionMs : 0;
   }
 
   /** To be called whenever the node may have begun or ceased to lead. */
@@ -42,6 +42,6 @@ export class LeftBehind {
     const nowMs = this.#clock.monotonicMs();
     const toldAtMs = this.#toldAtMs.get(client);
     if (toldAtMs === undefined) this.#toldAtMs.set(client, nowMs);
-    return nowMs - (toldAtMs ?? nowMs) >= this.#patienceMs;
+    return nowMs - (toldAtMs ?? nowMs) >= this.#timeoutMs;
   }
 }

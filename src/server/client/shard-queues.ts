@@ -17,7 +17,7 @@ import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../sharding/coordination/cross-shard/scripts.ts";
-import { obstacleTo, slotHandover, submit } from "../../node/requests/leader-admission.ts";
+import { obstacleTo, mustWait, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../sharding/coordination/remote-shard-proxy.ts";
@@ -36,7 +36,7 @@ export interface ShardQueuesOptions {
   readonly node: ClusterNode;
   readonly clock: Pick<Clock, "endOfTurn" | "monotonicMs">;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
-  readonly patienceMs: () => number;
+  readonly timeoutMs: () => number;
   /** The client's commands may use the keys of several shards. */
   readonly spansShards: () => boolean;
   /** The client's commands take effect in their order, also on different shards. */
@@ -182,7 +182,7 @@ export class ShardQueues {
   }
 
   #hasWaitedTooLong({ returnedMs }: Place): boolean {
-    return this.#options.clock.monotonicMs() - returnedMs >= this.#options.patienceMs();
+    return this.#options.clock.monotonicMs() - returnedMs >= this.#options.timeoutMs();
   }
 
   /** Nothing is sent behind a command that has come back, a reply that has yet to leave, or messages that have yet to be relayed. */
@@ -254,7 +254,7 @@ export class ShardQueues {
     this.isClosed = true;
     const taking = new Set<Requester>();
     for (const { command, requester } of this.#placeOf.keys())
-      if (command.giveBack !== undefined) taking.add(requester);
+      if (command.requeue !== undefined) taking.add(requester);
     for (const [name, queue] of this.#queues) {
       if (name === allShards) node.crossShard?.unblock(queue, "timeout");
       else if (queue.isHere) node.forget(queue);
@@ -273,7 +273,7 @@ export class ShardQueues {
     if (this.isClosed) {
       this.#placeOf.delete(sent);
       if (this.#queues.get("") === sent.requester) return;
-      remoteShards?.giveBack(sent, encoded);
+      remoteShards?.requeue(sent, encoded);
       return remoteShards?.forget(sent.requester);
     }
     const isLast = encoded[0] !== errorMark || place.detours >= detoursMax || remoteShards === null;
@@ -337,9 +337,9 @@ export class ShardQueues {
 
   /** The other shard has found another slot for the command: this node has yet to apply a change of the pins, and there is time for that. */
   #awaitsPins({ call, returnedMs }: Place, slot: number): boolean {
-    const { clock, node, patienceMs } = this.#options;
+    const { clock, node, timeoutMs } = this.#options;
     if (slotsOfCall(this.client.context.commands, call, node.pins).includes(slot)) return false;
-    return returnedMs === 0 || clock.monotonicMs() - returnedMs < patienceMs();
+    return returnedMs === 0 || clock.monotonicMs() - returnedMs < timeoutMs();
   }
 
   /** A later command on the same slot has been executed. */
@@ -422,7 +422,7 @@ export class ShardQueues {
     if (disposition !== "serve") return disposition === "proxy" && node.submitProxied(sent);
     const obstacle = obstacleTo(node, sent);
     if (obstacle === null) return submit(node, sent);
-    if (obstacle === slotHandover) return false;
+    if (obstacle === mustWait) return false;
     this.answered(sent, Buffer.from(`-${obstacle}\r\n`, "latin1"));
     return true;
   }

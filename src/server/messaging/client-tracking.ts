@@ -8,7 +8,7 @@
 import { CallReport, readsIndirectly, type ReportedReads } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { keysOf } from "../../engine/keys-of.ts";
-import type { TrackingPort, TrackingWish } from "../../engine/ports/client-port.ts";
+import type { TrackingPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Tracking, TrackingClient } from "./tracking.ts";
 
@@ -36,16 +36,16 @@ export class ClientTracking implements TrackingPort {
   }
 
   /** Takes on new options; prefixes come on top of those that there are. */
-  configure(wish: TrackingWish): void {
-    this.redirectId = wish.redirectId;
-    this.isBroadcast = wish.isBroadcast;
-    this.optIn = wish.optIn;
-    this.optOut = wish.optOut;
-    this.noLoop = wish.noLoop;
+  configure(options: TrackingOptions): void {
+    this.redirectId = options.redirectId;
+    this.isBroadcast = options.isBroadcast;
+    this.optIn = options.optIn;
+    this.optOut = options.optOut;
+    this.noLoop = options.noLoop;
     this.isRedirectBroken = false;
-    if (!wish.isBroadcast) return;
+    if (!options.isBroadcast) return;
     // Every key begins with nothing.
-    const added = wish.prefixes.length > 0 || this.prefixes.length > 0 ? wish.prefixes : [""];
+    const added = options.prefixes.length > 0 || this.prefixes.length > 0 ? options.prefixes : [""];
     this.prefixes = [...this.prefixes, ...added].sort();
   }
 

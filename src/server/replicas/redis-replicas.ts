@@ -88,8 +88,8 @@ export class RedisReplicas implements StreamReaders {
     const { clock, config } = this.#options;
     const nowMs = clock.monotonicMs();
     this.#timer = clock.after(tickMs, this.#tick);
-    const patienceSeconds = config.get("repl-ping-replica-period") + config.get("repl-timeout");
-    const isCutOff = nowMs - this.#renewedAtMs > patienceSeconds * 1000;
+    const timeoutSeconds = config.get("repl-ping-replica-period") + config.get("repl-timeout");
+    const isCutOff = nowMs - this.#renewedAtMs > timeoutSeconds * 1000;
     for (const link of this.#links) {
       if (link.stream === null) link.tick();
       else if (link.stream !== this.#stream)

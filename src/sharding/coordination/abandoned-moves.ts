@@ -46,7 +46,7 @@ export class AbandonedMoves {
     const move = shard.past.findLast(
       (each) => each.target === target && !each.isDone && !this.#forgotten.has(each),
     );
-    if (move === undefined || shard.departures.has(move.id)) return;
+    if (move === undefined || shard.outgoingMigrations.has(move.id)) return;
     this.#busy.add(target);
     // With epoch 0, a target that does not know the migration records nothing.
     this.#tell(shard, move, ["refuse", move.id, shard.id, formatSlots(move.slots), "0"]);

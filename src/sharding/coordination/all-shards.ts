@@ -25,21 +25,21 @@ export class AllShards implements ShardsPort {
 
   askAll(
     args: readonly string[],
-    patienceMs: number,
+    timeoutMs: number,
     done: (replies: readonly (string | null)[]) => void,
   ): void {
     const { calls, clock } = this.#options;
     const { shard } = this.#options.levels();
     const ids = shard === null ? [] : [shard.id, ...shard.remoteShards.keys()];
     const replies = ids.map((): string | null => null);
-    const untilMs = clock.monotonicMs() + patienceMs;
+    const untilMs = clock.monotonicMs() + timeoutMs;
     let openCount = ids.length;
     const end = (): void => {
       timer.cancel();
       for (const cancel of cancels) cancel();
       done(replies);
     };
-    const timer = clock.after(patienceMs, end);
+    const timer = clock.after(timeoutMs, end);
     const cancels = ids.map((shardId, at) =>
       calls.ask({ shardId, args, untilMs, isRepeatable: true }, (reply) => {
         replies[at] = reply;

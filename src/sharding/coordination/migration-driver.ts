@@ -8,13 +8,13 @@ import { moveCommand, parseStatus, type SourceWord, type TargetWord } from "../e
 import { partsOfPiece } from "../entries/piece-parts.ts";
 import { namesInSlots, SlotWalk, type WalkPlace, walkStart } from "../../engine/slots/slot-keys.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { ArrivalStatus, Departure } from "../state/move.ts";
+import type { IncomingStatus, OutgoingMigration } from "../state/move.ts";
 import { nextStep, type Step } from "../state/next-step.ts";
 import { slotOfKey } from "../state/pins.ts";
 import { formatProgress, parseProgress, type Progress, stepwise } from "../state/progress.ts";
 import type { Shard } from "../state/shard.ts";
 import { formatSlots } from "../state/slots.ts";
-import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./departing-keys.ts";
+import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./outgoing-keys.ts";
 import type { MoveWork } from "./move-pace.ts";
 import { isLarge, type MigrationLimits, StepwiseCopy } from "./stepwise-copy.ts";
 
@@ -25,17 +25,17 @@ export interface DriverOptions {
   readonly changesMax: number;
   readonly limits: MigrationLimits;
   /** Whether the target has yet to hear of a change of indexes. There is no further change while slots are fenced. */
-  readonly lacksDefinitions?: (departure: Departure) => boolean;
+  readonly lacksDefinitions?: (outgoing: OutgoingMigration) => boolean;
   /** Writes an entry; `done` is told once it has been applied, or cannot be. */
   readonly write: (args: readonly string[], done: () => void) => void;
   /** Has the target write one; `done` gets its answer, null without one. */
   readonly tell: (
-    departure: Departure,
+    outgoing: OutgoingMigration,
     args: readonly string[],
     done: (answer: string | null) => void,
   ) => void;
   /** Lets no more commands on the slots in, and calls `done` when those that are in have been answered. */
-  readonly holdSlots: (departure: Departure, done: () => void) => void;
+  readonly holdSlots: (outgoing: OutgoingMigration, done: () => void) => void;
   /** Calls back when there is time for what can wait: to copy keys while their clients are served, or else to free them. */
   readonly awaitTurn: (work: MoveWork, callback: () => void) => void;
   /** Calls back later, unless the driver has been dropped. */
@@ -62,7 +62,7 @@ export class MigrationDriver {
   isHeldUp = false;
   readonly #options: DriverOptions;
   /** What the target has said last; null when that may be old. */
-  #told: ArrivalStatus | null = null;
+  #told: IncomingStatus | null = null;
   #progress: Progress | null = null;
   /** Over the keys as they were when this leader began to copy them, or later. */
   #copying: SlotWalk | null = null;
@@ -94,24 +94,24 @@ export class MigrationDriver {
   /** Does the next step, if none is under way. */
   go(): void {
     const { shard } = this.#options.keyspace();
-    const departure = shard?.departures.get(this.id);
-    if (this.#isBusy || shard === null || departure === undefined) return;
+    const outgoing = shard?.outgoingMigrations.get(this.id);
+    if (this.#isBusy || shard === null || outgoing === undefined) return;
     this.#isBusy = true;
-    this.#followStepwise(departure);
-    const left = this.#stepwise?.left ?? leftToCopy(departure, this.#progress);
+    this.#followStepwise(outgoing);
+    const left = this.#stepwise?.left ?? leftToCopy(outgoing, this.#progress);
     const work = { left, isFreed: this.#freePlace === null, isTargetSilent: this.#silences >= silencesMax };
-    const step = nextStep(departure, this.#told, work);
+    const step = nextStep(outgoing, this.#told, work);
     const isCopying = step.kind === "tell" && step.word === "piece" && left === "all";
     if ((isCopying || step.kind === "free") && !this.#hasTurn)
       this.#options.awaitTurn(isCopying ? "copying" : "freeing", this.#takeTurn);
-    else this.#do(step, shard, departure);
+    else this.#do(step, shard, outgoing);
   }
 
-  #followStepwise(departure: Departure): void {
+  #followStepwise(outgoing: OutgoingMigration): void {
     const told = this.#told;
-    if (departure.stage !== "copying" && departure.stage !== "fenced") return this.close();
+    if (outgoing.stage !== "copying" && outgoing.stage !== "fenced") return this.close();
     if (told?.stage !== "staging" || !told.progress.startsWith(stepwise)) return;
-    this.#stepwise ??= new StepwiseCopy(this.#options.keyspace(), departure, this.#options.limits);
+    this.#stepwise ??= new StepwiseCopy(this.#options.keyspace(), outgoing, this.#options.limits);
     this.#stepwise.hear(told);
   }
 
@@ -122,17 +122,17 @@ export class MigrationDriver {
     this.#hasTurn = false;
   };
 
-  #do(step: Step, shard: Shard, departure: Departure): void {
+  #do(step: Step, shard: Shard, outgoing: OutgoingMigration): void {
     const isQuestion = step.kind === "tell" && step.word === "prepare";
     if (!isQuestion) this.isHeldUp = step.kind === "wait";
     switch (step.kind) {
       case "log":
         if (step.word !== "fence") return this.#write([step.word, this.id]);
-        return this.#options.holdSlots(departure, () => this.#write([step.word, this.id]));
+        return this.#options.holdSlots(outgoing, () => this.#write([step.word, this.id]));
       case "tell":
-        return this.#tell(step.word, shard, departure);
+        return this.#tell(step.word, shard, outgoing);
       case "free":
-        return this.#free(shard, departure);
+        return this.#free(shard, outgoing);
       case "wait":
         this.#told = null;
         return this.#options.after(retryMs, this.#next);
@@ -148,15 +148,15 @@ export class MigrationDriver {
     this.#options.write([moveCommand.name, ...args], this.#next);
   }
 
-  #tell(word: TargetWord, shard: Shard, departure: Departure): void {
+  #tell(word: TargetWord, shard: Shard, outgoing: OutgoingMigration): void {
     // Keys whose deadline has come are gone for some and there for others until they are freed.
     if (word === "accept" && this.#options.keyspace().isBehind)
       return this.#options.after(freeingMs, this.#next);
-    if (word === "accept" && this.#options.lacksDefinitions?.(departure) === true)
+    if (word === "accept" && this.#options.lacksDefinitions?.(outgoing) === true)
       return this.#options.after(retryMs, this.#next);
-    const args = this.#argsOf(word, shard, departure);
+    const args = this.#argsOf(word, shard, outgoing);
     if (args === null) return this.#options.after(0, this.#next);
-    const accept = word === "piece" ? this.#acceptWithPiece(departure) : null;
+    const accept = word === "piece" ? this.#acceptWithPiece(outgoing) : null;
     let open = accept === null ? 1 : 2;
     const heard = (answer: string | null): void => {
       this.#hear(answer);
@@ -164,9 +164,9 @@ export class MigrationDriver {
       if (this.#told === null) this.#options.after(retryMs, this.#next);
       else this.#next();
     };
-    this.#options.tell(departure, [moveCommand.name, word, this.id, ...args], heard);
+    this.#options.tell(outgoing, [moveCommand.name, word, this.id, ...args], heard);
     if (accept !== null)
-      this.#options.tell(departure, [moveCommand.name, "accept", this.id, ...accept], heard);
+      this.#options.tell(outgoing, [moveCommand.name, "accept", this.id, ...accept], heard);
   }
 
   #hear(answer: string | null): void {
@@ -183,35 +183,35 @@ export class MigrationDriver {
    * Clients wait while the slots are fenced, so the target is asked to accept them together with the last piece. Should that come later it
    * has none to accept yet. Another piece in its place it would have to refuse.
    */
-  #acceptWithPiece(departure: Departure): readonly string[] | null {
+  #acceptWithPiece(outgoing: OutgoingMigration): readonly string[] | null {
     if (this.#stepwise !== null) return null;
     const pieceCount = this.#told?.pieceCount ?? 0;
-    const isLast = departure.stage === "fenced" && leftToCopy(departure, this.#progress) === "nothing";
+    const isLast = outgoing.stage === "fenced" && leftToCopy(outgoing, this.#progress) === "nothing";
     if (!isLast || pieceCount <= this.#doubtfulCount || this.#options.keyspace().isBehind) return null;
-    if (this.#options.lacksDefinitions?.(departure) === true) return null;
-    return this.#acceptArgs(departure, pieceCount + 1);
+    if (this.#options.lacksDefinitions?.(outgoing) === true) return null;
+    return this.#acceptArgs(outgoing, pieceCount + 1);
   }
 
-  #acceptArgs(departure: Departure, pieceCount: number): readonly string[] {
+  #acceptArgs(outgoing: OutgoingMigration, pieceCount: number): readonly string[] {
     const keyspace = this.#options.keyspace();
     const { clockMs, pins } = keyspace;
-    const digest = this.#stepwise?.digest ?? digestOfSlots(keyspace, departure);
+    const digest = this.#stepwise?.digest ?? digestOfSlots(keyspace, outgoing);
     return encodeAccept({
       pieceCount,
       digest,
       clockMs,
       pins,
-      feeds: migratingFeeds(keyspace, departure.slots),
+      feeds: migratingFeeds(keyspace, outgoing.slots),
     });
   }
 
   /** What follows the move's id; null when there is more to do here first. */
-  #argsOf(word: TargetWord, shard: Shard, departure: Departure): readonly string[] | null {
-    const { slots, epoch } = departure;
+  #argsOf(word: TargetWord, shard: Shard, outgoing: OutgoingMigration): readonly string[] | null {
+    const { slots, epoch } = outgoing;
     const keyspace = this.#options.keyspace();
     switch (word) {
       case "prepare":
-        this.#isLarge ??= isLarge(keyspace, departure, this.#options.limits);
+        this.#isLarge ??= isLarge(keyspace, outgoing, this.#options.limits);
         return [shard.id, formatSlots(slots), String(epoch), shard.shardedClusterId].concat(
           this.#isLarge ? stepwise : [],
         );
@@ -220,14 +220,14 @@ export class MigrationDriver {
       case "forget":
         return ["now"];
       case "piece":
-        return this.#pieceArgs(keyspace, departure);
+        return this.#pieceArgs(keyspace, outgoing);
       case "accept":
-        return this.#acceptArgs(departure, this.#told?.pieceCount ?? -1);
+        return this.#acceptArgs(outgoing, this.#told?.pieceCount ?? -1);
     }
   }
 
-  #pieceArgs(keyspace: Keyspace, departure: Departure): readonly string[] | null {
-    const { changes } = departure;
+  #pieceArgs(keyspace: Keyspace, outgoing: OutgoingMigration): readonly string[] | null {
+    const { changes } = outgoing;
     // Only what the target's log has said is known there: a piece that was lost may still arrive in the place of the next.
     const known = parseProgress(this.#told?.progress ?? "");
     if (known !== null && changes.size > this.#options.changesMax) {
@@ -240,8 +240,8 @@ export class MigrationDriver {
     // A walk that has begun earlier would miss keys that were created since.
     if (this.#progress === null) this.#copying = null;
     this.#progress ??= firstProgress(keyspace);
-    this.#copying ??= new SlotWalk(departure.slots);
-    const piece = nextPiece(keyspace, departure, this.#progress, this.#copying);
+    this.#copying ??= new SlotWalk(outgoing.slots);
+    const piece = nextPiece(keyspace, outgoing, this.#progress, this.#copying);
     const before = this.#progress;
     this.#progress = piece.progress;
     if (piece.texts === null) return null;
@@ -266,7 +266,7 @@ export class MigrationDriver {
   }
 
   /** Removes some keys of the slots. Nobody can add any, but a transaction that gathers one stores it again, and the walk misses it then. */
-  #free(shard: Shard, { slots }: Departure): void {
+  #free(shard: Shard, { slots }: OutgoingMigration): void {
     const place = this.#freePlace;
     assert(place !== null, "keys that may be left");
     const keyspace = this.#options.keyspace();
@@ -292,6 +292,6 @@ export class MigrationDriver {
   }
 }
 
-function isBeyond(known: ArrivalStatus | null, { pieceCount }: ArrivalStatus): boolean {
+function isBeyond(known: IncomingStatus | null, { pieceCount }: IncomingStatus): boolean {
   return known?.stage === "accepted" || (known?.stage === "staging" && known.pieceCount > pieceCount);
 }

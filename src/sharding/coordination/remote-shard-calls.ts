@@ -33,12 +33,12 @@ export interface RemoteShardCall {
 
 /**
  * `done` is called once, with null when nobody has answered; the entry may have been written all the same, unless the call was to be made
- * once and is `isUndone`.
+ * once and is `wasNotExecuted`.
  */
 export function callRemoteShard(
   options: RemoteShardCallOptions,
   call: RemoteShardCall,
-  done: (answer: ReplyValue | null, isUndone: boolean) => void,
+  done: (answer: ReplyValue | null, wasNotExecuted: boolean) => void,
 ): void {
   const { shard, nodes, args, isOnce = false } = call;
   const [node, ...others] = nodes;

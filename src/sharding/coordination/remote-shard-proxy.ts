@@ -259,7 +259,7 @@ export class RemoteShardProxy {
   }
 
   /** Nobody will hear this answer to a command that takes something. */
-  giveBack(request: Request, encoded: Uint8Array): void {
+  requeue(request: Request, encoded: Uint8Array): void {
     this.#options.unheard.add(request, encoded);
   }
 

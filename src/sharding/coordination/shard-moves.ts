@@ -3,7 +3,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
-import type { Departure } from "../state/move.ts";
+import type { OutgoingMigration } from "../state/move.ts";
 import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { confirmState } from "../../node/replica/read-barrier.ts";
@@ -44,7 +44,7 @@ export class ShardMoves {
   readonly #closing = new Set<string>();
   /** Those for whose slots nobody is answered just now. */
   #closed: ReadonlySet<string> = new Set();
-  /** As `departuresRevision` was at the last look; -1 when there is another reason for one. */
+  /** As `outgoingRevision` was at the last look; -1 when there is another reason for one. */
   #seenRevision = -1;
   /** The term in which this node leads and knows all that was written before; 0 while it does not. */
   #term = 0;
@@ -68,13 +68,13 @@ export class ShardMoves {
   /** To be called when entries have been applied, and now and then. Costs next to nothing while no slot is moving. */
   look(): void {
     const shard = this.#shard;
-    if (shard === null || (shard.departures.size === 0 && this.#drivers.size === 0)) return;
+    if (shard === null || (shard.outgoingMigrations.size === 0 && this.#drivers.size === 0)) return;
     const { member } = this.#options;
     if (member.disposition !== "serve" || this.#isStopped) this.#dropAll();
     else if (this.#term !== member.raft.currentTerm) this.#confirm();
-    if (this.#seenRevision !== shard.departuresRevision || this.#isWaiting) {
+    if (this.#seenRevision !== shard.outgoingRevision || this.#isWaiting) {
       this.#isWaiting = false;
-      this.#seenRevision = shard.departuresRevision;
+      this.#seenRevision = shard.outgoingRevision;
       if (this.#term !== 0) this.#chooseDrivers(shard);
       this.#updateHeldSlots(shard);
     }
@@ -82,11 +82,11 @@ export class ShardMoves {
   }
 
   #chooseDrivers(shard: Shard): void {
-    const { departures } = shard;
-    for (const id of this.#drivers.keys()) if (!departures.has(id)) this.#drop(id);
-    if (departures.size === 0) this.#lines.close();
+    const { outgoingMigrations } = shard;
+    for (const id of this.#drivers.keys()) if (!outgoingMigrations.has(id)) this.#drop(id);
+    if (outgoingMigrations.size === 0) this.#lines.close();
     let copying = 0;
-    for (const { id, stage, target } of departures.values()) {
+    for (const { id, stage, target } of outgoingMigrations.values()) {
       // The takeover decides about these slots.
       if (stage === "fenced" && shard.lost.has(target)) {
         this.#drop(id);
@@ -113,10 +113,10 @@ export class ShardMoves {
   #findClosedSlot(request: Request): number | undefined {
     const shard = this.#shard;
     if (request.command.usedKeys?.(request.args).isWhole === true)
-      return [...this.#closed].map((id) => shard?.departures.get(id)?.slots[0]?.first)[0];
+      return [...this.#closed].map((id) => shard?.outgoingMigrations.get(id)?.slots[0]?.first)[0];
     const { pins } = this.#options.member.replica.stateMachine.keyspace;
     return slotsOfCall(this.#options.commands, request, pins).find((slot) =>
-      this.#closed.has(shard?.departureOf(slot)?.id ?? ""),
+      this.#closed.has(shard?.outgoingMigrationOf(slot)?.id ?? ""),
     );
   }
 
@@ -124,9 +124,9 @@ export class ShardMoves {
     return this.#options.member.replica.stateMachine.keyspace.shard;
   }
 
-  #updateHeldSlots({ departures }: Shard): void {
+  #updateHeldSlots({ outgoingMigrations }: Shard): void {
     const closed = new Set<string>();
-    for (const { id, stage } of departures.values()) {
+    for (const { id, stage } of outgoingMigrations.values()) {
       if (stage !== "copying") this.#closing.delete(id);
       if (stage === "fenced" || this.#closing.has(id)) closed.add(id);
     }
@@ -188,13 +188,13 @@ export class ShardMoves {
           else later(done)();
         });
       },
-      tell: (departure, args, done) => this.#tell(departure, args, later(done)),
-      holdSlots: (departure, done) => {
-        this.#closing.add(departure.id);
+      tell: (outgoing, args, done) => this.#tell(outgoing, args, later(done)),
+      holdSlots: (outgoing, done) => {
+        this.#closing.add(outgoing.id);
         const shard = this.#shard;
         if (shard !== null) this.#updateHeldSlots(shard);
         const whenUnlocked = (): void => {
-          if (this.#shard?.hasLocksIn(departure.slots) === true) clock.after(lockLookMs, later(whenUnlocked));
+          if (this.#shard?.hasLocksIn(outgoing.slots) === true) clock.after(lockLookMs, later(whenUnlocked));
           else done();
         };
         confirmState(member.replica, commands, later(whenUnlocked));
@@ -237,13 +237,13 @@ export class ShardMoves {
 
   /** A move whose target has yet to free keys of the same slots waits for that, and nothing here may wait for it in turn. */
   #isCopying(): boolean {
-    const departures = this.#shard?.departures;
+    const outgoingMigrations = this.#shard?.outgoingMigrations;
     for (const [id, { isHeldUp }] of this.#drivers)
-      if (!isHeldUp && departures?.get(id)?.stage === "copying") return true;
+      if (!isHeldUp && outgoingMigrations?.get(id)?.stage === "copying") return true;
     return false;
   }
 
-  #tell({ target }: Departure, args: readonly string[], done: (answer: string | null) => void): void {
+  #tell({ target }: OutgoingMigration, args: readonly string[], done: (answer: string | null) => void): void {
     const shard = this.#shard;
     assert(shard !== null, "one of several shards");
     // It has left, with everything decided and forgotten, or is lost.

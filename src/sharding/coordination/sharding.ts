@@ -12,13 +12,13 @@ import { ShardCalls } from "./cross-shard/shard-calls.ts";
 import type { CrossShardStatus } from "./cross-shard/status.ts";
 import {
   refusalByShard,
-  type Sight,
+  type ClientView,
   slotOfCall,
   slotsOfCall,
   type SlottedCall,
 } from "../../engine/slots/ownership.ts";
-import { giveBackCommand } from "../../commands/waiting/give-back.ts";
-import type { GivenBack } from "../../node/requests/unheard-answers.ts";
+import { requeueCommand } from "../../commands/waiting/requeue.ts";
+import type { Requeued } from "../../node/requests/unheard-answers.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import { callRemoteShard } from "./remote-shard-calls.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -50,7 +50,7 @@ export interface ShardingOptions
 const requestIdsMax = 2 ** 48;
 
 /** Nobody in particular is told. */
-const ownSight: Sight = {};
+const ownView: ClientView = {};
 
 /** The part of one member, from its start to its end. */
 export class Sharding {
@@ -160,20 +160,20 @@ export class Sharding {
   }
 
   /** As `UnheardAnswersOptions.sendOn`. */
-  sendOn({ args, dbIndex }: GivenBack, done: (isUndone: boolean) => void): boolean {
+  sendOn({ args, dbIndex }: Requeued, done: (wasNotExecuted: boolean) => void): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     const slots =
       shard === null
         ? []
-        : slotsOfCall(commands, { command: giveBackCommand, args, dbIndex }, this.proxy.pins);
+        : slotsOfCall(commands, { command: requeueCommand, args, dbIndex }, this.proxy.pins);
     if (shard === null || slots.every((slot) => shard.table.isOwn(slot))) return false;
     const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
     // An element that was moved to a list of another shard stays there.
     if (others.length > 0) return true;
     const nodes = shard.remoteShards.get(owner)?.nodes ?? [];
     const call = { shard: owner, nodes, args: [String(dbIndex), ...args], isOnce: true };
-    callRemoteShard(this.#options, call, (_answer, isUndone) => done(isUndone));
+    callRemoteShard(this.#options, call, (_answer, wasNotExecuted) => done(wasNotExecuted));
     return true;
   }
 
@@ -235,6 +235,6 @@ export class Sharding {
   refusalOf(call: SlottedCall): string | null {
     const { commands, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
-    return refusalByShard(keyspace, commands, call, ownSight);
+    return refusalByShard(keyspace, commands, call, ownView);
   }
 }

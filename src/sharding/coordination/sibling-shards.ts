@@ -178,7 +178,7 @@ export class SiblingShards {
     const shard = this.#shard;
     const shards = this.#ledShards;
     if (shard === null) return this.#again();
-    for (const { target } of shard.departures.values()) this.#offered.add(target);
+    for (const { target } of shard.outgoingMigrations.values()) this.#offered.add(target);
     const waiting = newcomers.filter(
       (id) => !this.#offered.has(id) && shards.some((known) => known.id === id),
     );
@@ -208,7 +208,7 @@ export class SiblingShards {
     const leaders = shards.map(({ id, nodes }) => `${id} ${nodes[0]?.address}`).join();
     this.#calmLooks = leaders === this.#leaders ? this.#calmLooks + 1 : 0;
     this.#leaders = leaders;
-    if (this.#calmLooks < calmLooksMin || (this.#shard?.departures.size ?? 0) > 0) return;
+    if (this.#calmLooks < calmLooksMin || (this.#shard?.outgoingMigrations.size ?? 0) > 0) return;
     const handover = nextHandover(
       shards,
       (candidate) => (this.#handoversBarredUntilMs.get(placeOf(candidate)) ?? 0) <= nowMs,
@@ -288,10 +288,10 @@ export class SiblingShards {
 
 /** Whose the slot is, or will be when it has left this shard. */
 function ownerAfterMoves(shard: Shard, slot: number): ShardId {
-  const departure = shard.departureOf(slot);
-  return departure === undefined || departure.stage === "cancelled"
+  const outgoing = shard.outgoingMigrationOf(slot);
+  return outgoing === undefined || outgoing.stage === "cancelled"
     ? shard.table.ownerOf(slot)
-    : departure.target;
+    : outgoing.target;
 }
 
 function leaderOf(shards: readonly LedShard[], id: ShardId): LedShard["nodes"][number] | undefined {

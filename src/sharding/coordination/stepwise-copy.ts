@@ -4,17 +4,17 @@
 
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { rulesAt } from "../../base/level-rules.ts";
-import { DepartureWatcher } from "../../engine/slots/departure-watcher.ts";
+import { MigrationWatcher } from "../../engine/slots/migration-watcher.ts";
 import { copyOfKey, type KeyCopy, pieceKeysMax, pieceOf } from "../entries/key-copies.ts";
 import { SlotWalk } from "../../engine/slots/slot-keys.ts";
 import type { SectionKind } from "../entries/staged-pieces.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Change } from "../state/change-record.ts";
-import type { ArrivalStatus, Departure } from "../state/move.ts";
+import type { IncomingStatus, OutgoingMigration } from "../state/move.ts";
 import type { Work } from "../state/next-step.ts";
 import { formatStepwise, parseProgress, type Progress } from "../state/progress.ts";
-import { firstProgress } from "./departing-keys.ts";
+import { firstProgress } from "./outgoing-keys.ts";
 
 /** What counts as large, and how much a piece holds. Only the source's leader goes by them. */
 export interface MigrationLimits {
@@ -44,7 +44,7 @@ const chunkCost = 4;
 /** Whether the migration is to be stepwise. Looks at `keysMax` keys at most. */
 export function isLarge(
   { databases, level }: Keyspace,
-  { slots }: Departure,
+  { slots }: OutgoingMigration,
   limits: MigrationLimits,
 ): boolean {
   if (!rulesAt(level).migratesStepwise) return false;
@@ -74,9 +74,9 @@ interface Transfer extends KeyCopy {
 /** Watches the keyspace until `close`. To be told each answer of the target before it is asked anything. */
 export class StepwiseCopy {
   readonly #keyspace: Keyspace;
-  readonly #departure: Departure;
+  readonly #outgoing: OutgoingMigration;
   readonly #limits: MigrationLimits;
-  readonly #watcher: DepartureWatcher;
+  readonly #watcher: MigrationWatcher;
   /** How often each large key was copied, by `database:key`. */
   readonly #copies = new Map<string, number>();
   #walk: SlotWalk;
@@ -84,7 +84,7 @@ export class StepwiseCopy {
   /** After the pieces that were made so far. */
   #progress: Progress;
   /** What the target had when it was last heard. */
-  #told: Omit<ArrivalStatus, "stage"> = { pieceCount: -1, progress: "" };
+  #told: Omit<IncomingStatus, "stage"> = { pieceCount: -1, progress: "" };
   /** The piece after that, with its progress first. It is sent unchanged until the target has it, or has another. */
   #pending: readonly string[] | null = null;
   /** The fewest bytes that were left to send since the last copy of a large key, and how many pieces ago. */
@@ -94,20 +94,20 @@ export class StepwiseCopy {
   #texts: string[] = [];
   #bytes = 0;
 
-  constructor(keyspace: Keyspace, departure: Departure, limits: MigrationLimits) {
+  constructor(keyspace: Keyspace, outgoing: OutgoingMigration, limits: MigrationLimits) {
     this.#keyspace = keyspace;
-    this.#departure = departure;
+    this.#outgoing = outgoing;
     this.#limits = limits;
-    this.#walk = new SlotWalk(departure.slots);
+    this.#walk = new SlotWalk(outgoing.slots);
     this.#progress = firstProgress(keyspace);
-    this.#watcher = new DepartureWatcher(keyspace, departure.slots);
-    keyspace.watchers.set(departure.id, this.#watcher);
+    this.#watcher = new MigrationWatcher(keyspace, outgoing.slots);
+    keyspace.watchers.set(outgoing.id, this.#watcher);
   }
 
   close(): void {
     this.#endTransfer();
     const { watchers } = this.#keyspace;
-    if (watchers.get(this.#departure.id) === this.#watcher) watchers.delete(this.#departure.id);
+    if (watchers.get(this.#outgoing.id) === this.#watcher) watchers.delete(this.#outgoing.id);
   }
 
   /** What the target must have once nothing is left. */
@@ -116,7 +116,7 @@ export class StepwiseCopy {
   }
 
   /** Takes the target's answer. */
-  hear({ pieceCount, progress }: ArrivalStatus): void {
+  hear({ pieceCount, progress }: IncomingStatus): void {
     if (pieceCount <= this.#told.pieceCount) return;
     const isOwn = pieceCount === this.#told.pieceCount + 1 && progress === this.#pending?.[0];
     this.#told = { pieceCount, progress };
@@ -126,11 +126,11 @@ export class StepwiseCopy {
     this.#watcher.endJournals();
     this.#endTransfer();
     this.#progress = parseProgress(progress) ?? firstProgress(this.#keyspace);
-    this.#walk = new SlotWalk(this.#departure.slots);
+    this.#walk = new SlotWalk(this.#outgoing.slots);
   }
 
   get left(): Work["left"] {
-    const isFenced = this.#departure.stage === "fenced";
+    const isFenced = this.#outgoing.stage === "fenced";
     // Chunks and the walk are paced, unless clients wait. Changes never are, or they would not be caught up with.
     const paced = isFenced ? "much" : "all";
     if (this.#pending !== null) return "much";
@@ -257,7 +257,7 @@ export class StepwiseCopy {
   }
 
   #changes(): readonly Change[] {
-    return Array.from(this.#departure.changes.after(this.#progress.revision).take(this.#limits.pieceKeys));
+    return Array.from(this.#outgoing.changes.after(this.#progress.revision).take(this.#limits.pieceKeys));
   }
 
   #noteBacklog(bytes: number): void {

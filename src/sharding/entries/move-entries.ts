@@ -15,7 +15,7 @@ import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { Arrival, ArrivalStatus } from "../state/move.ts";
+import type { IncomingMigration, IncomingStatus } from "../state/move.ts";
 import { slotOfKey } from "../state/pins.ts";
 import { stepwise } from "../state/progress.ts";
 import type { Shard } from "../state/shard.ts";
@@ -85,7 +85,7 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
   },
   fence(context, shard, id) {
     if (!shard.fence(id)) return false;
-    const slots = shard.departures.get(id)?.slots ?? [];
+    const slots = shard.outgoingMigrations.get(id)?.slots ?? [];
     // Who waits for one of their keys asks anew, and is sent to the new owner then.
     for (const waiter of context.keyspace.waiters.all())
       if (
@@ -100,7 +100,7 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
   end: (_context, shard, id) => shard.end(id),
   free({ keyspace, effects }, shard, id, [dbText = "", ...keys]) {
     const database = keyspace.databases[parseSafeInteger(dbText) ?? -1];
-    if (shard.departures.get(id)?.stage !== "released" || database === undefined) return false;
+    if (shard.outgoingMigrations.get(id)?.stage !== "released" || database === undefined) return false;
     for (let from = 0; from < keys.length; from += lookAheadMax) {
       const some = keys.slice(from, from + lookAheadMax);
       database.lookAhead(some, some.length);
@@ -114,7 +114,7 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
     return true;
   },
   copied(_context, shard, id, [revision = ""]) {
-    shard.departures.get(id)?.changes.forget(parseSafeInteger(revision) ?? 0);
+    shard.outgoingMigrations.get(id)?.changes.forget(parseSafeInteger(revision) ?? 0);
     return true;
   },
 };
@@ -125,28 +125,28 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const slots = parseSlots(text);
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
-    if (keyspace.following !== null || shard.arrivals.has(id)) return true;
+    if (keyspace.following !== null || shard.incomingMigrations.has(id)) return true;
     const isStepwise = way === stepwise && keyspace.rules.migratesStepwise;
     if (!shard.prepare({ id, source, slots, epoch })) return true;
     // An earlier migration of these slots has left keys, which are being removed.
     if ([...keyspace.stagings.values()].some((other) => overlap(other.slots, slots))) {
-      shard.arrivals.delete(id);
+      shard.incomingMigrations.delete(id);
       return true;
     }
     if (keyspace.rules.removesLeftKeys) removeLeftKeys(context, slots);
     if (isStepwise) {
       keyspace.stagings.set(id, new Staging(slots));
-      (shard.arrivals.get(id) as Arrival).progress = stepwise;
+      (shard.incomingMigrations.get(id) as IncomingMigration).progress = stepwise;
     }
     return true;
   },
   piece(context, shard, id, [countText = "", progress = "", ...texts]) {
     const count = parseSafeInteger(countText);
     if (count === null || progress === "" || texts.length === 0) return false;
-    const arrival = shard.arrivals.get(id);
+    const incoming = shard.incomingMigrations.get(id);
     const staging = context.keyspace.stagings.get(id);
     if (staging !== undefined) {
-      if (arrival?.stage !== "staging" || arrival.pieces.length !== count) return true;
+      if (incoming?.stage !== "staging" || incoming.pieces.length !== count) return true;
       context.keyspace.changes.withOrigin("migration", () => {
         // The piece is only counted.
         if (applyPiece(context, staging, texts)) shard.stage(id, count, { progress, texts: [""] });
@@ -155,19 +155,19 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     }
     shard.stage(id, count, { progress, texts });
     // Here and not with `accept`, which holds up everybody.
-    if (arrival?.stage === "staging") arrivedKeys(arrival);
+    if (incoming?.stage === "staging") arrivedKeys(incoming);
     return true;
   },
   accept({ keyspace }, shard, id, words) {
     const accept = decodeAccept(words, keyspace.level);
     if (accept === null) return false;
     const { clockMs, digest, feeds, pieceCount, pins } = accept;
-    const arrival = shard.arrivals.get(id);
-    if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount) return true;
-    const isReadable = keyspace.rules.takesPieceParts || !arrival.pieces.some(isPart);
-    const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(arrival) : null);
+    const incoming = shard.incomingMigrations.get(id);
+    if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount) return true;
+    const isReadable = keyspace.rules.takesPieceParts || !incoming.pieces.some(isPart);
+    const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(incoming) : null);
     // What is not as the source has it must never be served.
-    if (keys?.digest !== digest) shard.refuse(arrival);
+    if (keys?.digest !== digest) shard.refuse(incoming);
     else {
       if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
       // What was seen expired there is gone here.
@@ -209,14 +209,14 @@ export function isTargetWord(word: string): word is TargetWord {
 }
 
 /** What this node has made of the pieces so far. */
-const arrived = new WeakMap<Arrival, ArrivedKeys>();
+const arrived = new WeakMap<IncomingMigration, ArrivedKeys>();
 
 /** The keys that have come with a move; null when the pieces are none. */
-function arrivedKeys(arrival: Arrival): ArrivedKeys | null {
-  const keys = arrived.get(arrival) ?? new ArrivedKeys();
-  arrived.set(arrival, keys);
+function arrivedKeys(incoming: IncomingMigration): ArrivedKeys | null {
+  const keys = arrived.get(incoming) ?? new ArrivedKeys();
+  arrived.set(incoming, keys);
   try {
-    keys.follow(arrival.pieces);
+    keys.follow(incoming.pieces);
     return keys;
   } catch (error) {
     if (!(error instanceof SnapshotFormatError)) throw error;
@@ -225,16 +225,16 @@ function arrivedKeys(arrival: Arrival): ArrivedKeys | null {
 }
 
 /** How a move stands at its target, as that answers. */
-function formatStatus({ stage, pieceCount, progress }: ArrivalStatus): string {
+function formatStatus({ stage, pieceCount, progress }: IncomingStatus): string {
   return `${stage} ${pieceCount} ${progress}`;
 }
 
 /** The status that the target has answered with; null for anything else. */
-export function parseStatus(text: string): ArrivalStatus | null {
+export function parseStatus(text: string): IncomingStatus | null {
   const [, stage, count, progress = ""] =
     /^(staging|accepted|refused|unready|gone) (\d+) (.*)$/.exec(text) ?? [];
   if (stage === undefined) return null;
-  return { stage: stage as ArrivalStatus["stage"], pieceCount: Number(count), progress };
+  return { stage: stage as IncomingStatus["stage"], pieceCount: Number(count), progress };
 }
 
 export const moveEntryCommands: readonly Command[] = [moveCommand];

@@ -9,8 +9,8 @@ import type { ChangeRecord } from "./change-record.ts";
 import type { ShardId } from "./slot-table.ts";
 import type { SlotRange } from "./slots.ts";
 
-export type DepartureStage = "copying" | "fenced" | "released" | "cancelled";
-export type ArrivalStage = "staging" | "accepted" | "refused";
+export type OutgoingStage = "copying" | "fenced" | "released" | "cancelled";
+export type IncomingStage = "staging" | "accepted" | "refused";
 
 interface Move {
   /** Given by the source; no other has it. */
@@ -26,18 +26,18 @@ interface Move {
 }
 
 /** A move as its source has it. */
-export interface Departure extends Move {
+export interface OutgoingMigration extends Move {
   readonly target: ShardId;
-  stage: DepartureStage;
+  stage: OutgoingStage;
   /** Somebody wants it to end. Once the slots are fenced the target has to be asked, which may have accepted. */
   isGivenUp: boolean;
   readonly changes: ChangeRecord;
 }
 
 /** A move as its target has it. */
-export interface Arrival extends Move {
+export interface IncomingMigration extends Move {
   readonly source: ShardId;
-  stage: ArrivalStage;
+  stage: IncomingStage;
   /** What has come so far, each piece as the texts of which the source has made it; none once the move is decided. */
   readonly pieces: (readonly string[])[];
   /** In the source's words, from where on it has to go on behind these pieces; "" at the beginning. */
@@ -52,9 +52,9 @@ export interface PastMove extends Omit<Move, "epoch"> {
 }
 
 /** What the target says of a move. */
-export interface ArrivalStatus {
+export interface IncomingStatus {
   /** `unready`: the slots cannot come now. `gone`: decided, and forgotten since the source had acted on it. */
-  readonly stage: ArrivalStage | "unready" | "gone";
+  readonly stage: IncomingStage | "unready" | "gone";
   readonly pieceCount: number;
   readonly progress: string;
 }

@@ -1,7 +1,7 @@
 // What the leader of a move's source does next, by what its own log says and what the target's log has said last. It keeps nothing
 // in mind that matters: whoever leads next finds the same in both logs, and goes on from there.
 
-import type { ArrivalStatus, Departure } from "./move.ts";
+import type { IncomingStatus, OutgoingMigration } from "./move.ts";
 
 /** How far the source has got with its keys. */
 export interface Work {
@@ -26,10 +26,10 @@ export type Step =
 const tell = (word: Extract<Step, { kind: "tell" }>["word"]): Step => ({ kind: "tell", word });
 const log = (word: Extract<Step, { kind: "log" }>["word"]): Step => ({ kind: "log", word });
 
-type DepartureState = Pick<Departure, "stage" | "isGivenUp">;
+type OutgoingState = Pick<OutgoingMigration, "stage" | "isGivenUp">;
 
 /** `told` is null while this leader has yet to hear from the target. */
-export function nextStep({ stage, isGivenUp }: DepartureState, told: ArrivalStatus | null, work: Work): Step {
+export function nextStep({ stage, isGivenUp }: OutgoingState, told: IncomingStatus | null, work: Work): Step {
   switch (stage) {
     case "copying":
       if (told === null) return tell("prepare");

@@ -7,7 +7,7 @@
 import { assert } from "../../base/assert.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
-import type { Arrival, ArrivalStatus, Departure, PastMove } from "./move.ts";
+import type { IncomingMigration, IncomingStatus, OutgoingMigration, PastMove } from "./move.ts";
 import { type Pins, slotOfKey } from "./pins.ts";
 import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
@@ -20,7 +20,7 @@ import { Transactions } from "./transactions.ts";
 export type SlotStanding = "served" | "fenced" | "elsewhere";
 
 /** As much of a move as its source tells with each word. */
-type ArrivingMove = Pick<Arrival, "id" | "slots" | "epoch" | "source">;
+type ArrivingMove = Pick<IncomingMigration, "id" | "slots" | "epoch" | "source">;
 
 const pastMovesMax = 1000;
 
@@ -34,8 +34,8 @@ export class Shard {
   readonly departed = new Set<ShardId>();
   /** Shards that were declared lost (takeover.ts). They are never forgotten, because their nodes may come back at any time. */
   readonly lost = new Map<ShardId, LostShard>();
-  readonly departures = new Map<string, Departure>();
-  readonly arrivals = new Map<string, Arrival>();
+  readonly outgoingMigrations = new Map<string, OutgoingMigration>();
+  readonly incomingMigrations = new Map<string, IncomingMigration>();
   readonly transactions = new Transactions();
   /** For each shard, the position in its log of the last numbered message that was delivered here. */
   readonly lastMessages = new Map<ShardId, { readonly index: number; readonly ordinal: number }>();
@@ -49,10 +49,10 @@ export class Shard {
   nowMs = 0;
   /** Rises with each gossip message from other shards; local to this node. */
   revision = 0;
-  /** Moves with all that happens to departures; of this node alone. */
-  departuresRevision = 0;
+  /** Moves with all that happens to outgoing migrations; of this node alone. */
+  outgoingRevision = 0;
   /** The move that a slot leaves with, until it is cancelled or its keys are freed here. */
-  readonly #departing = new Map<number, Departure>();
+  readonly #departing = new Map<number, OutgoingMigration>();
 
   constructor(id: ShardId, shardedClusterId: ShardId) {
     this.id = id;
@@ -87,18 +87,18 @@ export class Shard {
 
   /** No other shard can have keys. */
   get servesAllSlots(): boolean {
-    if ([...this.departures.values()].some(({ stage }) => stage === "fenced")) return false;
+    if ([...this.outgoingMigrations.values()].some(({ stage }) => stage === "fenced")) return false;
     return this.table.runs().every(({ owner }) => owner === this.id);
   }
 
   /** It has joined others and has no slots, never had any, and none are on their way to it. */
   get isNewcomer(): boolean {
-    if (this.id === this.shardedClusterId || this.arrivals.size > 0) return false;
+    if (this.id === this.shardedClusterId || this.incomingMigrations.size > 0) return false;
     return this.table.runs().every(({ owner, settledEpoch }) => owner !== this.id && settledEpoch === 0);
   }
 
   /** The move of the slot away from here that is not over yet. */
-  departureOf(slot: number): Departure | undefined {
+  outgoingMigrationOf(slot: number): OutgoingMigration | undefined {
     return this.#departing.get(slot);
   }
 
@@ -111,7 +111,7 @@ export class Shard {
 
   /** Begins to move `slots` to `target`; false when that cannot be. */
   begin(id: string, target: ShardId, slots: readonly SlotRange[]): boolean {
-    if (this.departures.has(id) || !this.remoteShards.has(target)) return false;
+    if (this.outgoingMigrations.has(id) || !this.remoteShards.has(target)) return false;
     let epoch = 0;
     for (const slot of slotsOf(slots)) {
       if (!this.table.isOwn(slot) || this.#departing.has(slot)) return false;
@@ -120,7 +120,7 @@ export class Shard {
     for (const slot of slotsOf(slots)) this.table.set(slot, this.id, epoch);
     const { nowMs } = this;
     const stage = { stage: "copying", isGivenUp: false, begunMs: nowMs, changedMs: nowMs } as const;
-    this.addDeparture({ id, target, slots, epoch, ...stage, changes: new ChangeRecord() });
+    this.addOutgoing({ id, target, slots, epoch, ...stage, changes: new ChangeRecord() });
     return true;
   }
 
@@ -133,7 +133,9 @@ export class Shard {
 
   /** Nobody is answered for the slots from here on, until the target has decided. */
   fence(id: string): boolean {
-    return !this.hasLocksIn(this.departures.get(id)?.slots ?? []) && this.#advance(id, "copying", "fenced");
+    return (
+      !this.hasLocksIn(this.outgoingMigrations.get(id)?.slots ?? []) && this.#advance(id, "copying", "fenced")
+    );
   }
 
   /** Whether a cross-shard transaction has locked a key of these slots. */
@@ -145,7 +147,7 @@ export class Shard {
   /** The target has accepted: the slots are its own. */
   release(id: string): boolean {
     if (!this.#advance(id, "fenced", "released")) return false;
-    const { slots, target, epoch } = this.departures.get(id) as Departure;
+    const { slots, target, epoch } = this.outgoingMigrations.get(id) as OutgoingMigration;
     for (const slot of slotsOf(slots)) this.table.set(slot, target, epoch + 1);
     return true;
   }
@@ -157,33 +159,33 @@ export class Shard {
 
   /** Gives up a move, if the target has yet to accept it; false when it is over. */
   cancel(id: string): boolean {
-    const departure = this.departures.get(id);
-    if (departure === undefined || this.#advance(id, "copying", "cancelled")) return departure !== undefined;
-    departure.isGivenUp = true;
-    this.departuresRevision++;
-    return departure.stage === "fenced";
+    const outgoing = this.outgoingMigrations.get(id);
+    if (outgoing === undefined || this.#advance(id, "copying", "cancelled")) return outgoing !== undefined;
+    outgoing.isGivenUp = true;
+    this.outgoingRevision++;
+    return outgoing.stage === "fenced";
   }
 
   /** The target has forgotten the move, and no key of the slots is left here. */
   end(id: string): boolean {
-    const departure = this.departures.get(id);
-    if (departure?.stage !== "released" && departure?.stage !== "cancelled") return false;
-    this.departures.delete(id);
-    this.departuresRevision++;
-    for (const slot of slotsOf(departure.slots)) this.#departing.delete(slot);
-    this.#notePast({ ...departure, source: this.id, isDone: departure.stage === "released" });
+    const outgoing = this.outgoingMigrations.get(id);
+    if (outgoing?.stage !== "released" && outgoing?.stage !== "cancelled") return false;
+    this.outgoingMigrations.delete(id);
+    this.outgoingRevision++;
+    for (const slot of slotsOf(outgoing.slots)) this.#departing.delete(slot);
+    this.#notePast({ ...outgoing, source: this.id, isDone: outgoing.stage === "released" });
     return true;
   }
 
-  #advance(id: string, from: Departure["stage"], to: Departure["stage"]): boolean {
-    const departure = this.departures.get(id);
-    if (departure?.stage !== from) return false;
+  #advance(id: string, from: OutgoingMigration["stage"], to: OutgoingMigration["stage"]): boolean {
+    const outgoing = this.outgoingMigrations.get(id);
+    if (outgoing?.stage !== from) return false;
     // Only the takeover ends a fence for a lost shard: an answer from before may still arrive.
-    if (from === "fenced" && this.lost.has(departure.target)) return false;
-    if (from === "fenced") departure.pausedMs = this.nowMs - departure.changedMs;
-    departure.stage = to;
-    departure.changedMs = this.nowMs;
-    this.departuresRevision++;
+    if (from === "fenced" && this.lost.has(outgoing.target)) return false;
+    if (from === "fenced") outgoing.pausedMs = this.nowMs - outgoing.changedMs;
+    outgoing.stage = to;
+    outgoing.changedMs = this.nowMs;
+    this.outgoingRevision++;
     return true;
   }
 
@@ -191,76 +193,79 @@ export class Shard {
 
   /** Makes room for slots that are to come; no effect on a move that is known. False when they cannot come, now or ever. */
   prepare({ id, slots, epoch, source }: ArrivingMove): boolean {
-    if (this.arrivals.has(id)) return true;
+    if (this.incomingMigrations.has(id)) return true;
     if (this.lost.has(source)) return false;
     for (const slot of slotsOf(slots)) {
       if (this.table.settledEpochOf(slot) >= epoch || this.table.isOwn(slot)) return false;
       // Keys of an earlier stay may still be here.
       if (this.#departing.has(slot)) return false;
     }
-    const others = this.#openArrivalsOf(slots);
+    const others = this.#openIncomingOf(slots);
     if (others.some((other) => other.epoch >= epoch)) return false;
     // A move begins only when the one before it is over, whatever this shard was told of that.
     for (const older of others) {
-      this.arrivals.delete(older.id);
+      this.incomingMigrations.delete(older.id);
       for (const slot of slotsOf(older.slots)) this.table.settle(slot, older.epoch);
     }
-    this.arrivals.set(id, this.#newArrival({ id, source, slots, epoch }, "staging"));
+    this.incomingMigrations.set(id, this.#newIncoming({ id, source, slots, epoch }, "staging"));
     return true;
   }
 
   /** Moves hither of some of these slots that are not decided. */
-  #openArrivalsOf(slots: readonly SlotRange[]): readonly Arrival[] {
-    return [...this.arrivals.values()].filter(
-      (arrival) => arrival.stage === "staging" && overlap(arrival.slots, slots),
+  #openIncomingOf(slots: readonly SlotRange[]): readonly IncomingMigration[] {
+    return [...this.incomingMigrations.values()].filter(
+      (incoming) => incoming.stage === "staging" && overlap(incoming.slots, slots),
     );
   }
 
   /** Takes the piece that follows `pieceCount` others. One that comes late, or twice, is not taken. */
   stage(id: string, pieceCount: number, piece: { progress: string; texts: readonly string[] }): void {
-    const arrival = this.arrivals.get(id);
-    if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount) return;
-    arrival.pieces.push(piece.texts);
-    arrival.progress = piece.progress;
+    const incoming = this.incomingMigrations.get(id);
+    if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount) return;
+    incoming.pieces.push(piece.texts);
+    incoming.progress = piece.progress;
   }
 
   /** The one moment at which the slots become this shard's. The keys are the caller's affair; the move is `staging`. */
   accept(id: string): void {
-    const arrival = this.arrivals.get(id);
-    assert(arrival?.stage === "staging", "a move that is not decided yet");
-    for (const slot of slotsOf(arrival.slots)) this.table.set(slot, this.id, arrival.epoch + 1);
-    this.#settle(arrival, "accepted");
+    const incoming = this.incomingMigrations.get(id);
+    assert(incoming?.stage === "staging", "a move that is not decided yet");
+    for (const slot of slotsOf(incoming.slots)) this.table.set(slot, this.id, incoming.epoch + 1);
+    this.#settle(incoming, "accepted");
   }
 
   /** Decides that the slots do not come with this move, unless it is decided already. It need not be known. */
   refuse(move: ArrivingMove): void {
-    const known = this.arrivals.get(move.id);
+    const known = this.incomingMigrations.get(move.id);
     if (known !== undefined) {
       if (known.stage === "staging") this.#settle(known, "refused");
       return;
     }
     if (this.lost.has(move.source)) return;
     for (const slot of slotsOf(move.slots)) if (this.table.settledEpochOf(slot) >= move.epoch) return;
-    const arrival = this.#newArrival(move, "refused");
-    this.arrivals.set(move.id, arrival);
-    this.#settle(arrival, "refused");
+    const incoming = this.#newIncoming(move, "refused");
+    this.incomingMigrations.set(move.id, incoming);
+    this.#settle(incoming, "refused");
   }
 
   /** The source has acted on the decision. */
   forget(id: string): void {
-    const arrival = this.arrivals.get(id);
-    if (arrival === undefined || arrival.stage === "staging") return;
-    this.arrivals.delete(id);
-    this.#notePast({ ...arrival, target: this.id, isDone: arrival.stage === "accepted" });
+    const incoming = this.incomingMigrations.get(id);
+    if (incoming === undefined || incoming.stage === "staging") return;
+    this.incomingMigrations.delete(id);
+    this.#notePast({ ...incoming, target: this.id, isDone: incoming.stage === "accepted" });
   }
 
-  statusOf(id: string): ArrivalStatus {
-    const arrival = this.arrivals.get(id);
-    if (arrival === undefined) return { stage: "gone", pieceCount: 0, progress: "" };
-    return { stage: arrival.stage, pieceCount: arrival.pieces.length, progress: arrival.progress };
+  statusOf(id: string): IncomingStatus {
+    const incoming = this.incomingMigrations.get(id);
+    if (incoming === undefined) return { stage: "gone", pieceCount: 0, progress: "" };
+    return { stage: incoming.stage, pieceCount: incoming.pieces.length, progress: incoming.progress };
   }
 
-  #newArrival({ id, source, slots, epoch }: ArrivingMove, stage: Arrival["stage"]): Arrival {
+  #newIncoming(
+    { id, source, slots, epoch }: ArrivingMove,
+    stage: IncomingMigration["stage"],
+  ): IncomingMigration {
     const { nowMs } = this;
     const content = { pieces: [], progress: "" };
     return { id, source, slots, epoch, stage, begunMs: nowMs, changedMs: nowMs, ...content };
@@ -272,12 +277,12 @@ export class Shard {
     this.pastSinceMs = Math.max(this.pastSinceMs, this.past.shift()?.begunMs ?? 0);
   }
 
-  #settle(arrival: Arrival, stage: "accepted" | "refused"): void {
-    arrival.stage = stage;
-    arrival.changedMs = this.nowMs;
-    arrival.pieces.length = 0;
-    arrival.progress = "";
-    for (const slot of slotsOf(arrival.slots)) this.table.settle(slot, arrival.epoch);
+  #settle(incoming: IncomingMigration, stage: "accepted" | "refused"): void {
+    incoming.stage = stage;
+    incoming.changedMs = this.nowMs;
+    incoming.pieces.length = 0;
+    incoming.progress = "";
+    for (const slot of slotsOf(incoming.slots)) this.table.settle(slot, incoming.epoch);
   }
 
   // ── Other shards ────────────────────────────────────────────────────────────────────────────────────────────────
@@ -316,28 +321,28 @@ export class Shard {
   // ── Keys ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** A key has changed, with `revision`. Returns the migration that has to send it. */
-  keyChanged(dbIndex: number, key: string, revision: number, pins: Pins): Departure | undefined {
+  keyChanged(dbIndex: number, key: string, revision: number, pins: Pins): OutgoingMigration | undefined {
     if (this.#departing.size === 0) return undefined;
-    const departure = this.#departing.get(slotOfKey(pins, dbIndex, key));
-    if (departure === undefined || !isSending(departure)) return undefined;
-    departure.changes.note(dbIndex, key, revision);
-    return departure;
+    const outgoing = this.#departing.get(slotOfKey(pins, dbIndex, key));
+    if (outgoing === undefined || !isSending(outgoing)) return undefined;
+    outgoing.changes.note(dbIndex, key, revision);
+    return outgoing;
   }
 
   /** All keys of a database were removed. */
   databaseEmptied(dbIndex: number, revision: number): void {
-    for (const departure of this.departures.values())
-      if (isSending(departure)) departure.changes.noteEmptied(dbIndex, revision);
+    for (const outgoing of this.outgoingMigrations.values())
+      if (isSending(outgoing)) outgoing.changes.noteEmptied(dbIndex, revision);
   }
 
   /** Takes up a move as it is; for `begin`, and for whoever restores a state. */
-  addDeparture(departure: Departure): void {
-    this.departures.set(departure.id, departure);
-    this.departuresRevision++;
-    for (const slot of slotsOf(departure.slots)) this.#departing.set(slot, departure);
+  addOutgoing(outgoing: OutgoingMigration): void {
+    this.outgoingMigrations.set(outgoing.id, outgoing);
+    this.outgoingRevision++;
+    for (const slot of slotsOf(outgoing.slots)) this.#departing.set(slot, outgoing);
   }
 }
 
-function isSending({ stage }: Departure): boolean {
+function isSending({ stage }: OutgoingMigration): boolean {
   return stage === "copying" || stage === "fenced";
 }

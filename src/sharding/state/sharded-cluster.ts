@@ -51,7 +51,11 @@ export function isPledged(shard: Shard): boolean {
 export function isAlone(shard: Shard): boolean {
   return (
     isFounder(shard) &&
-    shard.remoteShards.size + shard.lost.size + shard.departures.size + shard.arrivals.size === 0 &&
+    shard.remoteShards.size +
+      shard.lost.size +
+      shard.outgoingMigrations.size +
+      shard.incomingMigrations.size ===
+      0 &&
     shard.table.runs().every(({ owner }) => owner === shard.id || owner === "")
   );
 }
@@ -103,7 +107,7 @@ export function withdraw(shard: Shard): void {
 
 /** Whether it owns nothing, awaits nothing, and nobody needs it. */
 export function mayLeave(shard: Shard): boolean {
-  const isMoving = shard.departures.size + shard.arrivals.size > 0;
+  const isMoving = shard.outgoingMigrations.size + shard.incomingMigrations.size > 0;
   return !isMoving && !shard.transactions.isOpen && !ownsSlots(shard) && !isNeededByOthers(shard);
 }
 
@@ -117,7 +121,7 @@ export function leave(shard: Shard): void {
 export function forget(shard: Shard, id: ShardId): boolean {
   // Whoever is about to enter a sharded cluster knows nobody: that is how it is told from those who have.
   if (shard.departed.has(id) || isPledged(shard)) return true;
-  const isAwaited = [...shard.departures.values()].some(
+  const isAwaited = [...shard.outgoingMigrations.values()].some(
     ({ target, stage }) => target === id && stage === "fenced",
   );
   if (isAwaited || shard.table.runs().some(({ owner }) => owner === id)) return false;

@@ -27,7 +27,7 @@ export function surveyOf(shard: Shard): Survey {
   const { id, shardedClusterId, table, remoteShards, lost } = shard;
   const runs = table.runs();
   const known = [[id, { nodes: [unknownNode] }] as const, ...remoteShards, ...lost];
-  const fenced = [...shard.departures.values()].filter(({ stage }) => stage === "fenced");
+  const fenced = [...shard.outgoingMigrations.values()].filter(({ stage }) => stage === "fenced");
   return {
     id,
     shardedClusterId,

@@ -6,7 +6,7 @@
 // The new shard starts only after all survivors have both. A shard that is told its own BAR retires. docs/architecture.md has the argument.
 
 import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
-import type { Departure } from "./move.ts";
+import type { OutgoingMigration } from "./move.ts";
 import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import { noShardedCluster } from "./sharded-cluster.ts";
@@ -24,16 +24,16 @@ export function bar(shard: Shard, id: ShardId, lost: LostShard): void {
   if (!isNewBar(shard, id, lost.successor)) return;
   shard.lost.set(id, lost);
   shard.remoteShards.delete(id);
-  for (const arrival of [...shard.arrivals.values()]) {
-    if (arrival.source !== id) continue;
-    shard.refuse(arrival);
+  for (const incoming of [...shard.incomingMigrations.values()]) {
+    if (incoming.source !== id) continue;
+    shard.refuse(incoming);
     // If the lost shard lives and heard of the refusal, it would serve the slots again.
-    shard.forget(arrival.id);
+    shard.forget(incoming.id);
   }
-  for (const departure of shard.departures.values())
-    if (departure.target === id && departure.stage === "copying") shard.cancel(departure.id);
+  for (const outgoing of shard.outgoingMigrations.values())
+    if (outgoing.target === id && outgoing.stage === "copying") shard.cancel(outgoing.id);
   shard.revision++;
-  shard.departuresRevision++;
+  shard.outgoingRevision++;
 }
 
 /**
@@ -50,26 +50,26 @@ export function replace(
   if (lost === undefined || shard.lost.has(successor.id)) return false;
   if (lost.successor !== "" && lost.successor !== successor.id) return false;
   shard.lost.set(id, { ...lost, successor: successor.id });
-  for (const departure of [...shard.departures.values()])
-    if (departure.stage === "fenced" && heirOf(shard.lost, departure.target) === successor.id)
-      decideFence(shard, departure, [successor, ...owners]);
+  for (const outgoing of [...shard.outgoingMigrations.values()])
+    if (outgoing.stage === "fenced" && heirOf(shard.lost, outgoing.target) === successor.id)
+      decideFence(shard, outgoing, [successor, ...owners]);
   shard.meet(successor);
   shard.revision++;
   return true;
 }
 
 /** The lost target cannot say whether it accepted, so the plan decides for each slot. */
-function decideFence(shard: Shard, departure: Departure, owners: readonly ShardGossip[]): void {
+function decideFence(shard: Shard, outgoing: OutgoingMigration, owners: readonly ShardGossip[]): void {
   for (const { id, slots } of owners)
     for (const run of slots)
       for (const slot of slotsOf([run]))
-        if (hasSlot(departure.slots, slot)) shard.table.set(slot, id, run.epoch);
-  drop(shard, departure);
-  const given = [...slotsOf(departure.slots)].filter((slot) => !shard.table.isOwn(slot));
+        if (hasSlot(outgoing.slots, slot)) shard.table.set(slot, id, run.epoch);
+  drop(shard, outgoing);
+  const given = [...slotsOf(outgoing.slots)].filter((slot) => !shard.table.isOwn(slot));
   if (given.length === 0) return;
   // Their keys are freed as after any migration.
   shard.past.pop();
-  shard.addDeparture({ ...departure, slots: rangesIn(given), stage: "released" });
+  shard.addOutgoing({ ...outgoing, slots: rangesIn(given), stage: "released" });
 }
 
 /** Whether another shard owns a slot that this one serves, with a higher epoch: a takeover has happened that knew nothing of this shard. */
@@ -83,8 +83,8 @@ export function isOverruled(shard: Shard, { id, slots }: ShardGossip): boolean {
 
 /** This shard has been replaced: from here on it owns nothing, knows nobody and gets nothing. Its keys stay. */
 export function retire(shard: Shard): void {
-  for (const departure of [...shard.departures.values()]) drop(shard, departure);
-  shard.arrivals.clear();
+  for (const outgoing of [...shard.outgoingMigrations.values()]) drop(shard, outgoing);
+  shard.incomingMigrations.clear();
   shard.remoteShards.clear();
   shard.lost.clear();
   shard.lost.set(shard.id, { successor: "", nodes: [unknownNode] });
@@ -98,7 +98,7 @@ export function isRetired({ id, lost }: Shard): boolean {
   return lost.has(id);
 }
 
-function drop(shard: Shard, departure: Departure): void {
-  departure.stage = "cancelled";
-  shard.end(departure.id);
+function drop(shard: Shard, outgoing: OutgoingMigration): void {
+  outgoing.stage = "cancelled";
+  shard.end(outgoing.id);
 }

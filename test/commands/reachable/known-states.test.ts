@@ -175,6 +175,6 @@ test("whatever numbers the entries of shards bring are loaded", () => {
     "RAFT.DEFINE begin",
     'RAFT.DEFINE hear user bob -1 two 0 ""',
   ]);
-  expect(h.keyspace.shard.departures.get("n").epoch).toBeGreaterThan(max);
+  expect(h.keyspace.shard.outgoingMigrations.get("n").epoch).toBeGreaterThan(max);
   expectLoadable(h);
 });

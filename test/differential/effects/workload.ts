@@ -5,7 +5,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { Command } from "../../../src/engine/command.ts";
 import { evictionOf } from "../../../src/commands/server/eviction.ts";
-import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";
+import { requeueArgs } from "../../../src/commands/waiting/requeue.ts";
 import { transactionArgs } from "../../../src/engine/transactions/codec.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { dumpOf } from "../../../src/rdb/dump.ts";
@@ -103,8 +103,8 @@ export class Workload {
     const key = this.#keyspace.db(this.#dbIndex).listing.randomEntry(random)?.key ?? "k";
     return pick(random, [
       evictionOf(this.#keyspace.revision, [key]),
-      giveBackArgs(["BLMPOP", "0", "1", key, "LEFT"], [key, "a", "b"]),
-      giveBackArgs(["BZPOPMIN", key, "0"], [key, "a", "1.5"]),
+      requeueArgs(["BLMPOP", "0", "1", key, "LEFT"], [key, "a", "b"]),
+      requeueArgs(["BZPOPMIN", key, "0"], [key, "a", "1.5"]),
       // As CLIENT PAUSE: expired keys stay stored.
       ["RAFT.SETTINGS", "SET", "paused-until 1", String(this.#nowMs + 400)],
     ]);

@@ -91,12 +91,12 @@ function inOneOrder(replies: readonly string[]): string[] {
 
 /** And through a client's channels, when it leaves all of them. */
 function withNamesSorted(text: string): string {
-  return text.replace(departures, (run) => {
-    const names = [...run.matchAll(departure)].map(([, name = ""]) => name).sort();
+  return text.replace(outgoingMigrations, (run) => {
+    const names = [...run.matchAll(outgoing)].map(([, name = ""]) => name).sort();
     let at = 0;
-    return run.replace(departure, (one, name: string) => one.replace(name, names[at++] ?? ""));
+    return run.replace(outgoing, (one, name: string) => one.replace(name, names[at++] ?? ""));
   });
 }
 
-const departure = /[*>]3\r\n\$\d+\r\n(?:s|p)?unsubscribe\r\n(\$\d+\r\n[^\r]*\r\n):\d+\r\n/g;
-const departures = new RegExp(`(?:${departure.source})+`, "g");
+const outgoing = /[*>]3\r\n\$\d+\r\n(?:s|p)?unsubscribe\r\n(\$\d+\r\n[^\r]*\r\n):\d+\r\n/g;
+const outgoingMigrations = new RegExp(`(?:${outgoing.source})+`, "g");

@@ -6,14 +6,14 @@ import { RecordingRequester } from "../recording-requester.ts";
 /** A node that notes what it is to hand to the leader. */
 class Node {
   leads = true;
-  mayGiveBack = true;
+  mayRequeue = true;
   readonly submitted: Request[] = [];
   /** The key is another shard's, and what that was handed; whether it can take anything. */
   isElsewhere = false;
   readonly sentOn: string[] = [];
   canSendOn = true;
   readonly answers = new UnheardAnswers({
-    mayGiveBack: () => this.mayGiveBack,
+    mayRequeue: () => this.mayRequeue,
     submit: (request) => this.leads && this.submitted.push(request) > 0,
     sendOn: ({ args, dbIndex }, done) => {
       if (!this.isElsewhere) return false;
@@ -51,7 +51,7 @@ describe("UnheardAnswers", () => {
     for (const answer of ["*-1\r\n", "_\r\n", "-UNBLOCKED client unblocked\r\n"])
       node.add("BLPOP k 0", answer);
     node.add("GET k", "$1\r\na\r\n");
-    node.mayGiveBack = false;
+    node.mayRequeue = false;
     node.add("BLPOP k 0", "*2\r\n$1\r\nk\r\n$1\r\na\r\n");
     expect(node.lines).toEqual([]);
   });

@@ -7,10 +7,10 @@ const intervalMs = 100;
 const computing = { isRunning: () => true, workMs: () => 0 };
 
 /** A main thread that has just turned, and who watches it. */
-function begin(sight = computing) {
+function begin(view = computing) {
   const board = new HeartbeatBoard();
   board.turned(intervalMs);
-  const watch = new BusyWatch(board, sight, 0);
+  const watch = new BusyWatch(board, view, 0);
   let nowMs = 0;
   /** How often something was due in the time up to `untilMs`. */
   const dueUntil = (untilMs) => {
@@ -42,22 +42,22 @@ test("speaks for longer when the thread says that it gets on, until half a minut
 });
 
 test("is silent about a thread that hangs, until that works or turns again", () => {
-  const sight = { running: false, work: 0, isRunning: () => sight.running, workMs: () => sight.work };
-  const { board, dueUntil } = begin(sight);
+  const view = { running: false, work: 0, isRunning: () => view.running, workMs: () => view.work };
+  const { board, dueUntil } = begin(view);
   expect(dueUntil(5000)).toBe(10);
-  sight.running = true;
+  view.running = true;
   expect(dueUntil(6000)).toBe(10);
-  sight.running = false;
+  view.running = false;
   expect(dueUntil(10_000)).toBe(10);
   board.turned(intervalMs);
   expect(dueUntil(15_000)).toBe(10);
 });
 
 test("takes for work what the garbage collector's threads do, and not what a waiting process does", () => {
-  const sight = { work: 0, share: 0, isRunning: () => false, workMs: () => (sight.work += sight.share * 25) };
-  const { dueUntil } = begin(sight);
-  sight.share = 0.001;
+  const view = { work: 0, share: 0, isRunning: () => false, workMs: () => (view.work += view.share * 25) };
+  const { dueUntil } = begin(view);
+  view.share = 0.001;
   expect(dueUntil(5000)).toBe(10);
-  sight.share = 0.1;
+  view.share = 0.1;
   expect(dueUntil(10_000)).toBeGreaterThan(45);
 });

@@ -5,7 +5,7 @@ import { systemClock } from "../../../src/platform/system-clock.ts";
 import { FrameParser, frameType, encodeFrame } from "../../../src/peer/frame.ts";
 import { HeartbeatThread, type WantedLink } from "../../../src/peer/heartbeats/heartbeat-thread.ts";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../../../src/tls/authority.ts";
-import type { ContextWish } from "../../../src/tls/secure-context.ts";
+import type { ContextOptions } from "../../../src/tls/secure-context.ts";
 import { until } from "../../support/until.ts";
 
 const frameBytesMax = 1024;
@@ -14,7 +14,7 @@ const authority = makeAuthority({ name: "ours", ...validity });
 const issue = (hosts: readonly string[], by = authority, name = "node"): IssuedCertificate =>
   makeCertificate(by, { name, hosts, ...validity });
 
-const showing = ({ certificate, key }: IssuedCertificate): ContextWish => ({
+const showing = ({ certificate, key }: IssuedCertificate): ContextOptions => ({
   keyPair: {
     certFile: "",
     keyFile: "",

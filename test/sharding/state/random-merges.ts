@@ -188,7 +188,7 @@ class History {
     if (to === undefined || slot === undefined) return;
     const id = `m${++this.#moves}`;
     from.write(["raft.move", "begin", id, to.id, String(slot)]);
-    const { epoch } = from.shard.departures.get(id) ?? {};
+    const { epoch } = from.shard.outgoingMigrations.get(id) ?? {};
     if (epoch === undefined) return;
     const steps: readonly (readonly [Log, ...string[]])[] = [
       [to, "prepare", id, from.id, String(slot), String(epoch), from.shard.shardedClusterId],

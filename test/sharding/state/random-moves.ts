@@ -126,7 +126,7 @@ class RandomMoves {
 
   #describe(): string {
     const moves = this.#logs.flatMap(({ id, keyspace: { shard } }) =>
-      [...shard!.departures.values(), ...shard!.arrivals.values()].map(
+      [...shard!.outgoingMigrations.values(), ...shard!.incomingMigrations.values()].map(
         (move) => `${id}: ${move.id} ${move.stage}`,
       ),
     );
@@ -135,8 +135,8 @@ class RandomMoves {
 
   get #isIdle(): boolean {
     // A source that has given up a silent target leaves it with what it has.
-    const hasArrivals = this.#logs.some(({ keyspace: { shard } }) => shard!.arrivals.size > 0);
-    const isMoving = this.#logs.some(({ keyspace: { shard } }) => shard!.departures.size > 0);
+    const hasArrivals = this.#logs.some(({ keyspace: { shard } }) => shard!.incomingMigrations.size > 0);
+    const isMoving = this.#logs.some(({ keyspace: { shard } }) => shard!.outgoingMigrations.size > 0);
     return !isMoving && (this.#hasSilence || !hasArrivals);
   }
 
@@ -197,13 +197,13 @@ class RandomMoves {
 
   /** Most of all a move whose slots are fenced: its target may accept at the same time. */
   #giveUp(log: Log): void {
-    const moves = [...(log.keyspace.shard?.departures.values() ?? [])];
+    const moves = [...(log.keyspace.shard?.outgoingMigrations.values() ?? [])];
     const move = moves.find(({ stage }) => stage === "fenced") ?? moves[0];
     if (move !== undefined) log.run(["raft.move", "cancel", move.id], this.#nowMs);
   }
 
   #drive(log: Log): void {
-    for (const id of log.keyspace.shard?.departures.keys() ?? []) {
+    for (const id of log.keyspace.shard?.outgoingMigrations.keys() ?? []) {
       const driver = log.drivers.get(id) ?? this.#newDriver(log, id);
       log.drivers.set(id, driver);
       driver.go();
@@ -224,15 +224,15 @@ class RandomMoves {
           if (log.keyspace === keyspace) log.run(args, this.#nowMs);
           later(done);
         }),
-      tell: (departure, args, done) => {
-        const target = this.#logs.find((other) => other.id === departure.target) as Log;
+      tell: (outgoing, args, done) => {
+        const target = this.#logs.find((other) => other.id === outgoing.target) as Log;
         const deliver = (): string => textOf(target.run(args, this.#nowMs));
         const isLost = !this.#isCalm && (target.isSilent || this.#random.below(5) === 0);
         // The one who sends it again is the network, or a node that has passed it on.
         if (!this.#isCalm && this.#random.below(5) === 0) later(deliver);
         later(() => {
           const isUnheard = target.isSilent || this.#random.below(2) === 0;
-          const wasOpen = target.keyspace.shard?.arrivals.get(args[2] ?? "")?.stage === "staging";
+          const wasOpen = target.keyspace.shard?.incomingMigrations.get(args[2] ?? "")?.stage === "staging";
           const answer = isLost && isUnheard ? null : deliver();
           // An earlier leader may still have keys that have expired since.
           const isCurrent = log.keyspace === keyspace;

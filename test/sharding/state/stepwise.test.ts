@@ -52,7 +52,7 @@ class Migration {
   }
 
   get stage(): string | undefined {
-    return this.source.keyspace.shard?.departures.get("m")?.stage;
+    return this.source.keyspace.shard?.outgoingMigrations.get("m")?.stage;
   }
 
   run(log: Log, line: string): unknown {

@@ -75,13 +75,13 @@ test(
     mover.move(one, two, [7]);
     whole.runUntil(
       "both have begun",
-      () => shardOf(source).departures.size + shardOf(target).arrivals.size === 2,
+      () => shardOf(source).outgoingMigrations.size + shardOf(target).incomingMigrations.size === 2,
     );
     one.call(source!.name, ["CLUSTER", "CANCELSLOTMIGRATIONS"]);
-    whole.runUntil("the source has given up", () => shardOf(source).departures.size === 0, 120_000);
-    expect(shardOf(target).arrivals.get("m1")?.stage).toBe("staging");
+    whole.runUntil("the source has given up", () => shardOf(source).outgoingMigrations.size === 0, 120_000);
+    expect(shardOf(target).incomingMigrations.get("m1")?.stage).toBe("staging");
     whole.network.heal();
-    whole.runUntil("the target has dropped it", () => shardOf(target).arrivals.size === 0);
+    whole.runUntil("the target has dropped it", () => shardOf(target).incomingMigrations.size === 0);
   },
   limitMs,
 );

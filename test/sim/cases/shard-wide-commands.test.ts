@@ -58,8 +58,8 @@ test("MULTI waits for the handover of its slot", () => {
   const world = new StandaloneWorld([1, 1]);
   const talk = world.connect("an1", "SET {a}k 0");
   world.beginMigration("a", 1);
-  const { departures } = world.keyspaceOf("an1").shard;
-  while (![...departures.values()].some(({ stage }) => stage === "fenced")) world.whole.run(0.05);
+  const { outgoingMigrations } = world.keyspaceOf("an1").shard;
+  while (![...outgoingMigrations.values()].some(({ stage }) => stage === "fenced")) world.whole.run(0.05);
   world.whole.network.cut("an1", "bn1");
   world.whole.time.after(100, () => world.whole.network.heal());
   expect(talk.ask("MULTI", "INCR {a}k", "EXEC")).toEqual(["OK", "QUEUED", "[1]"]);

@@ -74,7 +74,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "sharding/coordination/departing-keys.ts",
+        file: "sharding/coordination/outgoing-keys.ts",
         find: 'return count === 0 ? "nothing" : "little";',
         replace: 'return "nothing";',
       },

@@ -22,8 +22,8 @@ export const takeovers: readonly Mutant[] = [
     edits: [
       {
         file: "sharding/state/takeover.ts",
-        find: "if (hasSlot(departure.slots, slot)) shard.table.set(slot, id, run.epoch);",
-        replace: "if (hasSlot(departure.slots, slot)) shard.table.set(slot, shard.id, run.epoch);",
+        find: "if (hasSlot(outgoing.slots, slot)) shard.table.set(slot, id, run.epoch);",
+        replace: "if (hasSlot(outgoing.slots, slot)) shard.table.set(slot, shard.id, run.epoch);",
       },
     ],
   },
@@ -34,7 +34,7 @@ export const takeovers: readonly Mutant[] = [
     edits: [
       {
         file: "sharding/state/takeover.ts",
-        find: "decideFence(shard, departure, [successor, ...owners]);",
+        find: "decideFence(shard, outgoing, [successor, ...owners]);",
         replace: "void [decideFence, owners];",
       },
     ],

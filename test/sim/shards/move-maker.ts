@@ -97,7 +97,7 @@ export class MoveMaker {
   /** Gives up a move whose slots are fenced, perhaps: its target may accept at the same time. */
   interfere(): void {
     for (const world of this.#shards) {
-      for (const { id, stage } of shardOf(world)?.departures.values() ?? [])
+      for (const { id, stage } of shardOf(world)?.outgoingMigrations.values() ?? [])
         if (stage === "fenced" && this.#random.below(4) === 0)
           ask(world, ["raft.move", "cancel", id], () => undefined);
     }
@@ -110,7 +110,7 @@ export class MoveMaker {
     const shard = shardOf(from);
     if (shard === null) return;
     if (this.#random.below(6) === 0) {
-      const id = this.#pick([...shard.departures.keys(), ""]);
+      const id = this.#pick([...shard.outgoingMigrations.keys(), ""]);
       return void ask(from, ["raft.move", "cancel", id], () => undefined);
     }
     const own = this.#slots.filter(
@@ -149,7 +149,7 @@ export class MoveMaker {
   get isIdle(): boolean {
     return this.#shards.every((world) => {
       const shard = shardOf(world);
-      return shard !== null && shard.departures.size + shard.arrivals.size === 0;
+      return shard !== null && shard.outgoingMigrations.size + shard.incomingMigrations.size === 0;
     });
   }
 
@@ -158,7 +158,10 @@ export class MoveMaker {
     return this.#shards
       .map((world) => {
         const shard = shardOf(world);
-        const moves = [...(shard?.departures.values() ?? []), ...(shard?.arrivals.values() ?? [])];
+        const moves = [
+          ...(shard?.outgoingMigrations.values() ?? []),
+          ...(shard?.incomingMigrations.values() ?? []),
+        ];
         return `${world.machines[0]?.name}: ${moves.map(({ id, stage }) => `${id} ${stage}`).join(", ")}`;
       })
       .join("; ");

@@ -71,7 +71,7 @@ class TakeoverHistory {
       (_, at) => at === first || (at === (first + 1) % 3 && random.below(3) === 0),
     );
     const isFenced = (world: VirtualWorld): boolean =>
-      [...shardOf(world).departures.values()].some(
+      [...shardOf(world).outgoingMigrations.values()].some(
         ({ stage, target }) =>
           stage === "fenced" && [shardOf(world).id, target].includes(shardOf(lost[0]).id),
       );
@@ -291,7 +291,9 @@ function saved(world: VirtualWorld): Saved {
 /** Whether the shard has the key, and is not about to free it because one of the `lost` shards has accepted its slot. */
 function hasCurrent(world: VirtualWorld, key: string, lost: readonly string[]): boolean {
   const shard = shardOf(world);
-  return shard.table.isOwn(keySlot(key)) && !lost.includes(shard.departureOf(keySlot(key))?.target ?? "");
+  return (
+    shard.table.isOwn(keySlot(key)) && !lost.includes(shard.outgoingMigrationOf(keySlot(key))?.target ?? "")
+  );
 }
 
 function hasRetired(world: VirtualWorld): boolean {

@@ -16,7 +16,7 @@ import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { rangesOf, slotCount } from "../../state/slots.ts";
 import { afterRefusal } from "./attempt.ts";
-import { ask, askAll, patienceEndOf, pause, type Session } from "./session.ts";
+import { ask, askAll, timeoutAtOf, pause, type Session } from "./session.ts";
 
 /** How a shard is asked about some slots, and how its reply is decoded. */
 interface SlotRequests<Result> {
@@ -38,7 +38,7 @@ export const allKeysReaders = {
 function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
   const request = readScan(args);
   if (typeof request === "string") return errorReply(request);
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   const found: (readonly string[])[] = [];
   let { from, count } = request;
   while (from < endPosition && count > 0 && found.length < scanStepsMax) {
@@ -80,7 +80,7 @@ export function* readEachSlot<Result extends Pick<KeysResult, "slots">>(
   { args, dbIndex }: InnerCall,
   { argsOf, resultOf }: SlotRequests<Result>,
 ): Task<readonly Result[] | string> {
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   const results: Result[] = [];
   const isOpen = new Uint8Array(slotCount);
   for (const { first, last } of session.shards().ownedSlots) isOpen.fill(1, first, last + 1);

@@ -35,7 +35,7 @@ import { PipelineBatches } from "./pipeline-batches.ts";
 import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
-import { patienceEndOf, type Session, type SessionClient } from "./session.ts";
+import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 import { awaitSlotOwners } from "./slot-owners.ts";
 import { runSort } from "./sorting.ts";
@@ -219,7 +219,7 @@ export class Coordinator {
     clock.after(forgetDelayMs, () => {
       this.#finished.delete(home);
       const args = forgetArgs(finished.clockMs, finished.ids);
-      calls.ask({ shardId: home, args, untilMs: patienceEndOf(this.#options) }, () => undefined);
+      calls.ask({ shardId: home, args, untilMs: timeoutAtOf(this.#options) }, () => undefined);
     });
   }
 }

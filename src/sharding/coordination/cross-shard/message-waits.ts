@@ -5,7 +5,7 @@ import { validateArgs } from "../../entries/cross-shard/reads.ts";
 import { relayedCommand } from "../../entries/spreading.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
-import { patienceEndOf } from "./session.ts";
+import { timeoutAtOf } from "./session.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 
 export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
@@ -48,9 +48,6 @@ export class MessageWaits {
   }
 
   #ask(shardId: ShardId, args: readonly string[], done: () => void): void {
-    this.#options.calls.ask(
-      { shardId, args, untilMs: patienceEndOf(this.#options), isRepeatable: true },
-      done,
-    );
+    this.#options.calls.ask({ shardId, args, untilMs: timeoutAtOf(this.#options), isRepeatable: true }, done);
   }
 }

@@ -15,7 +15,7 @@ import type { Shard } from "../../state/shard.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Decision, PreparedPart } from "../../state/transactions.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
-import { decoded, patienceEndOf } from "./session.ts";
+import { decoded, timeoutAtOf } from "./session.ts";
 import type { ShardCalls, ShardReply } from "./shard-calls.ts";
 import type { Unresolved } from "./status.ts";
 
@@ -118,7 +118,7 @@ export class Resolver {
   }
 
   *#ask(shardId: ShardId, args: readonly string[]): Task<Outcome | null> {
-    const call = { shardId, args, untilMs: patienceEndOf(this.#options), isRepeatable: true };
+    const call = { shardId, args, untilMs: timeoutAtOf(this.#options), isRepeatable: true };
     return decoded(yield* callback<ShardReply>((done) => this.#options.calls.ask(call, done)), readOutcome);
   }
 }

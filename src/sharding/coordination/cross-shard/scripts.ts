@@ -9,7 +9,7 @@ import type { Definitions } from "../../../keyspace/definitions.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { sha1Hex } from "../../../script/script-engine.ts";
 import type { ShardId } from "../../state/slot-table.ts";
-import { ask, askAll, askEveryShard, patienceEndOf, type Session } from "./session.ts";
+import { ask, askAll, askEveryShard, timeoutAtOf, type Session } from "./session.ts";
 
 const placesMax = 10_000;
 
@@ -58,7 +58,7 @@ export function* provideScripts(
     const sha = shaOf(args);
     if (sha === null || session.scripts.has(shardId, sha)) continue;
     // As the node itself: the client needs no permission for SCRIPT.
-    const call = { shardId, untilMs: patienceEndOf(session), user: "", isRepeatable: true };
+    const call = { shardId, untilMs: timeoutAtOf(session), user: "", isRepeatable: true };
     const exists = yield* ask(session, { ...call, args: ["script", "exists", sha] });
     if (exists === null) return false;
     if (exists !== "*1\r\n:1\r\n") {
@@ -91,7 +91,7 @@ function* fetchScript(session: Session, sha: string): Task<string | null> {
 
 /** SCRIPT LOAD, EXISTS, SHOW or FLUSH outside a transaction; returns the encoded reply. Only FLUSH fails when a shard is down. */
 export function* runScriptCommand(session: Session, name: string, args: readonly string[]): Task<string> {
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   const { ids } = session.shards();
   const replies =
     name === "flush"

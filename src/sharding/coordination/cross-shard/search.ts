@@ -15,13 +15,13 @@ import { searchErrors } from "../../../resp/search-errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { SearchError } from "../../../search/limits.ts";
 import { readEachSlot } from "./all-keys.ts";
-import { patienceEndOf, pause, type Session } from "./session.ts";
+import { timeoutAtOf, pause, type Session } from "./session.ts";
 
 const retryMs = 10;
 
 /** `call` is one of `shardReads`. Returns the encoded reply. */
 export function* readIndex(session: Session, call: FoundCall): Task<string> {
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   const monotonicMs = (): number => session.clock.monotonicMs();
   for (; ; yield* pause(session, retryMs)) {
     const parts = yield* readEachSlot(session, call, { argsOf: searchPartArgs, resultOf: searchPartOf });

@@ -84,7 +84,7 @@ export function pause({ clock }: Session, delayMs: number): Task<null> {
 }
 
 /** When a step that begins now is given up, on the monotonic clock. */
-export function patienceEndOf({ clock, config }: Pick<Session, "clock" | "config">): number {
+export function timeoutAtOf({ clock, config }: Pick<Session, "clock" | "config">): number {
   return clock.monotonicMs() + config.get("leader-wait-timeout");
 }
 

@@ -5,7 +5,7 @@ import type { Task } from "../../../archive/task.ts";
 import { isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import { afterRefusal } from "./attempt.ts";
-import { askAll, patienceEndOf, pause, type Session } from "./session.ts";
+import { askAll, timeoutAtOf, pause, type Session } from "./session.ts";
 import type { ShardReply } from "./shard-calls.ts";
 
 /** A slot that migrates between the answers of two shards is in neither of them. The next round finds it. */
@@ -14,7 +14,7 @@ const retryMs = 10;
 
 /** Waits until this node knows an owner for every slot that a shard serves. False if that takes too long. */
 export function* awaitSlotOwners(session: Session): Task<boolean> {
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   for (let rounds = 0; rounds < roundsNeeded;) {
     const runs = session.keyspace().shard?.table.runs() ?? [];
     const unowned = runs.filter(({ owner }) => owner === "");

@@ -13,7 +13,7 @@ import { type FoundCall, foundCalls } from "../../../engine/slots/footprint.ts";
 import { readSortOptions } from "../../../commands/keys/sort-options.ts";
 import { tokenArgs, tokensIn } from "../../../commands/transactions/watched-keys.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
-import { patienceEndOf, type Session } from "./session.ts";
+import { timeoutAtOf, type Session } from "./session.ts";
 import { onlyReplyIn, runTransaction } from "./transaction.ts";
 
 /** Returns the encoded reply of SORT or SORT_RO. */
@@ -27,7 +27,7 @@ export function* runSort(session: Session, call: FoundCall): Task<string> {
     { dbIndex, args: tokenArgs(session.keyspace(), dbIndex, [key]) },
     { dbIndex, args: ["sort_ro", key, "by", "nosort"] },
   ]);
-  for (const untilMs = patienceEndOf(session); session.clock.monotonicMs() < untilMs;) {
+  for (const untilMs = timeoutAtOf(session); session.clock.monotonicMs() < untilMs;) {
     const found = yield* runTransaction(session, { watched: [], calls: reads }, [call]);
     if (isErrorReply(found)) return found;
     const [tokens = "", elements = ""] = elementsIn(found);

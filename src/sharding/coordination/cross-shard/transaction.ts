@@ -19,7 +19,7 @@ import { shardErrors } from "../../../resp/shard-errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import { provideScripts } from "./scripts.ts";
-import { ask, patienceEndOf, pause, type Session } from "./session.ts";
+import { ask, timeoutAtOf, pause, type Session } from "./session.ts";
 import { isUnknownOutcome } from "./shard-calls.ts";
 import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
@@ -39,7 +39,7 @@ export function* runTransaction(
   transaction: CrossShardTransaction,
   checkedCalls: readonly FoundCall[] = transaction.calls,
 ): Task<string> {
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   const checked = checkedCalls.map(withoutValues);
   const findings: Findings = { clockMs: 0, home: null, owners: new Set() };
   const isWrite = transaction.calls.some(
@@ -97,7 +97,7 @@ export function onlyReplyIn(reply: string): string {
 export function* runScriptOnOneShard(session: Session, call: FoundCall): Task<string | null> {
   const { args, dbIndex } = call;
   const { protocol } = session.requester.reply;
-  const untilMs = patienceEndOf(session);
+  const untilMs = timeoutAtOf(session);
   while (session.clock.monotonicMs() < untilMs) {
     const layout = session.layout();
     const [shardId = layout.own, ...others] = new Set(

@@ -27,7 +27,7 @@ import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
-import { ask, askAll, decoded, patienceEndOf } from "./session.ts";
+import { ask, askAll, decoded, timeoutAtOf } from "./session.ts";
 import { isTransient, type ShardCall, type ShardReply } from "./shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
@@ -193,7 +193,7 @@ export class TwoPhaseCommit {
     const reply = yield* ask(session, {
       shardId: plan.home,
       args,
-      untilMs: patienceEndOf(session),
+      untilMs: timeoutAtOf(session),
       isRepeatable: true,
     });
     const decided = decoded(reply, readOutcome);
@@ -252,7 +252,7 @@ export class TwoPhaseCommit {
             .filter(([id]) => id !== plan.home)
             .map(([id, ending]) => [id, endingTexts(ending)] as const)
         : [...decided.endings];
-    const untilMs = patienceEndOf(session);
+    const untilMs = timeoutAtOf(session);
     const replies = yield* askAll(
       session,
       others.map(([shardId, ending]) => ({
@@ -281,7 +281,7 @@ export class TwoPhaseCommit {
     const args = finishArgs(this.#findings.clockMs, this.#id, null);
     for (const shardId of this.#asked)
       session.calls.ask(
-        { shardId, args, untilMs: patienceEndOf(session), isRepeatable: true },
+        { shardId, args, untilMs: timeoutAtOf(session), isRepeatable: true },
         () => undefined,
       );
     return result;

@@ -57,8 +57,8 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
 }
 
-function fencedSlotOf({ departures }: Shard): number | null {
-  return [...departures.values()].find(({ stage }) => stage === "fenced")?.slots[0]?.first ?? null;
+function fencedSlotOf({ outgoingMigrations }: Shard): number | null {
+  return [...outgoingMigrations.values()].find(({ stage }) => stage === "fenced")?.slots[0]?.first ?? null;
 }
 
 function outcomeOf(context: DataContext, { transactions }: Shard, prepare: Prepare): Prepared["outcome"] {

@@ -7,7 +7,7 @@ export const freedBytesMin = 8 * 1024;
  * Frees the memory of `bytes`, into which nobody looks any more: it is empty from now on, and so is every other view of it. Does
  * nothing if it is only a part of something, or has been freed already.
  */
-export function giveBack(bytes: ArrayBufferView): void {
+export function freeBytes(bytes: ArrayBufferView): void {
   const { buffer, byteLength } = bytes;
   if (byteLength > 0 && buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }

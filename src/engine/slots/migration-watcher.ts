@@ -17,7 +17,7 @@ import { SlotWalk, type WalkPlace, walkStart } from "./slot-keys.ts";
 /** Runs a command while some migration is watched. */
 export function runWatched(context: Execution, command: DataCommand, args: readonly string[]): void {
   if (!isReplayable(command)) return command.run(context, args);
-  const watchers = [...context.keyspace.watchers.values()].filter((each) => each instanceof DepartureWatcher);
+  const watchers = [...context.keyspace.watchers.values()].filter((each) => each instanceof MigrationWatcher);
   const random = command.drawsRandom === true ? context.random.state : null;
   // A stream command may create a consumer, or note that it was seen, and leave the key's version as it is.
   const places = command.group === "stream" ? keysOf(command, args) : [];
@@ -33,7 +33,7 @@ export function runWatched(context: Execution, command: DataCommand, args: reado
 }
 
 /** Correct only while it is among the keyspace's `watchers`. A change costs O(1). */
-export class DepartureWatcher implements ChangeSubscriber {
+export class MigrationWatcher implements ChangeSubscriber {
   readonly #keyspace: Keyspace;
   readonly #slots: readonly SlotRange[];
   /** By `database:key`. */

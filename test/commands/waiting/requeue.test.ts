@@ -5,7 +5,7 @@ import { nobody } from "../../../src/engine/call.ts";
 import { Execution } from "../../../src/engine/execution.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
-import { giveBackArgs } from "../../../src/commands/waiting/give-back.ts";
+import { requeueArgs } from "../../../src/commands/waiting/requeue.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { ReplyRecorder, replyText } from "../reply-recorder.ts";
@@ -43,7 +43,7 @@ function afterwards(
   node.ask(taking);
   expect(node.ask(look)).not.toBe(full);
   if (meanwhile !== "PING") node.ask(meanwhile);
-  expect(node.run(giveBackArgs(taking.split(" "), taken.split(" ")))).toBe("OK");
+  expect(node.run(requeueArgs(taking.split(" "), taken.split(" ")))).toBe("OK");
   const now = node.ask(look);
   return now === full ? "as before" : now;
 }

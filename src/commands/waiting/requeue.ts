@@ -8,7 +8,7 @@ import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 
 /** `RAFT.GIVEBACK count text … command argument …`: so many texts of the answer, then the command that they were for. */
-export const giveBackCommand: DataCommand = {
+export const requeueCommand: DataCommand = {
   name: "raft.giveback",
   scope: "data",
   summary: "Internal: requeues elements that were popped for a client that had disconnected.",
@@ -27,26 +27,26 @@ export const giveBackCommand: DataCommand = {
     { name: "command", type: "string" },
     { name: "argument", type: "string", multiple: true },
   ],
-  innerCall: callGivenBack,
+  innerCall: requeuedCall,
   run(context, args) {
     const { reply } = context;
-    const call = callGivenBack(args);
+    const call = requeuedCall(args);
     const found = call.length > 0 ? context.commands.lookup(call) : null;
-    if (found?.kind !== "command" || found.command.scope !== "data" || found.command.giveBack === undefined)
+    if (found?.kind !== "command" || found.command.scope !== "data" || found.command.requeue === undefined)
       return reply.error(errors.syntax);
-    found.command.giveBack(context, call, args.slice(2, args.length - call.length));
+    found.command.requeue(context, call, args.slice(2, args.length - call.length));
     reply.ok();
   },
 };
 
 /** The call whose answer these arguments of the command give back. */
-function callGivenBack(args: readonly string[]): readonly string[] {
+function requeuedCall(args: readonly string[]): readonly string[] {
   return args.slice(2 + Number(parseInteger(args[1] ?? "") ?? 0));
 }
 
 /** The command that gives back what `args` has taken, whose answer consists of `taken`. */
-export function giveBackArgs(args: readonly string[], taken: readonly string[]): readonly string[] {
-  return [giveBackCommand.name, String(taken.length), ...taken, ...args];
+export function requeueArgs(args: readonly string[], taken: readonly string[]): readonly string[] {
+  return [requeueCommand.name, String(taken.length), ...taken, ...args];
 }
 
-export const giveBackCommands: readonly Command[] = [giveBackCommand];
+export const requeueCommands: readonly Command[] = [requeueCommand];

@@ -5,7 +5,7 @@ import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { pieceKeysMax, pieceOf, pieceWith } from "../entries/key-copies.ts";
 import { type SlotWalk, walkStart } from "../../engine/slots/slot-keys.ts";
-import type { Departure } from "../state/move.ts";
+import type { OutgoingMigration } from "../state/move.ts";
 import type { Work } from "../state/next-step.ts";
 import type { Progress } from "../state/progress.ts";
 
@@ -22,7 +22,7 @@ export function firstProgress({ revision }: Keyspace): Progress {
 }
 
 /** What there is left to copy behind `progress`. */
-export function leftToCopy({ changes }: Departure, progress: Progress | null): Work["left"] {
+export function leftToCopy({ changes }: OutgoingMigration, progress: Progress | null): Work["left"] {
   if (progress?.kind !== "tail") return "all";
   let count = 0;
   for (const _ of changes.after(progress.revision)) if (++count > pieceKeysMax) return "much";
@@ -32,12 +32,12 @@ export function leftToCopy({ changes }: Departure, progress: Progress | null): W
 /** The piece behind `progress`; `walk` is that of this leader over the slots. */
 export function nextPiece(
   keyspace: Keyspace,
-  departure: Departure,
+  outgoing: OutgoingMigration,
   progress: Progress,
   walk: SlotWalk,
 ): Piece {
   if (progress.kind === "walk") return pieceOfWalk(keyspace, walk, progress);
-  const changes = Array.from(departure.changes.after(progress.revision).take(pieceKeysMax));
+  const changes = Array.from(outgoing.changes.after(progress.revision).take(pieceKeysMax));
   const { texts, count } = pieceOf(keyspace, changes);
   return { texts, progress: { kind: "tail", revision: changes[count - 1]?.revision ?? progress.revision } };
 }
@@ -54,7 +54,7 @@ function pieceOfWalk(keyspace: Keyspace, walk: SlotWalk, place: Progress & { kin
 }
 
 /** What the target must have, once it has been sent everything. Clients wait meanwhile, so it looks at keys of these slots alone. */
-export function digestOfSlots({ databases }: Keyspace, { slots }: Departure): string {
+export function digestOfSlots({ databases }: Keyspace, { slots }: OutgoingMigration): string {
   const digest = new KeyDigest();
   for (const database of databases) {
     if (database.size === 0) continue;

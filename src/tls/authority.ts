@@ -51,7 +51,10 @@ export function makeAuthority(request: Omit<CertificateRequest, "hosts">): Issue
 }
 
 /** Has `authority` sign a new certificate, by which its owner can serve as well as ask. Throws CertificateError if its key cannot sign. */
-export function makeCertificate(authority: IssuedCertificate, request: CertificateRequest): IssuedCertificate {
+export function makeCertificate(
+  authority: IssuedCertificate,
+  request: CertificateRequest,
+): IssuedCertificate {
   const { publicKey, privateKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = new (crypto().X509Certificate)(authority.certificate);
   const extra = [

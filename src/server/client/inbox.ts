@@ -107,7 +107,8 @@ export class Inbox implements InboxPort, TrackingClient {
       this.tracking.configure(options);
     }
     this.#messaging.trackingChanged(this);
-    if (options !== null) this.#awaitOthers((done) => this.#messaging.shardChanges.keyReaders.afterStart(done));
+    if (options !== null)
+      this.#awaitOthers((done) => this.#messaging.shardChanges.keyReaders.afterStart(done));
   }
 
   confirmWhenReported(): void {

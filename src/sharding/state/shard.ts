@@ -2,7 +2,7 @@
 // of others. All replicas of the shard hold the same, and ask it before each command.
 //
 // A slot is handed over in the log of the shard that gets it, and in no other place. Between FENCE here and the word of the other shard nobody
-// answers for it. Why that leaves each slot exactly one owner, whatever fails, is told in docs/architecture.md.
+// answers for it. Why that leaves each slot exactly one owner, whatever fails, is told in docs/safety.md.
 
 import { assert } from "../../base/assert.ts";
 import { keySlot } from "../../base/key-slot.ts";

@@ -3,7 +3,7 @@
 //   BAR       nothing passes between this shard and the lost one any more; slots that are fenced for it stay so
 //   REPLACE   who owns which slots from here on (takeover-plan.ts); the fenced slots are served here again, or given up
 //
-// The new shard starts only after all survivors have both. A shard that is told its own BAR retires. docs/architecture.md has the argument.
+// The new shard starts only after all survivors have both. A shard that is told its own BAR retires. docs/safety.md has the argument.
 
 import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
 import type { OutgoingMigration } from "./move.ts";

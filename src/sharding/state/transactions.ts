@@ -1,4 +1,4 @@
-// One shard's share of the cross-shard transactions, as its log has it (docs/architecture.md has the protocol).
+// One shard's share of the cross-shard transactions, as its log has it (docs/safety.md has the protocol).
 //
 //   prepared    parts whose keys are locked. Only the decision of the transaction's home ends one.
 //   decisions   at the home: commits that some participant may not have finished

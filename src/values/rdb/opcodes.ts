@@ -2,7 +2,7 @@
 //
 //   "REDIS" and four digits, or "VALKEY" and three: the version
 //   records, each with its opcode:                       a key is a record without one: its first byte is the format
-//     aux           name, text                           of its value (values/table.ts), then come its name, which is
+//     aux           name, text                           of its value (formats.ts), then come its name, which is
 //     selectDb      index: of all the keys that follow   a string, and the value. What the records just before it say
 //     resizeDb      count of keys, count with deadline   (deadline, idle time, frequency) is about this key alone.
 //     …

@@ -48,9 +48,11 @@ export class LoginConfirmation {
     }
     const loginCount = this.#loginCount;
     this.#isAsking = this.#cluster.catchUp((hasCaughtUp) => {
-      if (loginCount !== this.#loginCount) return;
-      this.#isAsking = false;
-      this.#state = hasCaughtUp ? "confirmed" : "late";
+      if (loginCount === this.#loginCount) {
+        this.#isAsking = false;
+        this.#state = hasCaughtUp ? "confirmed" : "late";
+      }
+      // Also if the connection was logged out meanwhile: a command may still wait for this answer.
       this.#changed();
     });
     if (this.#isAsking && this.#state === "unasked") this.#state = "asked";

@@ -13,9 +13,9 @@ const [leader, follower] = ["n1", "n2"];
 const noKey = `-${errors.noPermissionForKey}`;
 const wrongPass = `-${errors.wrongPass}`;
 
-function worldOf(level = redis8Level, more = {}): VirtualWorld {
+function worldOf(level = redis8Level, more = {}, seed = 5): VirtualWorld {
   const settings = { "follower-mode": "proxy", ...more };
-  const world = new VirtualWorld({ seed: 5, machines: 3, settings });
+  const world = new VirtualWorld({ seed, machines: 3, settings });
   for (const machine of world.machines) machine.featureLevel = level;
   world.formCluster();
   new Talk(world, leader).ask("ACL SETUSER u on >p ~* &* +@all");
@@ -94,8 +94,13 @@ test("connections stay logged in when their user is switched off, also the one t
   }
 });
 
-test.each(["off", ">secret"])("a follower that lags lets no new connection in after default %s", (rule) => {
-  const world = worldOf();
+// The seed decides whether the follower first applies the change, or first has the answer to its question.
+test.each([
+  ["off", 1],
+  ["off", 5],
+  [">secret", 2],
+])("a follower that lags lets no new connection in after default %s (seed %d)", (rule, seed) => {
+  const world = worldOf(redis8Level, {}, seed);
   const admin = new Talk(world, leader, "PING");
   const heal = world.network.cut(leader, follower);
   admin.ask(`ACL SETUSER default ${rule}`);

@@ -155,8 +155,8 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/followers/proxy-origin.ts",
-        find: "const client = this.#clientByRequest.get(response.requestId);",
-        replace: "const client = this.#clientByRequest.values().next().value;",
+        find: "const client = this.#clients.byRequest.get(response.requestId);",
+        replace: "const client = this.#clients.byRequest.values().next().value;",
       },
       {
         file: "node/followers/proxy-origin.ts",

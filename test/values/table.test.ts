@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { oldestLevel } from "../../src/base/version.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { typeRecords, valueTypeNames } from "../../src/values/table.ts";
 
@@ -24,5 +25,7 @@ test.each(typeRecords)("no $commandGroup command writes below the type's feature
     ({ group, flags }) => group === record.commandGroup && flags.includes("write"),
   );
   expect(writes.length).toBeGreaterThan(0);
-  expect(writes.filter(({ level = 1 }) => level < record.level).map(({ name }) => name)).toEqual([]);
+  expect(writes.filter(({ level = oldestLevel }) => level < record.level).map(({ name }) => name)).toEqual(
+    [],
+  );
 });

@@ -237,7 +237,7 @@ describe("two transports over loopback", () => {
 test("an exception of a handler ends the process, as any other does", async () => {
   const script = `
     import { BunNetwork } from "${import.meta.dir}/../../../src/peer/sockets/bun-network.ts";
-    import { systemClock } from "${import.meta.dir}/../../../src/node/system-clock.ts";
+    import { systemClock } from "${import.meta.dir}/../../../src/platform/system-clock.ts";
     const listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { open: (s) => void s.write("x"), data() {} } });
     const nothing = () => undefined;
     new BunNetwork(systemClock).connect("127.0.0.1", listener.port, 1000, {

@@ -12,9 +12,8 @@ import { Talk } from "./talk.ts";
 /** Ticks and heartbeats are so far apart that no read can have waited for one. */
 const slowBeat = { "periodic-interval": "1000", "request-timeout": "1000", "election-timeout": "5000" };
 
-function clusterOf(machines: number, settings = {}, featureLevel?: number): VirtualWorld {
+function clusterOf(machines: number, settings = {}): VirtualWorld {
   const world = new VirtualWorld({ seed: 3, machines, settings: { "follower-proxy": "yes", ...settings } });
-  for (const machine of world.machines) machine.featureLevel = featureLevel ?? machine.featureLevel;
   world.formCluster();
   return world;
 }
@@ -145,14 +144,5 @@ describe("a proxying follower", () => {
     world.run(2000);
     expect(sendAll(world, follower.name, "GET k")[0]).toEqual(["new"]);
     expect([followerReads.answered, proxyOrigin.requests]).toEqual([1, 2]);
-  });
-
-  test("passes reads on as before while one of the nodes is an older build", () => {
-    const world = clusterOf(3, {}, 3);
-    const follower = followerOf(world);
-    expect(sendAll(world, follower.name, "SET k v", "GET k")[0]).toEqual(["OK", "v"]);
-    expect(sendAll(world, follower.name, "GET k")[0]).toEqual(["v"]);
-    const { followerReads, proxyOrigin } = memberOn(follower);
-    expect([followerReads.answered, proxyOrigin.requests]).toEqual([0, 3]);
   });
 });

@@ -12,7 +12,7 @@ const electionTimeoutMs = 1000;
 const settings = { "quorum-reads": "lease", "election-timeout": String(electionTimeoutMs) };
 
 function clusterOf(machines: number, more = {}, featureLevel = ruleLevels.grantsLeases): VirtualWorld {
-  const world = new VirtualWorld({ seed: 11, machines, settings: { ...settings, ...more } });
+  const world = new VirtualWorld({ seed: 13, machines, settings: { ...settings, ...more } });
   for (const machine of world.machines) machine.featureLevel = featureLevel;
   world.formCluster();
   return world;

@@ -28,14 +28,14 @@ export const moves: readonly Mutant[] = [
       },
       {
         file: "sharding/state/shard.ts",
-        find: 'assert(arrival?.stage === "staging", "a move that is not decided yet");',
+        find: 'assert(incoming?.stage === "staging", "a move that is not decided yet");',
         replace: 'assert(arrival !== undefined, "a move");',
       },
       {
         file: "sharding/entries/move-entries.ts",
-        find: 'if (arrival?.stage !== "staging" || arrival.pieces.length !== pieceCount',
+        find: 'if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount',
         replace:
-          'if (arrival === undefined || arrival.stage === "accepted" || arrival.pieces.length !== pieceCount',
+          'if (incoming === undefined || incoming.stage === "accepted" || incoming.pieces.length !== pieceCount',
       },
     ],
   },
@@ -117,7 +117,7 @@ export const moves: readonly Mutant[] = [
     edits: [
       {
         file: "sharding/state/shard.ts",
-        find: " || arrival.pieces.length !== pieceCount) return;",
+        find: " || incoming.pieces.length !== pieceCount) return;",
         replace: ") return;",
       },
       {

@@ -1,6 +1,6 @@
 // What a command is: one object with its facts and one handler. From the facts come dispatch, read/write routing, key
 // extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
-// commands in one array; `table.ts` lists the families. Adding a command touches one file.
+// commands in one array; commands/all-commands.ts lists the families. Adding a command touches one file.
 
 import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";

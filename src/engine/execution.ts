@@ -1,6 +1,6 @@
-// How data commands run on a keyspace: one after the other, each seeing the time, the chance and the caller that its log entry
-// gives it, and what follows from each at once: who waits for a key that it changed is served before the next one runs. The
-// same entries in the same order do the same on every replica. Commands may run others (transactions, scripts).
+// Runs data commands on a keyspace, one after the other. Each sees the time, the random numbers and the caller of its log entry, and the
+// clients that are blocked on a key that it changed are served before the next one runs. So the same entries give the same state on every
+// replica. Transactions and scripts run their commands through the same object.
 
 import { assert } from "../base/assert.ts";
 import { type Budget, BudgetError } from "../base/budget.ts";

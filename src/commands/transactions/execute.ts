@@ -1,6 +1,6 @@
 // A transaction as the log has it: one command that holds all of its commands, and the keys that must not have changed since
-// they were watched. Every replica comes to the same decision by the keys' tokens (engine/transactions/watch-tokens.ts), so neither a leader nor a session has to
-// remember anything. A transaction that only reads is a read.
+// they were watched. Every replica comes to the same decision by the keys' tokens (engine/transactions/watch-tokens.ts), so
+// neither a leader nor a session has to remember anything. A transaction that only reads is a read.
 //
 // Only nodes send it; clients send EXEC.
 

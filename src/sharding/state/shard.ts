@@ -49,7 +49,7 @@ export class Shard {
   nowMs = 0;
   /** Rises with each gossip message from other shards; local to this node. */
   revision = 0;
-  /** Moves with all that happens to outgoing migrations; of this node alone. */
+  /** Grows with each change of `outgoingMigrations`. It is not replicated. */
   outgoingRevision = 0;
   /** The move that a slot leaves with, until it is cancelled or its keys are freed here. */
   readonly #departing = new Map<number, OutgoingMigration>();

@@ -29,7 +29,7 @@ export const moves: readonly Mutant[] = [
       {
         file: "sharding/state/shard.ts",
         find: 'assert(incoming?.stage === "staging", "a move that is not decided yet");',
-        replace: 'assert(arrival !== undefined, "a move");',
+        replace: 'assert(incoming !== undefined, "a move");',
       },
       {
         file: "sharding/entries/move-entries.ts",

@@ -59,8 +59,9 @@ export class CatchUpWaits {
 export function needsCatchUp(context: LocalContext, command: LocalCommand, args: readonly string[]): boolean {
   if (command.readsReplicated?.(context, args) === true) return true;
   const { client, cluster, server } = context;
-  // Nodes and operators need RAFT.* in every state, and the commands of a transaction are checked when they run.
-  const isExempt =
-    command.group === "raft" || command.group === "transactions" || command.flags.includes("no_auth");
+  // The commands of a transaction are checked when they run, but nobody else checks the keys of WATCH.
+  const isCheckedLater = command.group === "transactions" && command.keySpecs.length === 0;
+  // Nodes and operators need RAFT.* in every state.
+  const isExempt = isCheckedLater || command.group === "raft" || command.flags.includes("no_auth");
   return !isExempt && !cluster.leading && server.access.isDefined(client.user);
 }

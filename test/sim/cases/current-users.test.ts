@@ -67,12 +67,12 @@ test("a client sees its own change at once, in a pipeline and in a transaction",
 test("the next command of a user goes by the new rules, whichever node answers it", () => {
   const world = worldOf();
   const talk = new Talk(world, follower, "AUTH u p");
-  for (const line of ["GET k", "SET k 1"]) {
+  for (const line of ["GET k", "SET k 1", "WATCH k"]) {
     expect(afterChange(world, "ACL SETUSER u resetkeys", talk, line)).toEqual([noKey]);
     expect(afterChange(world, "ACL SETUSER u allkeys", talk, line)[0]).not.toStartWith("-");
   }
   expect(afterChange(world, "ACL SETUSER u -config", talk, "CONFIG SET timeout 5")[0]).toStartWith("-NOPERM");
-  expect(talk.ask("ACL LOG 2")[0]).toContain("count, 2, reason, key, context, toplevel, object, k");
+  expect(talk.ask("ACL LOG 2")[0]).toContain("count, 3, reason, key, context, toplevel, object, k");
   expect(afterChange(world, "ACL DELUSER u", talk, "SET k 2")[0]).toMatch(/^(lost|-NOPERM)/);
   expect(new Talk(world, leader).ask("GET k")).toEqual(["1"]);
 });

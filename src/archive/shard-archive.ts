@@ -56,6 +56,21 @@ export class ShardArchive {
     return Catalog.of([...snapshots, ...logs]);
   }
 
+  /**
+   * All snapshots, and the log from the newest snapshot that it has reached. That need not be the newest of all: a leader can upload a
+   * snapshot and fail before it has uploaded the entries that the snapshot covers.
+   */
+  *catalogOfEnd(): Task<Catalog> {
+    const snapshots = yield* this.names(snapshotsFolder);
+    const starts = new Set(Catalog.of(snapshots).snapshots.map(({ last }) => last));
+    let logs: readonly string[] = [];
+    for (const from of starts.size === 0 ? [0] : [...starts].toReversed()) {
+      logs = yield* this.names(logFolder, from);
+      if (logs.length > 0) break;
+    }
+    return Catalog.of([...snapshots, ...logs]);
+  }
+
   /** Returns the stored size. The caller keeps `contents` unchanged until then. */
   *write(name: string, contents: Uint8Array): Task<number> {
     const { store, keys, fillRandom, compress } = this.archive;

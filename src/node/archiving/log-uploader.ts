@@ -55,7 +55,7 @@ export class LogUploader {
   /** Finds out where earlier leaders have stopped. */
   *#resume(): Task<void> {
     const { member, progress, shard } = this.#context;
-    const catalog = yield* shard.catalog((snapshots) => snapshots.at(-1)?.last ?? 0);
+    const catalog = yield* shard.catalogOfEnd();
     this.#checkHistory(catalog);
     progress.listed(catalog);
     this.runStart = catalog.lastIndex;

@@ -15,7 +15,7 @@ export function* standBy(context: ArchivingContext, listNow: Alarm): Task<void> 
   const { clock, config, member, progress, shard } = context;
   let behind: { readonly lastIndex: LogIndex; readonly sinceMs: number } | null = null;
   function* check(): Task<void> {
-    const catalog = yield* shard.catalog((snapshots) => snapshots.at(-1)?.last ?? 0);
+    const catalog = yield* shard.catalogOfEnd();
     const { lastIndex } = catalog;
     progress.listed(catalog);
     yield* checkAccess(shard, catalog);

@@ -1,6 +1,7 @@
 // How far the archive is behind: while the store works, while it is down, and when the backlog runs out.
 
 import { expect, test } from "bun:test";
+import { logName } from "../../../src/archive/object-names.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { archivingWorld, intervalMs } from "../archive/archiving-world.ts";
 import { restoredState, verifyAll } from "../archive/restores.ts";
@@ -95,4 +96,31 @@ test("the leader repairs an archive that was emptied, or has lost a log object",
     world.run(61 * intervalMs);
     expect(restoredCount()).toBe(acknowledgedMs.length);
   }
+});
+
+test("a new leader continues after the last log object, even if the newest snapshot is ahead of it", () => {
+  const { world, store, acknowledgedMs, write, status, catchUp, history, restoredCount } = archivingWorld();
+  const newestSnapshot = () => history().catalog.snapshots.at(-1).last;
+  write(100);
+  catchUp();
+  // The followers list the archive, and free the entries that are in it.
+  world.run(70 * intervalMs);
+  const archivedIndex = history().catalog.lastIndex;
+  while (newestSnapshot() <= archivedIndex) write(10);
+  world.leader.kill();
+  store.isDown = true;
+  world.run(50);
+  // As if the old leader had uploaded its last snapshot first.
+  for (const log of history().catalog.logs)
+    if (log.last >= newestSnapshot())
+      expect(store.objects.delete(history().shard.folder + logName(log))).toBe(true);
+  world.runUntil("another leader", () => world.leader !== undefined);
+  write(1);
+  store.isDown = false;
+  catchUp();
+  expect([status().gaps, history().catalog.chains.length, restoredCount()]).toEqual([
+    0,
+    1,
+    acknowledgedMs.length,
+  ]);
 });

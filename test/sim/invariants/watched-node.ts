@@ -100,7 +100,8 @@ export class WatchedNode {
 
   /** Whether the lease that it has, or had last in this term, goes beyond `clockMs`. */
   hasHadLeaseAt(clockMs: number): boolean {
-    return this.member.raft.leaseEndMs > clockMs;
+    // 0 means no lease. The clock of a process that is busy until after a change of its rate can read below 0 from outside.
+    return this.member.raft.leaseEndMs > Math.max(clockMs, 0);
   }
 
   /** Whether another node may have answered what came to this one. */

@@ -7,6 +7,7 @@ import {
   parseGapName,
   parseLogName,
   parseSnapshotName,
+  parseStartName,
   type SnapshotObject,
 } from "./object-names.ts";
 
@@ -31,10 +32,21 @@ export class Catalog {
   /** Log objects whose entries are all in one other object. */
   readonly redundant: readonly LogObject[];
   readonly gaps: readonly IndexRange[];
+  /**
+   * The entries after which leaders began an archive that they found empty. A deposed leader may have begun it at the same time, at an
+   * earlier entry: the entries between its last upload and such a start were never archived.
+   */
+  readonly starts: readonly LogIndex[];
   /** For each of `logs`, the position of the last object of the unbroken run that it is in. */
   readonly #runEnds: number[] = [];
 
-  constructor(snapshots: readonly SnapshotObject[], logs: readonly LogObject[], gaps: readonly IndexRange[]) {
+  constructor(
+    snapshots: readonly SnapshotObject[],
+    logs: readonly LogObject[],
+    gaps: readonly IndexRange[],
+    starts: readonly LogIndex[] = [],
+  ) {
+    this.starts = starts;
     this.snapshots = snapshots.toSorted((one, other) => one.last - other.last);
     this.gaps = gaps;
     const kept: LogObject[] = [];
@@ -56,13 +68,14 @@ export class Catalog {
       names.flatMap((name) => parseSnapshotName(name) ?? []),
       names.flatMap((name) => parseLogName(name) ?? []),
       names.flatMap((name) => parseGapName(name) ?? []),
+      names.flatMap((name) => parseStartName(name) ?? []),
     );
   }
 
   /** The log has been dealt with up to here, by objects or by gaps; 0 in an empty archive. */
   get lastIndex(): LogIndex {
     const ends = [this.snapshots[0]?.last ?? 0, this.logs.at(-1)?.last ?? 0];
-    return Math.max(...ends, ...this.gaps.map(({ last }) => last));
+    return Math.max(...ends, ...this.starts, ...this.gaps.map(({ last }) => last));
   }
 
   /** Those of the highest index. There are several after a change of key, or if one was unreadable. */
@@ -107,8 +120,11 @@ export class Catalog {
     return this.gaps.find((gap) => gap.last > index) ?? null;
   }
 
-  /** Whether the archiver has recorded that it could not archive the entry at `index`. */
+  /** Whether the archiver has recorded that it did not archive the entry at `index`. */
   isRecordedGap(index: LogIndex): boolean {
-    return this.gaps.some(({ first, last }) => first <= index && index <= last);
+    return (
+      this.starts.some((last) => index <= last) ||
+      this.gaps.some(({ first, last }) => first <= index && index <= last)
+    );
   }
 }

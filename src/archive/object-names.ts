@@ -3,6 +3,7 @@
 //   <cluster>/<shard>/log/<last>-<first>-<time>-<crc>-<bytes>          log records, back to back
 //   <cluster>/<shard>/log/<last>-<first>-<time>-<crc>-<bytes>-skip     the same, with an entry that skips an earlier command
 //   <cluster>/<shard>/log/<last>-<first>-gap                           these entries could not be archived
+//   <cluster>/<shard>/log/<last>-start                                 a leader found the archive empty, and began after this entry
 //   <cluster>/<shard>/parts/<last>-<upload>/<number>                   a snapshot file, in parts
 //   <cluster>/<shard>/snapshots/<last>-<upload>-<time>-<crc>-<bytes>-<key>   its checksum; stored after all its parts
 //
@@ -58,6 +59,10 @@ export function gapName({ first, last }: IndexRange): string {
   return `${boundaryName(logFolder, last)}-${first}-gap`;
 }
 
+export function startName(last: LogIndex): string {
+  return `${boundaryName(logFolder, last)}-start`;
+}
+
 /** The name of the object that says that a snapshot is complete. */
 export function snapshotName(snapshot: SnapshotObject): string {
   const { last, uploadId, keyId } = snapshot;
@@ -92,6 +97,12 @@ export function parseLogName(name: string): LogObject | null {
 export function parseGapName(name: string): IndexRange | null {
   const match = /^log\/(\d{16})-(\d{1,16})-gap$/.exec(name);
   return match === null ? null : { first: Number(match[2]), last: Number(match[1]) };
+}
+
+/** Null for any other name. */
+export function parseStartName(name: string): LogIndex | null {
+  const match = /^log\/(\d{16})-start$/.exec(name);
+  return match === null ? null : Number(match[1]);
 }
 
 /** Null for any other name. */

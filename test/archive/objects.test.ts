@@ -7,7 +7,7 @@ import { Catalog } from "../../src/archive/catalog.ts";
 import { seal, unseal } from "../../src/archive/envelope.ts";
 import { noKey, parseKeyRing } from "../../src/archive/key-ring.ts";
 import { mergeGroups } from "../../src/archive/merging.ts";
-import { folderName, gapName, logName, snapshotName } from "../../src/archive/object-names.ts";
+import { folderName, gapName, logName, snapshotName, startName } from "../../src/archive/object-names.ts";
 import { archiveExitStatuses } from "../../src/cli/failures.ts";
 import { fillRandom } from "../../src/platform/system-random.ts";
 
@@ -96,6 +96,13 @@ test("Catalog finds chains through overlapping objects, and the holes between th
   ]);
   expect([21, 41].map((index) => catalog.isRecordedGap(index))).toEqual([true, false]);
   expect(catalog.lastIndex).toBe(50);
+});
+
+test("Catalog takes a hole before the start of a later leader for recorded, and none after it", () => {
+  const logs = [log(1, 17), log(21, 30), log(41, 50)];
+  const catalog = Catalog.of([...logs.map(logName), startName(20), snapshotName(snapshot(15))]);
+  expect([18, 20, 31].map((index) => catalog.isRecordedGap(index))).toEqual([true, true, false]);
+  expect(Catalog.of([startName(20)]).lastIndex).toBe(20);
 });
 
 test("mergeGroups() leaves a day of writes in fewer than 150 objects", () => {

@@ -8,6 +8,7 @@ import {
   type LogObject,
   partName,
   snapshotName,
+  startName,
   type SnapshotObject,
 } from "../../archive/object-names.ts";
 import type { Task } from "../../archive/task.ts";
@@ -50,7 +51,8 @@ export function* verify(
     }
   }
   for (const snapshot of catalog.snapshots) yield* noting(verifySnapshot(context, history, snapshot));
-  for (const gap of catalog.gaps) yield* noting(shard.read(gapName(gap)));
+  for (const name of [...catalog.gaps.map(gapName), ...catalog.starts.map(startName)])
+    yield* noting(shard.read(name));
   for (const log of catalog.redundant) yield* noting(history.entries(log, []));
   for (const at of catalog.logs.keys()) yield* noting(verifyLog(context, history, catalog.logs, at));
   // The leader may have merged or removed objects meanwhile.

@@ -4,7 +4,7 @@
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Catalog } from "../../archive/catalog.ts";
 import { packRecords } from "../../archive/log-objects.ts";
-import { gapName, type LogObject, logName } from "../../archive/object-names.ts";
+import { gapName, type LogObject, logName, startName } from "../../archive/object-names.ts";
 import { objectBytesMax } from "../../archive/shard-archive.ts";
 import type { Task } from "../../archive/task.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
@@ -135,7 +135,10 @@ export class LogUploader {
     // A new cluster's first commands precede its first snapshot. They are uploaded too, so that `vlot log` shows them.
     const { log } = member.replica;
     const isNew = progress.loggedIndex === 0 && log.sizeBytes <= objectBytesMax;
-    progress.loggedIndex = isNew ? log.firstIndex - 1 : point.index;
+    const start = isNew ? log.firstIndex - 1 : point.index;
+    if (progress.loggedIndex === 0 && start > 0)
+      progress.uploaded(yield* shard.write(startName(start), new Uint8Array(0)));
+    progress.loggedIndex = start;
     this.runStart = point.index;
     this.newest = null;
     this.#runStarted();

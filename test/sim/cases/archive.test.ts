@@ -124,3 +124,26 @@ test("a new leader continues after the last log object, even if the newest snaps
     acknowledgedMs.length,
   ]);
 });
+
+test("two leaders that each found the archive empty leave no object missing", () => {
+  const { world, store, acknowledgedMs, write, catchUp, history, restoredCount } = archivingWorld({
+    "archive-backlog-size": "0",
+  });
+  // The first leader's uploads arrive only after the second leader has listed the archive.
+  const late = new Map(store.objects);
+  store.isDown = true;
+  world.run(50);
+  write(100);
+  world.leader.kill();
+  world.run(50);
+  store.objects.clear();
+  world.runUntil("another leader", () => world.leader !== undefined);
+  store.isDown = false;
+  write(1);
+  catchUp();
+  write(1);
+  catchUp();
+  for (const [key, bytes] of late) store.objects.set(key, bytes);
+  verifyAll(store);
+  expect([history().catalog.chains.length, restoredCount()]).toEqual([2, acknowledgedMs.length]);
+});

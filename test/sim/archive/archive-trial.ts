@@ -79,7 +79,10 @@ export class ArchiveTrial {
           atMs !== Infinity &&
           this.#store.settings["archive-retention"] === "1" &&
           error.message.includes("their keys are not in this source");
-        if (isArchived(cluster, atMs) && !isReleasePruned) throw error;
+        const isRefusedRightly =
+          isReleasePruned ||
+          (error.message.includes("ends before their migration") && isAcceptPruned(cluster, logs, atMs));
+        if (isArchived(cluster, atMs) && !isRefusedRightly) throw error;
       }
     }
   }
@@ -190,4 +193,18 @@ function isArchived({ shards }, atMs) {
     atMs === Infinity ||
     shards.every(({ catalog }) => catalog.chains.length === 1 && catalog.snapshots[0].stampMs <= atMs)
   );
+}
+
+/**
+ * Whether the oldest state that a shard still has owns a slot that its source, whose clock is ahead, hands over only after `atMs`.
+ * The archive then has no consistent state of that time.
+ */
+function isAcceptPruned({ shards }, logs, atMs) {
+  const states = [...logs.values()].map((log) => log.findLast(({ stampMs }) => stampMs <= atMs));
+  return shards.some(({ shardId, catalog }) => {
+    const oldest = logs.get(shardId).find(({ index }) => index === catalog.snapshots[0]?.last);
+    return oldest?.owned?.some(
+      (own, at) => own !== null && states.some((state) => state?.owned[at]?.epoch < own.epoch),
+    );
+  });
 }

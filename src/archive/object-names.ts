@@ -59,6 +59,7 @@ export function gapName({ first, last }: IndexRange): string {
   return `${boundaryName(logFolder, last)}-${first}-gap`;
 }
 
+/** The name of the object that says after which entry a leader began an archive that it found empty. */
 export function startName(last: LogIndex): string {
   return `${boundaryName(logFolder, last)}-start`;
 }

@@ -6,6 +6,7 @@ import { test } from "bun:test";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { killDescendants } from "./descendants.ts";
 import { RespClient, type RespClientOptions } from "./resp-client.ts";
 import { busyMachineFactor } from "./until.ts";
 
@@ -73,6 +74,7 @@ export class Place {
     for (const ending of this.#endings) await ending();
     this.#closeClients();
     const children = [...this.#children];
+    await killDescendants(children);
     for (const child of children) child.kill("SIGKILL");
     await Promise.all(children.map((child) => child.exited));
     for (const place of this.#borrowed.keys()) await place.end();

@@ -47,7 +47,10 @@ export function matchesGlob(
   while (place < text.length) {
     const from = at;
     const isStar = pattern.charCodeAt(at) === star;
-    const next = isStar ? skipStars(pattern, at) : matchOne(pattern, at, text.charCodeAt(place), ignoreCase);
+    const equal = equalLiterals(pattern, at, text, place);
+    let next = at + equal;
+    if (isStar) next = skipStars(pattern, at);
+    else if (equal === 0) next = matchOne(pattern, at, text.charCodeAt(place), ignoreCase);
     freeLeft -= (next < 0 ? ~next : next) - from;
     if (freeLeft < 0) {
       budget?.spend(-freeLeft);
@@ -60,7 +63,7 @@ export function matchesGlob(
       retryPlace = place;
     } else if (next >= 0) {
       at = next;
-      place += 1;
+      place += Math.max(1, equal);
     } else {
       if (retryAt < 0) return false;
       retryPlace += 1;
@@ -71,6 +74,18 @@ export function matchesGlob(
   const end = skipStars(pattern, at);
   if (end - at > freeLeft) budget?.spend(end - at - freeLeft);
   return end === pattern.length;
+}
+
+/** How many bytes from `at` on stand for themselves and equal those of `text` from `place` on. A long pattern spends its time here. */
+function equalLiterals(pattern: string, at: number, text: string, place: number): number {
+  const countMax = Math.min(pattern.length - at, text.length - place);
+  let count = 0;
+  for (; count < countMax; count++) {
+    const code = pattern.charCodeAt(at + count);
+    if (code !== text.charCodeAt(place + count)) break;
+    if (code === star || code === question || code === openBracket || code === backslash) break;
+  }
+  return count;
 }
 
 /** The position after the stars that stand at `at`, if any. */

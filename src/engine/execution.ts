@@ -26,7 +26,7 @@ import {
   reportMessage,
 } from "./call-report.ts";
 import { type Call, nobody, type ReadOptions } from "./call.ts";
-import { hasRoomForArguments } from "./limits/collection-room.ts";
+import { fitsSizeLimit } from "./limits/collection-size.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { CommandBudgets, refusalFor } from "./limits/command-budget.ts";
@@ -390,7 +390,7 @@ export class Execution implements DataContext {
 
   /** Every replica refuses the same, as it follows from what the collections hold. */
   #perform(command: DataCommand, args: readonly string[]): void {
-    if (someCollectionsAreLarge() && !hasRoomForArguments(this.db, command, args))
+    if (someCollectionsAreLarge() && !fitsSizeLimit(this.db, command, args))
       return this.reply.error(errors.collectionTooLarge);
     const isRecorded = this.effects.isOn && !this.#isRead;
     if (isRecorded) this.effects.beginCommand();

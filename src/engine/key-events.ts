@@ -4,7 +4,7 @@
 
 import type { KeyChange } from "../keyspace/change-events.ts";
 import type { ChangingCommand } from "../keyspace/keyspace-observer.ts";
-import { typeRecords, valueTypes } from "../values/table.ts";
+import { typeRecords } from "../values/table.ts";
 
 /** Publishes an event of a class (a letter of notify-keyspace-events) about a key. */
 export type EventSink = (eventClass: string, event: string) => void;
@@ -49,16 +49,15 @@ function ownEvent(name: string | undefined, command: ChangingCommand | null, sin
 }
 
 /** Of events that belong elsewhere than their commands, or to none. */
-const classOf: Readonly<Record<string, string>> = {
-  sortstore: "l",
-  hexpired: "h",
-  new: "n",
-  "json.del": "d",
-};
+const classOf: Readonly<Record<string, string>> = Object.fromEntries([
+  ["new", "n"],
+  ...typeRecords.flatMap(({ otherEvents = [], eventClass }) =>
+    otherEvents.map((event) => [event, eventClass] as const),
+  ),
+]);
 
-const classOfGroup: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(typeRecords.map(({ commandGroup, eventClass }) => [commandGroup, eventClass])),
-  bitmap: valueTypes.string.eventClass,
-  hyperloglog: valueTypes.string.eventClass,
-  geo: valueTypes.zset.eventClass,
-};
+const classOfGroup: Readonly<Record<string, string>> = Object.fromEntries(
+  typeRecords.flatMap(({ commandGroups, eventClass }) =>
+    Object.keys(commandGroups).map((group) => [group, eventClass]),
+  ),
+);

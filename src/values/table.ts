@@ -1,4 +1,4 @@
-// All value types. To add one: put its name in `CollectionType`, write its class and its record in a folder beside this file, and add the record here.
+// All value types. To add one: write its class and its record in a folder beside this file, and add its name and its record here.
 
 import { type Value, type ValueType, valueType } from "./value.ts";
 import { hashType } from "./hash/record.ts";
@@ -8,11 +8,13 @@ import { setType } from "./set/record.ts";
 import { sortedSetType } from "./sorted-set/record.ts";
 import { streamType } from "./stream/record.ts";
 import { stringType } from "./string/record.ts";
-import type { TypeRecord } from "./value-type.ts";
+import type { CollectionRecord, TypeRecord } from "./value-type.ts";
+
+/** As TYPE spells them, in lower case. */
+export type CollectionType = "list" | "set" | "hash" | "zset" | "stream" | "rejson-rl";
 
 /** Add new types at the end: snapshots identify the type that a blocked client waits for by its position. */
-export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = {
-  string: stringType,
+export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>> = {
   list: listType,
   set: setType,
   hash: hashType,
@@ -21,10 +23,24 @@ export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = {
   "rejson-rl": jsonType,
 };
 
+export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = { string: stringType, ...collectionTypes };
+
 export const valueTypeNames = Object.keys(valueTypes) as readonly ValueType[];
 
 export const typeRecords: readonly TypeRecord[] = Object.values(valueTypes);
 
+/** The record of the type of `value`. */
 export function recordOf(value: Value): TypeRecord {
   return valueTypes[valueType(value)];
+}
+
+const collectionTypesByGroup: ReadonlyMap<string, CollectionRecord> = new Map(
+  Object.values(collectionTypes).flatMap((record) =>
+    Object.keys(record.commandGroups).map((group) => [group, record] as const),
+  ),
+);
+
+/** The collection type that the commands of this group work on; undefined for any other group. */
+export function collectionTypeOfGroup(group: string): CollectionRecord | undefined {
+  return collectionTypesByGroup.get(group);
 }

@@ -7,6 +7,7 @@ import type { Writer } from "./rdb/opcodes.ts";
 import type { Chunks, RdbOutput } from "./rdb/rdb-output.ts";
 import type { ValueFormats } from "./rdb/value-format.ts";
 import type { RedisDigest } from "./redis-digest.ts";
+import type { Args } from "./command-text.ts";
 
 /** The value itself knows its size, its encoding and how to copy itself: see `Collection`. */
 export interface TypeRecord<Typed extends Value = Value> {
@@ -14,15 +15,39 @@ export interface TypeRecord<Typed extends Value = Value> {
   readonly level: number;
   /** As TYPE spells it, if that is not in lower case. */
   readonly shownName?: string;
-  /** The `group` of its commands. */
-  readonly commandGroup: string;
-  /** The ACL category of those commands, without `@`. */
-  readonly aclCategory: string;
+  /** The groups of the commands that work on it, each with its ACL category without `@`. */
+  readonly commandGroups: Readonly<Record<string, string>>;
   /** The letter of its events in notify-keyspace-events. */
   readonly eventClass: string;
+  /** Events of that class that are not caused by a command of its groups, or that remove a key. */
+  readonly otherEvents?: readonly string[];
   readonly snapshot: SnapshotCodec<Typed>;
   readonly rdb: RdbCodec<Typed>;
   readonly digest: DigestCodec<Typed>;
+}
+
+/** The record of every type but strings. */
+export interface CollectionRecord<Typed extends Collection = Collection> extends TypeRecord<Typed> {
+  readonly costs: CollectionCosts<Typed>;
+  /**
+   * Commands of Redis 7.2 that build the value element by element, in a key that does not exist. Left out if every value fits into a
+   * DUMP payload that Redis 7.2 can restore.
+   */
+  elementCommands?(key: string, value: Typed, level: number, dumpOf: Dump): Iterable<Args>;
+  /** Whether `count` more texts with `bytes` in all stay within the size limit (collections/text-limits.ts). Left out if the type has none. */
+  canGrowBy?(value: Typed, count: number, bytes: number): boolean;
+}
+
+/** Returns the DUMP payload of a value at a feature level, or null if it would be too long. */
+export type Dump = (value: Value, level: number) => string | null;
+
+/** What a script is charged for commands on a whole value, in steps (base/step-costs.ts). Changing a result needs a new feature level. */
+export interface CollectionCosts<Typed> {
+  /** COPY, for the parts that are objects of their own. Bytes are charged alike for all types. */
+  copyObjects?(value: Typed): number;
+  /** DUMP, without the bytes of the payload. */
+  dump(value: Typed): number;
+  restore(value: Typed): number;
 }
 
 /** A form is the number that precedes a value in a snapshot: a multiple of 4 that no other type uses. `Collection.write` writes the value. */

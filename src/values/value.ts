@@ -3,9 +3,10 @@
 
 import { ValueBytes } from "../base/value-bytes.ts";
 import { parseInt64, parseSafeInteger } from "../base/numbers/parse-integer.ts";
-import type { Collection, CollectionEncoding, CollectionType } from "./collections/collection.ts";
+import type { Collection, CollectionEncoding } from "./collections/collection.ts";
 import { integerBytes } from "./collections/data-size.ts";
 import { StringBuffer, type StringValue } from "./string/string-value.ts";
+import type { CollectionType } from "./table.ts";
 
 /**
  * Text that was stored through `storedString` is a number whenever it can be; a string of such digits is one that was built

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { oldestLevel } from "../../src/base/version.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { typeRecords, valueTypeNames } from "../../src/values/table.ts";
+import { typeRecords, valueTypeNames, valueTypes } from "../../src/values/table.ts";
 
 const hasDuplicates = (items) => new Set(items).size !== items.length;
 
@@ -20,9 +20,10 @@ test("no two types share a snapshot form, an RDB format or a digest number", () 
   expect(hasDuplicates(typeRecords.map(({ digest }) => digest.typeNumber))).toBe(false);
 });
 
-test.each(typeRecords)("no $commandGroup command writes below the type's feature level", (record) => {
+test.each(valueTypeNames)("no %s command writes below the type's feature level", (type) => {
+  const record = valueTypes[type];
   const writes = allCommands.filter(
-    ({ group, flags }) => group === record.commandGroup && flags.includes("write"),
+    ({ group, flags }) => group in record.commandGroups && flags.includes("write"),
   );
   expect(writes.length).toBeGreaterThan(0);
   expect(writes.filter(({ level = oldestLevel }) => level < record.level).map(({ name }) => name)).toEqual(

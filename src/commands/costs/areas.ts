@@ -4,9 +4,11 @@ import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { positionOf } from "../geo/geohash.ts";
 import { distanceInside, rangesOf } from "../geo/search-area.ts";
 import { type SearchForm, SearchReader, type SearchRequest } from "../geo/search-arguments.ts";
-import { orderSteps, stepsPerScoredInsertion } from "./elements.ts";
+import { stepsPerScoredInsertion } from "./elements.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { copiedByte, plainWith, type Work } from "../../engine/limits/work.ts";
+import { plainWith, type Work } from "../../engine/limits/work.ts";
+import { copiedByte } from "../../base/step-costs.ts";
+import { orderSteps } from "../../values/sorted-set/costs.ts";
 
 const stepsPerCandidate = 80;
 const stepsPerVertex = 150;

@@ -4,9 +4,11 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import { packedSearchSteps, stepsPerInsertion, stepsPerScoredInsertion, storedSteps } from "./elements.ts";
+import { stepsPerInsertion, stepsPerScoredInsertion, storedSteps } from "./elements.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { lookup, plainWith, scannedByte, type Work } from "../../engine/limits/work.ts";
+import { plainWith, type Work } from "../../engine/limits/work.ts";
+import { lookup, scannedByte } from "../../base/step-costs.ts";
+import { packedSearchSteps } from "../../values/collections/costs.ts";
 
 type Input = SetValue | SortedSetValue;
 /** Missing keys are undefined. */

@@ -4,22 +4,13 @@
 import type { Collection } from "../../values/collections/collection.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import {
-  bytesOfArguments,
-  depthOf,
-  movedByte,
-  plainWith,
-  type ReplySize,
-  scannedByte,
-  type Work,
-} from "../../engine/limits/work.ts";
+import { bytesOfArguments, plainWith, type ReplySize, type Work } from "../../engine/limits/work.ts";
+import { movedByte, scannedByte } from "../../base/step-costs.ts";
+import { isPacked, packedSearchSteps } from "../../values/collections/costs.ts";
+import { orderSteps, treeSteps } from "../../values/sorted-set/costs.ts";
 
-/** No listpack of these types has more elements, or longer ones. */
+/** No listpack of these types has more elements. */
 const packedElementsMax = 512;
-const packedTextMax = 64;
-/** For a member of a listpack whose score is read, and for a level of the tree. */
-const stepsPerPackedScore = 6;
-const stepsPerTreeLevel = 3;
 /** For adding an element to a table, and a member to a sorted set. */
 export const stepsPerInsertion = 25;
 export const stepsPerScoredInsertion = 60;
@@ -149,30 +140,10 @@ export function storedSteps(call: WorkMeter, { lastInteger: count }: ReplySize):
   return count * perElement + stored.dataBytes * (isSorted ? 2 * scannedByte : scannedByte);
 }
 
-/** For searching a listpack for an element of `length` bytes, which is found half way on average; 0 for any other form. */
-export function packedSearchSteps(value: Collection | undefined, length: number): number {
-  if (value === undefined || !isPacked(value)) return 0;
-  return value.size * (1 + Math.min(length, packedTextMax) / 16);
-}
-
-function isPacked({ encoding }: Collection): boolean {
-  return encoding === "listpack" || encoding === "listpackex" || encoding === "intset";
-}
-
 function searchSteps({ args }: WorkMeter, value: Collection | undefined, stride: number): number {
   if (value === undefined || !isPacked(value) || value.encoding === "intset" || args.length < 3) return 0;
   const given = args.length - 2;
   return Math.ceil(given / stride) * packedSearchSteps(value, bytesOfArguments(args, 2) / given);
-}
-
-/** For finding the place of a score; 0 unless `value` is a sorted set. */
-export function orderSteps(value: Collection | undefined): number {
-  if (value?.type !== "zset") return 0;
-  return isPacked(value) ? value.size * stepsPerPackedScore : treeSteps(value);
-}
-
-function treeSteps({ size }: Collection): number {
-  return depthOf(size) * stepsPerTreeLevel;
 }
 
 /** `call.noted` is the size of the collection in `args[at]` before the call, if it was packed then. */

@@ -9,7 +9,8 @@ import { listedCount, planScan } from "../cluster/scan-step.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { globCost, type GlobCost, globSteps } from "./glob.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { lookup, plainWith, scannedByte } from "../../engine/limits/work.ts";
+import { plainWith } from "../../engine/limits/work.ts";
+import { lookup, scannedByte } from "../../base/step-costs.ts";
 
 /** For coming to a key or an element, with and without making a string of its name. */
 const stepsPerName = 18;

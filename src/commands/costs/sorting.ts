@@ -7,9 +7,10 @@ import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { readSortOptions, type SortOptions, type SortPattern } from "../keys/sort-options.ts";
 import { elementsFrom, limits, type Sortable } from "../keys/sort-order.ts";
-import { packedSearchSteps } from "./elements.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { copiedByte, depthOf, plainWith, scannedByte } from "../../engine/limits/work.ts";
+import { plainWith } from "../../engine/limits/work.ts";
+import { copiedByte, depthOf, scannedByte } from "../../base/step-costs.ts";
+import { packedSearchSteps } from "../../values/collections/costs.ts";
 
 const stepsPerElement = 30;
 const stepsPerComparison = 4;

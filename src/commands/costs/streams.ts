@@ -10,7 +10,8 @@ import { parseRange } from "../streams/ids.ts";
 import { placeOfStreams, readReadOptions } from "../streams/read-arguments.ts";
 import { readTrimOptions } from "../streams/trim-arguments.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { bytesOfArguments, copiedByte, plainWith, scannedByte, type Work } from "../../engine/limits/work.ts";
+import { bytesOfArguments, plainWith, type Work } from "../../engine/limits/work.ts";
+import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 
 const stepsPerEntryValue = 20;
 /** For a consumer or a pending entry that is passed. */

@@ -10,9 +10,10 @@ import { bufferLengthMin } from "../../values/string/string-bytes.ts";
 import { stringOf } from "../../values/string/string-value.ts";
 import { isString, stringBytesMax } from "../../values/value.ts";
 import { tableBytes } from "../strings/longest-common-subsequence.ts";
-import { packedSearchSteps } from "./elements.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { copiedByte, movedByte, plainWith, type ReplySize, scannedByte } from "../../engine/limits/work.ts";
+import { plainWith, type ReplySize } from "../../engine/limits/work.ts";
+import { copiedByte, movedByte, scannedByte } from "../../base/step-costs.ts";
+import { packedSearchSteps } from "../../values/collections/costs.ts";
 
 /** A byte that is counted, searched or combined as part of a word. */
 const wordByte = 1 / 16;

@@ -1,23 +1,13 @@
 // The work of commands on whole values and databases, whatever the type. Deleting and renaming take constant time.
 
 import { databaseCount } from "../../keyspace/database-count.ts";
-import type { Collection } from "../../values/collections/collection.ts";
-import { HashValue } from "../../values/hash/hash-value.ts";
-import { JsonValue } from "../../values/json/json-value.ts";
-import { StreamValue } from "../../values/stream/stream-value.ts";
-import { orderSteps, packedSearchSteps } from "./elements.ts";
 import { globCost, globSteps } from "./glob.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { copiedByte, plainWith, scannedByte } from "../../engine/limits/work.ts";
+import { plainWith } from "../../engine/limits/work.ts";
+import { copiedByte, scannedByte } from "../../base/step-costs.ts";
+import { collectionTypes } from "../../values/table.ts";
 
 const stepsPerEmptyDatabase = 1500;
-/** For an object that stands for a field's expiry time, a consumer or a pending entry. */
-const stepsPerObject = 50;
-const stepsPerDocumentByte = 1 / 2;
-const stepsPerStreamNode = 500;
-const stepsPerDumpedElement = 70;
-const stepsPerRestoredElement = 100;
-const stepsPerRestoredEntry = 50;
 /** A compressed byte stands for so many at most. */
 const expansionMax = 88;
 
@@ -48,7 +38,7 @@ export const copiesValue = plainWith({
     if (lastInteger !== 1) return 0;
     const value = call.collectionAt(1);
     if (value === undefined) return call.lengthAt(1) * copiedByte;
-    return value.dataBytes * copiedByte + objectSteps(value);
+    return value.dataBytes * copiedByte + (collectionTypes[value.type].costs.copyObjects?.(value) ?? 0);
   },
 });
 
@@ -58,9 +48,7 @@ export const dumpsValue = plainWith({
   perReplyByte: scannedByte,
   before(call) {
     const value = call.collectionAt(1);
-    if (value === undefined) return 0;
-    if (value instanceof JsonValue) return 2 * objectSteps(value);
-    return (value.type === "stream" ? 0 : value.size * stepsPerDumpedElement) + objectSteps(value);
+    return value === undefined ? 0 : collectionTypes[value.type].costs.dump(value);
   },
 });
 
@@ -84,19 +72,5 @@ function restoredSteps(call: WorkMeter): number {
   }
   const value = call.collectionAt(1);
   if (value === undefined) return call.lengthAt(1) * scannedByte;
-  if (value instanceof JsonValue) return 3 * objectSteps(value);
-  // Each element is added as by a command, and first looked for.
-  const search = value.type === "list" ? 0 : packedSearchSteps(value, 0) + orderSteps(value) / 4;
-  const perElement = value.type === "stream" ? stepsPerRestoredEntry : stepsPerRestoredElement + search;
-  return value.size * perElement + value.dataBytes * scannedByte + 2 * objectSteps(value);
-}
-
-/** For the parts of a value that are objects of their own. O(groups) for a stream. */
-function objectSteps(value: Collection): number {
-  if (value instanceof HashValue) return (value.deadlines?.size ?? 0) * stepsPerObject;
-  if (value instanceof JsonValue) return value.bytes * stepsPerDocumentByte;
-  if (!(value instanceof StreamValue)) return 0;
-  let objects = 2 * (value.idempotency?.recordCount ?? 0);
-  for (const { consumers, pending } of value.groups.from()) objects += 1 + consumers.size + pending.size;
-  return objects * stepsPerObject + value.nodeCount * stepsPerStreamNode;
+  return collectionTypes[value.type].costs.restore(value);
 }

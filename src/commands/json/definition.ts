@@ -10,9 +10,10 @@ import { JsonError } from "../../values/json/json.ts";
 import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
-import { copiedByte, plainWith, scannedByte, type Work } from "../../engine/limits/work.ts";
+import { plainWith, type Work } from "../../engine/limits/work.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { holds, type TypedEntry } from "../typed-entry.ts";
+import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 
 export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 export const path: ArgumentSpec = { name: "path", type: "string" };

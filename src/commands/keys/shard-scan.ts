@@ -10,12 +10,13 @@ import type { DataContext } from "../../engine/context.ts";
 import { globCost } from "../costs/glob.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { keySteps } from "../costs/scans.ts";
-import { plainWith, scannedByte } from "../../engine/limits/work.ts";
+import { plainWith } from "../../engine/limits/work.ts";
 import { parseCursor, readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import { arrayReply, bulkReply, isErrorReply, textsIn } from "../../engine/slots/encoded-replies.ts";
 import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 import { endPosition, entriesOfStep, type PositionStep, slotAt, stepAtPosition } from "./scan-positions.ts";
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
+import { scannedByte } from "../../base/step-costs.ts";
 
 export interface ScanRequest extends ScanOptions {
   readonly from: number;

@@ -12,7 +12,7 @@ import { findCollection, readCollection, type TypedEntry } from "../typed-entry.
 import { picksElements } from "../costs/elements.ts";
 import { answerMembers } from "./listing.ts";
 import { addAll } from "../../engine/effects/rewrites.ts";
-import { batches } from "../../engine/effects/spelling.ts";
+import { batches } from "../../values/command-text.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 

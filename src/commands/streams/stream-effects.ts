@@ -7,12 +7,8 @@ import type { StreamRemovals } from "../../values/stream/stream-references.ts";
 import type { StreamTrim, StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { addAll } from "../../engine/effects/rewrites.ts";
-import {
-  batches,
-  int64Text,
-  releasedConsumerName,
-  streamCountersCommand,
-} from "../../engine/effects/spelling.ts";
+import { batches, int64Text } from "../../values/command-text.ts";
+import { releasedConsumerName, streamCountersCommand } from "../../values/stream/rebuilding.ts";
 
 /** XCLAIM for those of `ids` that are pending: one for each run with the same consumer, time and count of deliveries. */
 export function addClaims(

@@ -3,7 +3,8 @@
 import { libraryPayload } from "../../rdb/function-payload.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { DataContext } from "../context.ts";
-import { type Args, fieldCommands, fieldExpiryCommand, int64Text } from "./spelling.ts";
+import { type Args, int64Text } from "../../values/command-text.ts";
+import { fieldCommands, fieldExpiryCommand } from "../../values/hash/rebuilding.ts";
 
 /** Adds commands on the selected database. */
 export function addAll({ effects, dbIndex }: DataContext, commands: Iterable<Args>): void {

@@ -1,14 +1,15 @@
 // What a call of a command costs, in steps of the script engine (script/limits.ts). Each command that scripts can call names one `Work`;
-// the files beside this one have those of each data type.
+// commands/costs has the formulas, and the record of each value type has those for whole values.
 //
 //   charge = the call + its arguments + `before` + its reply + `after` + how far it has walked in lists and streams
 //
 // A charge follows from replicated state, the arguments and the reply, never from what a node has packed, cached or loaded. It decides
-// where a logged script stops, so every number in this folder is part of feature level 9: changing one needs a new level.
+// where a logged script stops, so every number in these formulas is part of feature level 9: changing one needs a new level.
 //
 // The numbers are fitted to CPU time by test/commands/costs/every-command.test.ts. The engine counts its own share of a call itself.
 
 import type { WorkMeter } from "./meter.ts";
+import { movedByte, scannedByte } from "../../base/step-costs.ts";
 
 /** What is known of a reply that was written. */
 export interface ReplySize {
@@ -36,14 +37,6 @@ export interface Work {
   /** The work is a product of sizes, so that a short request can take hours: see limit.ts. It may depend on the options. */
   readonly multiplies: boolean | ((args: readonly string[]) => boolean);
 }
-
-/** Steps for a byte that is copied to memory in use, copied to new memory, and hashed, compared or parsed by a loop of ours. */
-export const movedByte = 1 / 64;
-export const copiedByte = 1 / 10;
-export const scannedByte = 1 / 4;
-
-/** Steps for finding a key or an element by its hash. */
-export const lookup = 15;
 
 /** For a command whose time follows its arguments and its reply. */
 export const plain: Work = {
@@ -82,9 +75,4 @@ export function bytesOfArguments(args: readonly string[], from: number): number 
   let bytes = 0;
   for (let at = from; at < args.length; at++) bytes += args[at]!.length;
   return bytes;
-}
-
-/** The depth of a binary search among `count`. Integer arithmetic: `Math.log2` may differ between machines. */
-export function depthOf(count: number): number {
-  return 32 - Math.clz32(count);
 }

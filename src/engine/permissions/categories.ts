@@ -30,16 +30,18 @@ const redisCategories: readonly string[] = [
 
 /** All categories; the last one is vlot's own. */
 export const categoryNames: readonly string[] = [
-  ...new Set([...redisCategories, ...typeRecords.map(({ aclCategory }) => aclCategory), "search", "raft"]),
+  ...new Set([
+    ...redisCategories,
+    ...typeRecords.flatMap(({ commandGroups }) => Object.values(commandGroups)),
+    "search",
+    "raft",
+  ]),
 ];
 
 const byGroup: Readonly<Partial<Record<CommandGroup, string>>> = {
-  ...Object.fromEntries(typeRecords.map(({ commandGroup, aclCategory }) => [commandGroup, aclCategory])),
-  bitmap: "bitmap",
+  ...Object.fromEntries(typeRecords.flatMap(({ commandGroups }) => Object.entries(commandGroups))),
   connection: "connection",
   generic: "keyspace",
-  geo: "geo",
-  hyperloglog: "hyperloglog",
   raft: "raft",
   scripting: "scripting",
   search: "search",

@@ -3,12 +3,11 @@
 import type { Value } from "../../values/value.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
-
-const groups: ReadonlySet<string> = new Set(["hash", "set", "sorted-set", "geo", "list", "stream", "json"]);
+import { collectionTypeOfGroup } from "../../values/table.ts";
 
 /** Whether the command's effect follows from its keys, its arguments, the time and the random numbers. */
 export function isReplayable({ group, flags }: DataCommand): boolean {
-  return groups.has(group) && flags.includes("write");
+  return collectionTypeOfGroup(group) !== undefined && flags.includes("write");
 }
 
 /** `value` is what `key` holds after the command. Null when the change depends on other keys. */

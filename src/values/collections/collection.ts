@@ -1,8 +1,7 @@
 // What lists, sets, hashes, sorted sets and streams have in common, and how they write themselves into a snapshot or a digest.
 
 import type { TextOutput } from "./listpack-entry.ts";
-
-export type CollectionType = "list" | "set" | "hash" | "zset" | "stream" | "rejson-rl";
+import type { CollectionType } from "../table.ts";
 
 /** Names as OBJECT ENCODING spells them; each stands for the form that Redis would have chosen. */
 export type CollectionEncoding =

@@ -3,13 +3,14 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Value } from "../value.ts";
-import type { Collection, CollectionType } from "./collection.ts";
+import type { Collection } from "./collection.ts";
 import { HashValue } from "../hash/hash-value.ts";
 import { integerRow, integerRowBytes, integersIn } from "../set/integer-row.ts";
 import { ListValue } from "../list/list-value.ts";
 import { bytesOfPack, type Listpack } from "./listpack.ts";
 import { SetValue } from "../set/set-value.ts";
 import { SortedSetValue } from "../sorted-set/sorted-set-value.ts";
+import type { CollectionType } from "../table.ts";
 
 /** By number, from 1 on. */
 export const packedForms = ["list", "set", "integers", "hash", "zset"] as const;

@@ -1,5 +1,5 @@
 // How much one collection may hold. Replicas must refuse the same command, wherever they have put the texts that they hold: so what counts
-// is the texts alone. Commands ask before they change anything; see engine/limits/collection-room.ts.
+// is the texts alone. Commands ask before they change anything; see engine/limits/collection-size.ts.
 
 export interface TextLimits {
   /** Of texts and values with their heads. More than blocks of the first kind hold, with what is dead between: see text-blocks.ts. */

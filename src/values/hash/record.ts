@@ -4,17 +4,24 @@ import { uint64Max } from "../../base/numbers/uint64.ts";
 import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { addPair, type RedisDigest } from "../redis-digest.ts";
-import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { type CollectionRecord, oldestRdbVersion } from "../value-type.ts";
 import { HashValue } from "./hash-value.ts";
 import { boundedDeadline, hashFormats, redisHashFormats, valkeyHashFormats } from "./rdb-reader.ts";
+import {
+  dumpElementsSteps,
+  packedSearchSteps,
+  restoreElementsSteps,
+  stepsPerObject,
+} from "../collections/costs.ts";
+import { hashCommands } from "./rebuilding.ts";
 
 const snapshotForm = 16;
 
-export const hashType: TypeRecord<HashValue> = {
+export const hashType: CollectionRecord<HashValue> = {
   level: oldestLevel,
-  commandGroup: "hash",
-  aclCategory: "hash",
+  commandGroups: { hash: "hash" },
   eventClass: "h",
+  otherEvents: ["hexpired"],
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => HashValue.read(reader) },
@@ -36,6 +43,13 @@ export const hashType: TypeRecord<HashValue> = {
     }),
   },
   digest: { typeNumber: 4, add: addHash },
+  costs: {
+    copyObjects: fieldTtlSteps,
+    dump: (hash) => dumpElementsSteps(hash) + fieldTtlSteps(hash),
+    restore: (hash) => restoreElementsSteps(hash, packedSearchSteps(hash, 0)) + 2 * fieldTtlSteps(hash),
+  },
+  elementCommands: hashCommands,
+  canGrowBy: (hash, count, bytes) => hash.hasRoomFor(count, bytes),
 };
 
 function hasFieldTtls({ deadlines }: HashValue): boolean {
@@ -64,4 +78,8 @@ function addHash(digest: RedisDigest, hash: HashValue): void {
     const field = hash.fieldAt(at);
     addPair(digest, field, hash.valueAt(at), (hash.deadlines?.of(field) ?? 0) > 0);
   }
+}
+
+function fieldTtlSteps({ deadlines }: HashValue): number {
+  return (deadlines?.size ?? 0) * stepsPerObject;
 }

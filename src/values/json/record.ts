@@ -10,7 +10,7 @@ import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { readBytes, readLength } from "../rdb/strings.ts";
 import { moduleIdOf, readModuleId, skipParts } from "../rdb/module.ts";
 import { LeftOut } from "../rdb/value-format.ts";
-import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { type CollectionRecord, oldestRdbVersion } from "../value-type.ts";
 import { decodeCbor } from "./cbor.ts";
 import { jsonPieces } from "./format.ts";
 import { JsonValue, packedBytesMax } from "./json-value.ts";
@@ -25,13 +25,14 @@ const moduleName = "ReJSON-RL";
 const textVersion = 3;
 const cborVersion = 4;
 const stringPart = 5;
+const stepsPerByte = 1 / 2;
 
-export const jsonType: TypeRecord<JsonValue> = {
+export const jsonType: CollectionRecord<JsonValue> = {
   level: documentsLevel,
   shownName: moduleName,
-  commandGroup: "json",
-  aclCategory: "json",
+  commandGroups: { json: "json" },
   eventClass: "d",
+  otherEvents: ["json.del"],
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => JsonValue.read(reader) },
@@ -51,6 +52,11 @@ export const jsonType: TypeRecord<JsonValue> = {
   },
   // The module adds nothing to Redis' digest.
   digest: { typeNumber: 5, add: () => undefined },
+  costs: {
+    copyObjects: ({ bytes }) => bytes * stepsPerByte,
+    dump: ({ bytes }) => 2 * bytes * stepsPerByte,
+    restore: ({ bytes }) => 3 * bytes * stepsPerByte,
+  },
 };
 
 function* writeDocument(output: RdbOutput, document: JsonValue): Chunks {

@@ -3,17 +3,19 @@
 import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import type { RedisDigest } from "../redis-digest.ts";
-import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { type CollectionRecord, oldestRdbVersion } from "../value-type.ts";
 import { ListValue } from "./list-value.ts";
 import { listFormats } from "./rdb-reader.ts";
+import { dumpElementsSteps, restoreElementsSteps } from "../collections/costs.ts";
+import { batches } from "../command-text.ts";
 
 const snapshotForm = 8;
 
-export const listType: TypeRecord<ListValue> = {
+export const listType: CollectionRecord<ListValue> = {
   level: oldestLevel,
-  commandGroup: "list",
-  aclCategory: "list",
+  commandGroups: { list: "list" },
   eventClass: "l",
+  otherEvents: ["sortstore"],
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => ListValue.read(reader) },
@@ -27,6 +29,8 @@ export const listType: TypeRecord<ListValue> = {
   },
   rdb: { formatOf: () => 1, versionOf: () => oldestRdbVersion, write: writeList, readers: () => listFormats },
   digest: { typeNumber: 1, add: addList },
+  costs: { dump: dumpElementsSteps, restore: (list) => restoreElementsSteps(list, 0) },
+  elementCommands: (key, list) => batches(["RPUSH", key], elementsOf(list)),
 };
 
 function* writeList(output: RdbOutput, list: ListValue): Chunks {
@@ -44,4 +48,9 @@ function addList(digest: RedisDigest, list: ListValue): void {
     digest.chain(place.text);
     place.forward();
   }
+}
+
+function* elementsOf(list: ListValue): Iterable<string> {
+  const place = list.placeAt(0);
+  for (let left = list.size; left > 0; left--, place.forward()) yield place.text;
 }

@@ -4,16 +4,19 @@ import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
 import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import { addPair, type RedisDigest } from "../redis-digest.ts";
-import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
+import { type CollectionRecord, oldestRdbVersion } from "../value-type.ts";
 import { SortedSetValue } from "./sorted-set-value.ts";
 import { sortedSetFormats } from "./rdb-reader.ts";
+import { formatDouble } from "../../base/numbers/format-double.ts";
+import { dumpElementsSteps, packedSearchSteps, restoreElementsSteps } from "../collections/costs.ts";
+import { batches } from "../command-text.ts";
+import { orderSteps } from "./costs.ts";
 
 const snapshotForm = 20;
 
-export const sortedSetType: TypeRecord<SortedSetValue> = {
+export const sortedSetType: CollectionRecord<SortedSetValue> = {
   level: oldestLevel,
-  commandGroup: "sorted-set",
-  aclCategory: "sortedset",
+  commandGroups: { "sorted-set": "sortedset", geo: "geo" },
   eventClass: "z",
   snapshot: {
     formOf: () => snapshotForm,
@@ -27,6 +30,12 @@ export const sortedSetType: TypeRecord<SortedSetValue> = {
     readers: () => sortedSetFormats,
   },
   digest: { typeNumber: 3, add: addSortedSet },
+  costs: {
+    dump: dumpElementsSteps,
+    restore: (set) => restoreElementsSteps(set, packedSearchSteps(set, 0) + orderSteps(set) / 4),
+  },
+  elementCommands: (key, set) => batches(["ZADD", key], scoresAndMembersOf(set)),
+  canGrowBy: (set, count, bytes) => set.hasRoomFor(count, bytes),
 };
 
 /** Highest score first, as Redis writes it: then it loads fastest. */
@@ -44,4 +53,10 @@ function addSortedSet(digest: RedisDigest, set: SortedSetValue): void {
   for (let at = set.first(); at >= 0; at = set.next(at)) {
     addPair(digest, set.memberAt(at), formatByGrisu(set.scoreAt(at)));
   }
+}
+
+function* scoresAndMembersOf(set: SortedSetValue): Iterable<string> {
+  const place = set.placeAt(0);
+  for (let left = set.size; left > 0; left--, place.forward())
+    yield* [formatDouble(place.score), place.member];
 }

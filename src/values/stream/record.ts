@@ -3,19 +3,23 @@
 import { oldestLevel } from "../../base/version.ts";
 import type { ValueFormats } from "../rdb/value-format.ts";
 import type { RedisDigest } from "../redis-digest.ts";
-import type { RdbSource, TypeRecord } from "../value-type.ts";
+import type { CollectionRecord, RdbSource } from "../value-type.ts";
 import { redisStreamFormats, streamFileFormats, streamFormats } from "./rdb-reader.ts";
 import { streamFormOf, versionOfStreamForm, writeStream } from "./rdb-writer.ts";
 import { collectStream, readStream } from "./stream-builder.ts";
 import type { StreamValue } from "./stream-value.ts";
+import { scannedByte } from "../../base/step-costs.ts";
+import { stepsPerObject } from "../collections/costs.ts";
+import { streamCommands } from "./rebuilding.ts";
 
 const snapshotForm = 24;
 const extendedSnapshotForm = 28;
+const stepsPerNode = 500;
+const stepsPerRestoredEntry = 50;
 
-export const streamType: TypeRecord<StreamValue> = {
+export const streamType: CollectionRecord<StreamValue> = {
   level: oldestLevel,
-  commandGroup: "stream",
-  aclCategory: "stream",
+  commandGroups: { stream: "stream" },
   eventClass: "t",
   snapshot: {
     formOf: (stream) => (stream.isExtended ? extendedSnapshotForm : snapshotForm),
@@ -33,6 +37,13 @@ export const streamType: TypeRecord<StreamValue> = {
     readers: readersFor,
   },
   digest: { typeNumber: 6, add: addStream },
+  costs: {
+    copyObjects: objectSteps,
+    dump: objectSteps,
+    restore: (stream) =>
+      stream.size * stepsPerRestoredEntry + stream.dataBytes * scannedByte + 2 * objectSteps(stream),
+  },
+  elementCommands: streamCommands,
 };
 
 function readersFor({ kind, writer }: RdbSource): ValueFormats {
@@ -45,4 +56,11 @@ function addStream(digest: RedisDigest, stream: StreamValue): void {
     digest.chain(`${ms}.${seq}`);
     for (const text of fields) digest.chain(text);
   }
+}
+
+/** For nodes, groups, consumers, pending entries and idempotency records. O(groups). */
+function objectSteps(stream: StreamValue): number {
+  let objects = 2 * (stream.idempotency?.recordCount ?? 0);
+  for (const { consumers, pending } of stream.groups.from()) objects += 1 + consumers.size + pending.size;
+  return objects * stepsPerObject + stream.nodeCount * stepsPerNode;
 }

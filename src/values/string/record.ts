@@ -9,8 +9,7 @@ export const stringForms = { text: 0, integer: 4 } as const;
 
 export const stringType: TypeRecord<StringValue> = {
   level: 1,
-  commandGroup: "string",
-  aclCategory: "string",
+  commandGroups: { string: "string", bitmap: "bitmap", hyperloglog: "hyperloglog" },
   eventClass: "$",
   snapshot: {
     formOf: (value) => (typeof value === "number" ? stringForms.integer : stringForms.text),

@@ -1,13 +1,13 @@
 // The part of a keyspace that effects have to reproduce, read from vlot and from a real server.
 
 import { parseInteger } from "../../../src/base/numbers/parse-integer.ts";
-import { releasedConsumerName } from "../../../src/engine/effects/spelling.ts";
 import type { KeyEntry } from "../../../src/keyspace/key-entry.ts";
 import { contentOf, type ValueContent } from "../../support/value-content.ts";
 import { bulkOf, elementsOf } from "../comparison/reply-text.ts";
 import type { Release } from "../targets/real-servers.ts";
 import { contentInRedis } from "../targets/redis-content.ts";
 import type { Target } from "../targets/target.ts";
+import { releasedConsumerName } from "../../../src/values/stream/rebuilding.ts";
 
 export interface KeyContent {
   /** 0 without a TTL. */

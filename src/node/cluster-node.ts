@@ -29,16 +29,15 @@ import { clusterNodeViews } from "./membership/cluster-view.ts";
 import type { Coordinator } from "../sharding/coordination/cross-shard/coordinator.ts";
 import { ClusterMember } from "./cluster-member.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
-import { askLeader, askNode } from "./requests/leader-call.ts";
+import { askLeader, callNode, replyOf } from "./requests/node-call.ts";
 import { noMajority } from "./membership/majority.ts";
 import type { MemberDisposition } from "./member-options.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
-import { type CommandsElsewhere, sendElsewhere } from "./requests/commands-elsewhere.ts";
+import { type RemotePipeline, sendElsewhere } from "./requests/remote-call.ts";
 import { askAs, writeAs } from "./requests/own-call.ts";
 import { executeOn } from "./own-data.ts";
 import { gossipOfMember } from "../sharding/coordination/shard-gossip.ts";
 import type { RemoteShardProxy } from "../sharding/coordination/remote-shard-proxy.ts";
-import { pushUsers } from "../sharding/coordination/definition-push.ts";
 import { isForOwnSlot, slotRefusal } from "../sharding/coordination/slot-admission.ts";
 import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
@@ -419,8 +418,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean {
-    const { keyspace } = this;
-    return keyspace !== null && pushUsers(this.#options, keyspace, names, done);
+    return this.#member?.sharding.pushUsers(names, done) === true;
   }
 
   afterRelay(shardId: string, index: number, done: () => void): boolean {
@@ -443,12 +441,12 @@ export class ClusterNode implements ClusterPort, StatusSource {
     askAs(this, this.#options.commands, call, done);
   }
 
-  sendElsewhere(sent: CommandsElsewhere, done: (result: SentElsewhere) => void): void {
+  sendElsewhere(sent: RemotePipeline, done: (result: SentElsewhere) => void): void {
     sendElsewhere(this.#options, sent, done);
   }
 
   askOther(address: Address, args: readonly string[], done: (answer: ReplyValue | null) => void): void {
-    askNode({ ...this.#options, address, args }, done);
+    callNode(this.#options, { address, args }, (answer) => done(replyOf(answer)));
   }
 
   get shardGossip(): ShardGossip | null {
@@ -458,7 +456,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   askLeader(args: readonly string[], done: Done): void {
-    askLeader({ ...this.#options, leader: this.#present().leader, args }, done);
+    askLeader(this.#options, this.#present().leader, args, done);
   }
 
   digest(): { readonly appliedIndex: number; readonly digest: string } {

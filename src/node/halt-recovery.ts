@@ -19,7 +19,7 @@ import { isAfter, type LogIndex, type Member, type NodeId } from "../raft/types.
 import { errors } from "../resp/errors.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import { askLeader, askNode } from "./requests/leader-call.ts";
+import { askLeader, callNode, replyOf } from "./requests/node-call.ts";
 import type { Done } from "./requests/request.ts";
 
 export interface HaltRecoveryOptions {
@@ -154,8 +154,9 @@ export class HaltRecovery implements HaltPort {
 
   #stateOf(other: Member, done: (state: ApplyState | null) => void): void {
     if (other.id === this.#options.member.id) return done(this.state);
-    askNode({ ...this.#options, address: other, args: ["RAFT.HALT", "STATE"] }, (answer) => {
-      const items = answer?.kind === "array" ? answer.items : [];
+    callNode(this.#options, { address: other, args: ["RAFT.HALT", "STATE"] }, (answer) => {
+      const reply = replyOf(answer);
+      const items = reply?.kind === "array" ? reply.items : [];
       const state = applyStateOf(items.map((item) => (item.kind === "integer" ? Number(item.value) : 0)));
       // Another node may have its address now.
       done(state.nodeId === other.id ? state : null);
@@ -163,7 +164,7 @@ export class HaltRecovery implements HaltPort {
   }
 
   #askLeader(args: readonly string[], done: Done): void {
-    askLeader({ ...this.#options, leader: this.#options.member.leader, args: ["RAFT.HALT", ...args] }, done);
+    askLeader(this.#options, this.#options.member.leader, ["RAFT.HALT", ...args], done);
   }
 }
 

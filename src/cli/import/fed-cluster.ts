@@ -6,7 +6,6 @@ import { followArgs } from "../../commands/raft/following.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
-import { toolClientName } from "../../node/requests/remote-line.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { systemRandom } from "../../platform/system-random.ts";
 import type { Credentials } from "../../peer/hello.ts";
@@ -15,6 +14,7 @@ import { otherAddresses, reportOf } from "../ask-node.ts";
 import { pause } from "../pause.ts";
 import { type Lost, NodeConnection } from "../node-connection.ts";
 import { FollowError, TakenOverError } from "./follow-error.ts";
+import { toolClientName } from "../../node/requests/remote-call.ts";
 
 const answerMsMax = 10_000;
 const pauseMs = 100;

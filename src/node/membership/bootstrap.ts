@@ -19,7 +19,7 @@ import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { callRemote } from "../requests/remote-call.ts";
-import type { RemoteAnswer } from "../requests/remote-line.ts";
+import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
 /** What a node says of itself to one that wants to found or join. */

@@ -12,7 +12,7 @@ import type { NodeId } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { callRemote } from "../requests/remote-call.ts";
-import type { RemoteAnswer } from "../requests/remote-line.ts";
+import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
 export interface JoinOptions {

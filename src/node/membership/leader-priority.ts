@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { levelOf, type Member, type NodeId, noNode } from "../../raft/types.ts";
-import { askLeader } from "../requests/leader-call.ts";
+import { askLeader } from "../requests/node-call.ts";
 
 /** What decides whether a node is fit to lead. */
 export interface ReplicaState {
@@ -127,7 +127,7 @@ export class LeaderPriority {
       `This node has a higher leader-priority than node ${member.raft.leaderId}: requesting leadership`,
     );
     const args = ["RAFT.TRANSFER_LEADER", String(member.id)];
-    askLeader({ ...this.#options, leader: member.leader, args }, (error) => {
+    askLeader(this.#options, member.leader, args, (error) => {
       if (error !== null)
         logger.notice(`Leadership was not transferred, and will be requested again later: ${error}`);
     });

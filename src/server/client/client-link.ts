@@ -1,8 +1,8 @@
 // How a client is connected, which decides the addresses of nodes that it is shown.
 
-import { toolClientName } from "../../node/requests/remote-line.ts";
 import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { Client } from "./client.ts";
+import { toolClientName } from "../../node/requests/remote-call.ts";
 
 /** Follows the client's name, by which vlot's own tools ask for the addresses that nodes use. */
 export class LinkOfClient implements ClientLink {

@@ -5,10 +5,11 @@ import { moveCommand, parseStatus } from "../entries/move-entries.ts";
 import type { PastMove } from "../state/move.ts";
 import type { Shard } from "../state/shard.ts";
 import { formatSlots } from "../state/slots.ts";
-import type { ShardMember } from "./member.ts";
-import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
-export interface AbandonedMovesOptions extends RemoteShardCallOptions {
+export interface AbandonedMovesOptions extends Pick<ShardEnvironment, "clock"> {
+  readonly calls: ShardCalls;
   readonly member: Pick<ShardMember, "disposition" | "replica">;
 }
 
@@ -54,8 +55,7 @@ export class AbandonedMoves {
 
   #tell(shard: Shard, move: PastMove, words: readonly string[]): void {
     const { target } = move;
-    const nodes = shard.remoteShards.get(target)?.nodes ?? [];
-    callRemoteShard(this.#options, { shard: target, nodes, args: [moveCommand.name, ...words] }, (answer) => {
+    this.#options.calls.relay({ shardId: target, args: [moveCommand.name, ...words] }, (answer) => {
       const stage = answer?.kind === "bulk" ? parseStatus(answer.text)?.stage : undefined;
       if (stage === "refused" && words[0] === "refuse")
         return this.#tell(shard, move, ["forget", move.id, "now"]);

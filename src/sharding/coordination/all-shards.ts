@@ -4,12 +4,12 @@ import type { ShardsPort } from "../../engine/ports/shards-port.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { addressParts } from "../state/remote-shard.ts";
 import { type KnownLevels, levelOfShard } from "../state/remote-levels.ts";
-import { credentialsOf } from "../../node/configured.ts";
-import type { ShardCalls } from "./cross-shard/shard-calls.ts";
-import { IdleLines } from "./idle-lines.ts";
-import type { RemoteShardCallOptions } from "./remote-shard-calls.ts";
+import { ConnectionPool } from "../../node/requests/connection-pool.ts";
+import type { ShardCalls } from "./shard-calls.ts";
+import type { ShardEnvironment } from "./member.ts";
+import { replyOf } from "../../node/requests/node-call.ts";
 
-export interface AllShardsOptions extends RemoteShardCallOptions {
+export interface AllShardsOptions extends Pick<ShardEnvironment, "clock"> {
   readonly calls: ShardCalls;
   readonly levels: () => KnownLevels;
 }
@@ -17,7 +17,7 @@ export interface AllShardsOptions extends RemoteShardCallOptions {
 /** One for each member. */
 export class AllShards implements ShardsPort {
   readonly #options: AllShardsOptions;
-  readonly #lines = new IdleLines();
+  readonly #pool = new ConnectionPool();
 
   constructor(options: AllShardsOptions) {
     this.#options = options;
@@ -54,16 +54,8 @@ export class AllShards implements ShardsPort {
     timeoutMs: number,
     done: (answer: ReplyValue | null) => void,
   ): void {
-    const { clock, config, network } = this.#options;
-    const call = {
-      clock,
-      network,
-      ...addressParts(address),
-      credentials: credentialsOf(config),
-      args,
-      timeoutMs,
-    };
-    this.#lines.call(call, (answer) => done(answer.kind === "reply" ? answer.value : null));
+    const call = { address: addressParts(address), args, timeoutMs, pool: this.#pool };
+    this.#options.calls.callNode(call, (answer) => done(replyOf(answer)));
   }
 
   levelOf(shardId: string): number {
@@ -71,6 +63,6 @@ export class AllShards implements ShardsPort {
   }
 
   hangUp(): void {
-    this.#lines.close();
+    this.#pool.close();
   }
 }

@@ -7,12 +7,10 @@ import { errors } from "../../resp/errors.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
-import { callRemoteShard } from "./remote-shard-calls.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
-export interface DefinitionGossipOptions extends Pick<
-  ShardEnvironment,
-  "clock" | "commands" | "config" | "logger" | "network"
-> {
+export interface DefinitionGossipOptions extends Pick<ShardEnvironment, "clock" | "commands" | "logger"> {
+  readonly calls: ShardCalls;
   readonly member: LeadingMember & Pick<ShardMember, "level" | "rules" | "raft" | "replica">;
   /** A shard knows more than before. */
   readonly told: () => void;
@@ -112,12 +110,11 @@ export class DefinitionGossip {
     const { clock, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
     const { words, revision } = changesAfter(keyspace, told.revision);
-    const nodes = keyspace.shard?.remoteShards.get(id)?.nodes ?? [];
     const args = [defineCommand.name, "hear", ...words];
     told.isBusy = true;
     let isOlder = false;
     const refused = (text: string): void => void (isOlder ||= text === errors.syntax);
-    callRemoteShard(this.#options, { shard: id, nodes, args, refused }, (answer) => {
+    this.#options.calls.relay({ shardId: id, args, refused }, (answer) => {
       told.isOlder = isOlder && answer === null;
       if (answer !== null) Object.assign(told, { revision, behindMs: clock.monotonicMs(), hasWarned: false });
       else this.#warn(id, told);

@@ -3,7 +3,12 @@
 
 import { defineCommand, definitionWords } from "../entries/definition-entries.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
+import type { ShardCalls } from "./shard-calls.ts";
+import type { ShardEnvironment } from "./member.ts";
+
+export interface DefinitionPushOptions extends Pick<ShardEnvironment, "clock" | "config"> {
+  readonly calls: ShardCalls;
+}
 
 const retryMs = 250;
 
@@ -12,12 +17,11 @@ const retryMs = 250;
  * without a call, if there is nothing to send.
  */
 export function pushUsers(
-  options: RemoteShardCallOptions,
+  { calls, clock, config }: DefinitionPushOptions,
   keyspace: Keyspace,
   names: readonly string[],
   done: (isEverywhere: boolean) => void,
 ): boolean {
-  const { clock, config } = options;
   const { shard } = keyspace;
   const words = names.flatMap((name) => definitionWords(keyspace, "user", name));
   if (shard === null || shard.remoteShards.size === 0 || words.length === 0) return false;
@@ -35,8 +39,8 @@ export function pushUsers(
     for (const id of open) {
       const nodes = shard.remoteShards.get(id)?.nodes ?? [];
       const first = round % Math.max(1, nodes.length);
-      const call = { shard: id, nodes: [...nodes.slice(first), ...nodes.slice(0, first)], args };
-      callRemoteShard(options, call, (answer) => {
+      const call = { shardId: id, nodes: [...nodes.slice(first), ...nodes.slice(0, first)], args };
+      calls.relay(call, (answer) => {
         if ((answer === null && shard.remoteShards.has(id)) || !open.delete(id) || open.size > 0) return;
         timer.cancel();
         done(true);

@@ -11,12 +11,13 @@ import type { ShardId } from "../state/slot-table.ts";
 import { isRetired } from "../state/takeover.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
-import { callRemoteShard } from "./remote-shard-calls.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
 export interface LostShardWatchOptions extends Pick<
   ShardEnvironment,
-  "clock" | "commands" | "config" | "logger" | "network"
+  "clock" | "commands" | "config" | "logger"
 > {
+  readonly calls: ShardCalls;
   readonly member: LeadingMember & Pick<ShardMember, "level" | "rules" | "replica">;
   /** Commands that were held may go on. */
   readonly slotsReopened: () => void;
@@ -95,7 +96,7 @@ export class LostShardWatch {
     this.#nextAskMs = Infinity;
     for (const [other, { nodes }] of remoteShards)
       for (const node of nodes)
-        callRemoteShard(this.#options, { shard: other, nodes: [node], args }, (answer) => {
+        this.#options.calls.relay({ shardId: other, nodes: [node], args }, (answer) => {
           if (answer?.kind === "integer" && Number(answer.value) === 1) {
             this.#standing = "lost";
             finish();
@@ -136,7 +137,7 @@ export class LostShardWatch {
       let isTold = false;
       const args = barArgs(shardedClusterId, id, known);
       for (const node of known.nodes)
-        callRemoteShard(this.#options, { shard: id, nodes: [node], args }, (answer) => {
+        this.#options.calls.relay({ shardId: id, nodes: [node], args }, (answer) => {
           isTold ||= answer !== null;
           if (--open === 0 && !isTold) this.#nextTellMs.set(id, nowMs + this.#timeoutMs);
         });

@@ -13,8 +13,8 @@ import type { ShardGossip } from "../state/remote-shard.ts";
 import type { Shard } from "../state/shard.ts";
 import { noShardedCluster } from "../state/sharded-cluster.ts";
 import type { ShardId } from "../state/slot-table.ts";
-import type { ShardMember } from "./member.ts";
-import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
 /** The member that tells. */
 export type DescribedMember = Pick<
@@ -22,7 +22,8 @@ export type DescribedMember = Pick<
   "id" | "lastLeaderId" | "members" | "raft" | "replica" | "tlsPortOf"
 >;
 
-export interface ShardGossipOptions extends RemoteShardCallOptions {
+export interface ShardGossipOptions extends Pick<ShardEnvironment, "clock"> {
+  readonly calls: ShardCalls;
   readonly member: DescribedMember & Pick<ShardMember, "disposition">;
 }
 
@@ -120,10 +121,8 @@ export class ShardGossiper {
 
   /** One after the other. */
   #tell(id: ShardId, told: Told, [first, ...rest]: readonly Word[], done: (isTold: boolean) => void): void {
-    const { shard } = this.#options.member.replica.stateMachine.keyspace;
     if (first === undefined) return done(true);
-    const call = { shard: id, nodes: shard?.remoteShards.get(id)?.nodes ?? [], args: first.args };
-    callRemoteShard(this.#options, call, (answer) => {
+    this.#options.calls.relay({ shardId: id, args: first.args }, (answer) => {
       if (answer === null) return done(false);
       told.gossip.set(first.about, first.content);
       this.#tell(id, told, rest, done);

@@ -7,11 +7,12 @@ import { messagesCommand, relayedCommand, spreadCommand } from "../entries/sprea
 import { levelOfAllShards } from "../state/remote-levels.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import type { Request } from "../../node/requests/request.ts";
-import { IdleLines } from "./idle-lines.ts";
-import type { ShardMember } from "./member.ts";
-import { callRemoteShard, type RemoteShardCallOptions } from "./remote-shard-calls.ts";
+import { ConnectionPool } from "../../node/requests/connection-pool.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
-export interface ShardMessagesOptions extends RemoteShardCallOptions {
+export interface ShardMessagesOptions extends Pick<ShardEnvironment, "clock" | "config"> {
+  readonly calls: ShardCalls;
   readonly member: Pick<ShardMember, "raft" | "replica">;
   /** Offers all commands that are held again. */
   readonly offerHeld: () => void;
@@ -50,7 +51,7 @@ const retryMs = 50;
 
 export class ShardMessages {
   readonly #options: ShardMessagesOptions;
-  readonly #lines = new IdleLines();
+  readonly #pool = new ConnectionPool();
   readonly #recent = new MessageQueue(recentLimits);
   #outboxes = new Map<ShardId, Outbox>();
   /** The term for which this node has filled the outboxes; 0 while it does not lead. */
@@ -64,7 +65,7 @@ export class ShardMessages {
 
   stop(): void {
     this.#outboxes = new Map();
-    this.#lines.close();
+    this.#pool.close();
   }
 
   /** To be called when entries have been applied, and now and then. */
@@ -146,7 +147,7 @@ export class ShardMessages {
   }
 
   #send(id: ShardId): void {
-    const { clock, member } = this.#options;
+    const { calls, clock, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     const outbox = this.#outboxes.get(id);
     const nodes = shard?.remoteShards.get(id)?.nodes;
@@ -160,8 +161,7 @@ export class ShardMessages {
       ? [messagesCommand.name, shard.id, String(index), String(ordinal), ...sent.flatMap(numberedWords)]
       : [spreadCommand.name, ...sent.flatMap(({ channel, text }) => [channel, text])];
     outbox.calledMs = clock.monotonicMs();
-    const options = { ...this.#options, lines: this.#lines };
-    callRemoteShard(options, { shard: id, nodes, args, isOnce: !isNumbered }, (answer) => {
+    calls.relay({ shardId: id, nodes, args, isAtMostOnce: !isNumbered, pool: this.#pool }, (answer) => {
       outbox.calledMs = null;
       outbox.isSilent = answer === null;
       if (answer !== null || !isNumbered) outbox.messages.remove(sent);

@@ -11,15 +11,16 @@ import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-
 import type { Request } from "../../node/requests/request.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import { MigrationDriver } from "./migration-driver.ts";
-import { IdleLines } from "./idle-lines.ts";
+import { ConnectionPool } from "../../node/requests/connection-pool.ts";
 import { type MoveWork, restMsAfter } from "./move-pace.ts";
-import { callRemoteShard } from "./remote-shard-calls.ts";
 import { defaultMigrationLimits } from "./stepwise-copy.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
 export interface ShardMovesOptions extends Pick<
   ShardEnvironment,
-  "clock" | "commands" | "config" | "logger" | "migrationLimits" | "network" | "siblings"
+  "clock" | "commands" | "logger" | "migrationLimits"
 > {
+  readonly calls: ShardCalls;
   readonly member: LeadingMember & Pick<ShardMember, "raft" | "replica">;
   /** A shard has what it needs for its first slots: users and functions. */
   readonly isInformed: (id: ShardId) => boolean;
@@ -39,7 +40,7 @@ const freeingLookMs = 200;
 export class ShardMoves {
   readonly #options: ShardMovesOptions;
   readonly #drivers = new Map<string, MigrationDriver>();
-  readonly #lines = new IdleLines();
+  readonly #pool = new ConnectionPool();
   /** Moves whose slots are about to be fenced. */
   readonly #closing = new Set<string>();
   /** Those for whose slots nobody is answered just now. */
@@ -62,7 +63,7 @@ export class ShardMoves {
 
   stop(): void {
     this.#isStopped = true;
-    this.#lines.close();
+    this.#pool.close();
   }
 
   /** To be called when entries have been applied, and now and then. Costs next to nothing while no slot is moving. */
@@ -84,7 +85,7 @@ export class ShardMoves {
   #chooseDrivers(shard: Shard): void {
     const { outgoingMigrations } = shard;
     for (const id of this.#drivers.keys()) if (!outgoingMigrations.has(id)) this.#drop(id);
-    if (outgoingMigrations.size === 0) this.#lines.close();
+    if (outgoingMigrations.size === 0) this.#pool.close();
     let copying = 0;
     for (const { id, stage, target } of outgoingMigrations.values()) {
       // The takeover decides about these slots.
@@ -248,8 +249,7 @@ export class ShardMoves {
     assert(shard !== null, "one of several shards");
     // It has left, with everything decided and forgotten, or is lost.
     if (shard.departed.has(target) || shard.lost.has(target)) return done("gone 0 ");
-    const nodes = shard.remoteShards.get(target)?.nodes ?? [];
-    callRemoteShard({ ...this.#options, lines: this.#lines }, { shard: target, nodes, args }, (answer) => {
+    this.#options.calls.relay({ shardId: target, args, pool: this.#pool }, (answer) => {
       done(answer?.kind === "bulk" ? answer.text : null);
     });
   }

@@ -8,7 +8,6 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { Coordinator } from "./cross-shard/coordinator.ts";
 import { LockQueue } from "./cross-shard/lock-queue.ts";
 import { Resolver } from "./cross-shard/resolver.ts";
-import { ShardCalls } from "./cross-shard/shard-calls.ts";
 import type { CrossShardStatus } from "./cross-shard/status.ts";
 import {
   refusalByShard,
@@ -20,7 +19,6 @@ import {
 import { requeueCommand } from "../../commands/waiting/requeue.ts";
 import type { Requeued } from "../../node/requests/unheard-answers.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
-import { callRemoteShard } from "./remote-shard-calls.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { TransportOptions } from "../../peer/transport-options.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -29,14 +27,18 @@ import { AllShards } from "./all-shards.ts";
 import { DefinitionGossip } from "./definition-gossip.ts";
 import { LostShardWatch } from "./lost-shard-watch.ts";
 import { RemoteShardProxy } from "./remote-shard-proxy.ts";
-import { ShardMoves, type ShardMovesOptions } from "./shard-moves.ts";
+import { ShardMoves } from "./shard-moves.ts";
 import { ShardMessages } from "./shard-messages.ts";
 import { SiblingShards } from "./sibling-shards.ts";
 import { AbandonedMoves } from "./abandoned-moves.ts";
-import { ShardGossiper, type ShardGossipOptions } from "./shard-gossip.ts";
+import { ShardGossiper } from "./shard-gossip.ts";
+import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
+import { ForwardedCalls } from "./forwarded-calls.ts";
+import { pushUsers } from "./definition-push.ts";
 
-export interface ShardingOptions
-  extends ShardEnvironment, Omit<ShardMovesOptions, "isInformed" | "lacksIndexChange">, ShardGossipOptions {
+export interface ShardingOptions extends ShardEnvironment {
+  /** Commands that were held may go on. */
+  readonly slotsReopened: () => void;
   readonly member: ShardMember;
   readonly linkOptions: TransportOptions;
   /** What this build can do. */
@@ -57,10 +59,11 @@ export class Sharding {
   readonly proxy: RemoteShardProxy;
   readonly definitions: DefinitionGossip;
   readonly lostShards: LostShardWatch;
-  readonly calls: ShardCalls;
   readonly all: AllShards;
   readonly coordinator: Coordinator;
   readonly locks: LockQueue;
+  readonly #calls: ShardCalls;
+  readonly #forwarded: ForwardedCalls;
   readonly #resolver: Resolver;
   readonly #options: ShardingOptions;
   readonly #moves: ShardMoves;
@@ -89,19 +92,24 @@ export class Sharding {
         sessionClosed: (session) => member.proxyTarget.sessionClosed(session),
       },
       changed: () => {
-        this.calls.retry();
+        this.#forwarded.retry();
         events.changed();
       },
       repliesWritten: () => events.repliesWritten(),
     });
-    const calls = new ShardCalls(options);
-    this.calls = calls;
-    this.all = new AllShards({ ...options, calls, levels: () => member.replica.stateMachine.keyspace });
-    this.coordinator = new Coordinator({ ...options, calls });
-    this.#resolver = new Resolver({ ...options, calls });
+    this.#forwarded = new ForwardedCalls(options);
+    this.#calls = newShardCalls(
+      options,
+      this.#forwarded,
+      (id) => member.replica.stateMachine.keyspace.shard?.remoteShards.get(id)?.nodes ?? [],
+    );
+    const shared = { ...options, calls: this.#calls };
+    this.all = new AllShards({ ...shared, levels: () => member.replica.stateMachine.keyspace });
+    this.coordinator = new Coordinator(shared);
+    this.#resolver = new Resolver(shared);
     const offerHeld = (): void => {
       member.proxyTarget.standingChanged();
-      calls.retry();
+      this.#forwarded.retry();
       events.changed();
     };
     this.locks = new LockQueue({
@@ -109,17 +117,17 @@ export class Sharding {
       transactions: () => member.replica.stateMachine.keyspace.shard?.transactions ?? null,
       offerHeld,
     });
-    this.definitions = new DefinitionGossip({ ...options, told: () => this.#moves.look() });
+    this.definitions = new DefinitionGossip({ ...shared, told: () => this.#moves.look() });
     this.#moves = new ShardMoves({
-      ...options,
+      ...shared,
       isInformed: (id) => this.definitions.isInformed(id),
       lacksIndexChange: (id) => this.definitions.lacksIndexChange(id),
     });
-    this.#abandoned = new AbandonedMoves(options);
-    this.lostShards = new LostShardWatch(options);
-    this.#gossip = new ShardGossiper(options);
-    this.#messages = new ShardMessages({ ...options, offerHeld });
-    this.#siblings = new SiblingShards({ ...options, siblings: options.siblings ?? null });
+    this.#abandoned = new AbandonedMoves(shared);
+    this.lostShards = new LostShardWatch(shared);
+    this.#gossip = new ShardGossiper(shared);
+    this.#messages = new ShardMessages({ ...shared, offerHeld });
+    this.#siblings = new SiblingShards({ ...shared, siblings: options.siblings ?? null });
   }
 
   /** Null while the cluster is the only shard. */
@@ -135,7 +143,7 @@ export class Sharding {
   stop(): void {
     this.#moves.stop();
     this.#siblings.stop();
-    this.calls.stop();
+    this.#forwarded.stop();
     this.#messages.stop();
     this.all.hangUp();
     this.proxy.stop();
@@ -159,6 +167,12 @@ export class Sharding {
     this.#messages.published(channel, message);
   }
 
+  /** As `ClusterPort.pushUsers`. */
+  pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean {
+    const { keyspace } = this.#options.member.replica.stateMachine;
+    return pushUsers({ ...this.#options, calls: this.#calls }, keyspace, names, done);
+  }
+
   /** As `UnheardAnswersOptions.sendOn`. */
   sendOn({ args, dbIndex }: Requeued, done: (wasNotExecuted: boolean) => void): boolean {
     const { commands, member } = this.#options;
@@ -171,9 +185,8 @@ export class Sharding {
     const [owner = "", ...others] = new Set(slots.map((slot) => shard.table.ownerOf(slot)));
     // An element that was moved to a list of another shard stays there.
     if (others.length > 0) return true;
-    const nodes = shard.remoteShards.get(owner)?.nodes ?? [];
-    const call = { shard: owner, nodes, args: [String(dbIndex), ...args], isOnce: true };
-    callRemoteShard(this.#options, call, (_answer, wasNotExecuted) => done(wasNotExecuted));
+    const call = { shardId: owner, args: [String(dbIndex), ...args], isAtMostOnce: true };
+    this.#calls.relay(call, (_answer, wasNotExecuted) => done(wasNotExecuted));
     return true;
   }
 

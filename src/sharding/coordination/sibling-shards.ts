@@ -19,13 +19,13 @@ import { type Handover, type LedShard, nextHandover } from "../state/leader-plac
 import { addressParts } from "../state/remote-shard.ts";
 import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
-import { askNode } from "../../node/requests/leader-call.ts";
-import type { Siblings } from "./member.ts";
-import type { RemoteShardCallOptions } from "./remote-shard-calls.ts";
+import type { ShardEnvironment, Siblings } from "./member.ts";
 import { gossipOfMember, type ShardGossipOptions } from "./shard-gossip.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 
-export interface SiblingShardsOptions extends RemoteShardCallOptions {
+export interface SiblingShardsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
   readonly logger: Logger;
+  readonly calls: ShardCalls;
   readonly member: ShardGossipOptions["member"];
   readonly siblings: Siblings | null;
 }
@@ -254,17 +254,11 @@ export class SiblingShards {
     let open = questions.length;
     if (open === 0) return done(answers);
     for (const [at, question] of questions.entries())
-      askNode(
-        {
-          ...this.#options,
-          ...question,
-          unanswered: (reason) => this.#tellTlsFailure(question.address, reason),
-        },
-        (answer) => {
-          answers[at] = answer;
-          if (--open === 0) done(answers);
-        },
-      );
+      this.#options.calls.callNode(question, (answer) => {
+        if (answer.kind === "reply") answers[at] = answer.value;
+        else this.#tellTlsFailure(question.address, answer.reason);
+        if (--open === 0) done(answers);
+      });
   }
 
   /** Other failures to connect are normal while the nodes start. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { callRemote } from "../../../src/node/requests/remote-call.ts";
-import type { RemoteAnswer } from "../../../src/node/requests/remote-line.ts";
+import type { RemoteAnswer } from "../../../src/node/requests/resp-client.ts";
 import { plainStation, usualNetwork } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
 import { bulk, ok, ScriptedNetwork } from "../scripted-node.ts";
@@ -63,7 +63,7 @@ describe("callRemote()", () => {
     world.network.switchOn("n1");
     const refused = call(world, ["PING"]);
     world.run(500);
-    expect(refused).toEqual([{ kind: "unreachable", reason: "ECONNREFUSED" }]);
+    expect(refused).toEqual([{ kind: "unreachable", cause: "connect", reason: "ECONNREFUSED" }]);
     world.network.switchOff("n1");
     const silent = call(world, ["PING"]);
     world.run(999);
@@ -77,11 +77,11 @@ describe("callRemote()", () => {
     world.listen("n1", () => "close");
     const closed = call(world, ["PING"]);
     world.run(500);
-    expect(closed).toEqual([{ kind: "lost", reason: "connection closed" }]);
+    expect(closed).toEqual([{ kind: "lost", cause: "disconnect", reason: "connection closed" }]);
     world.listen("n1", () => null);
     const silent = call(world, ["PING"]);
     world.run(2000);
-    expect(silent).toEqual([{ kind: "lost", reason: "timed out" }]);
+    expect(silent).toEqual([{ kind: "lost", cause: "timeout", reason: "timed out" }]);
   });
 
   test("is lost when the answer is no RESP", () => {

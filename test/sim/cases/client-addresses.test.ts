@@ -3,10 +3,10 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { featureLevel } from "../../../src/base/version.ts";
-import { toolClientName } from "../../../src/node/requests/remote-line.ts";
 import { addressFor } from "../../../src/sharding/state/client-address.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
+import { toolClientName } from "../../../src/node/requests/remote-call.ts";
 
 const announce = (last: number): string =>
   `CONFIG SET cluster-announce-client-ipv4 203.0.113.${last} cluster-announce-client-port 700${last}`;

@@ -8,7 +8,7 @@ import type { Step } from "../../../engine/slots/splits.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Session } from "./session.ts";
-import { isTransient, type ShardReply } from "./shard-calls.ts";
+import { isTransient, type ShardReply } from "../shard-calls.ts";
 
 export interface Attempt {
   readonly session: Session;

@@ -36,7 +36,7 @@ import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
 import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
-import type { ShardCalls } from "./shard-calls.ts";
+import type { ShardCalls } from "../shard-calls.ts";
 import { awaitSlotOwners } from "./slot-owners.ts";
 import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";

@@ -6,7 +6,7 @@ import { relayedCommand } from "../../entries/spreading.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
 import { timeoutAtOf } from "./session.ts";
-import type { ShardCalls } from "./shard-calls.ts";
+import type { ShardCalls } from "../shard-calls.ts";
 
 export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
   readonly member: Pick<ShardMember, "catchUp" | "replica">;

@@ -5,7 +5,7 @@
 import { callback, type Task } from "../../../archive/task.ts";
 import type { Timer } from "../../../base/clock.ts";
 import type { Session } from "./session.ts";
-import type { ShardCall, ShardReply } from "./shard-calls.ts";
+import type { ShardCall, ShardReply } from "../shard-calls.ts";
 
 /** The other shards get this long after the first reply, plus twice the time that the first reply took. */
 const graceMs = 10;

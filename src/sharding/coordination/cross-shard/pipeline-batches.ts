@@ -11,7 +11,7 @@ import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
 import type { Session, SessionClient } from "./session.ts";
-import { isUnknownOutcome } from "./shard-calls.ts";
+import { isUnknownOutcome } from "../shard-calls.ts";
 import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 

@@ -16,7 +16,7 @@ import type { ShardId } from "../../state/slot-table.ts";
 import type { Decision, PreparedPart } from "../../state/transactions.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
 import { decoded, timeoutAtOf } from "./session.ts";
-import type { ShardCalls, ShardReply } from "./shard-calls.ts";
+import type { ShardCalls, ShardReply } from "../shard-calls.ts";
 import type { Unresolved } from "./status.ts";
 
 export interface ResolverOptions extends Pick<ShardEnvironment, "clock" | "config" | "logger"> {

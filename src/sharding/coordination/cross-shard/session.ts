@@ -11,7 +11,7 @@ import type { SlotRange } from "../../state/slots.ts";
 import type { Requester } from "../../../node/requests/request.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { ScriptPlaces } from "./scripts.ts";
-import type { ShardCall, ShardCalls, ShardReply } from "./shard-calls.ts";
+import type { ShardCall, ShardCalls, ShardReply } from "../shard-calls.ts";
 import type { CrossShardCounts } from "./status.ts";
 
 /** What a session needs to know of the client. */

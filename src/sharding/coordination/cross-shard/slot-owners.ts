@@ -6,7 +6,7 @@ import { isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import { afterRefusal } from "./attempt.ts";
 import { askAll, timeoutAtOf, pause, type Session } from "./session.ts";
-import type { ShardReply } from "./shard-calls.ts";
+import type { ShardReply } from "../shard-calls.ts";
 
 /** A slot that migrates between the answers of two shards is in neither of them. The next round finds it. */
 const roundsNeeded = 2;

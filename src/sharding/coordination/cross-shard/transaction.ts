@@ -20,7 +20,7 @@ import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import { provideScripts } from "./scripts.ts";
 import { ask, timeoutAtOf, pause, type Session } from "./session.ts";
-import { isUnknownOutcome } from "./shard-calls.ts";
+import { isUnknownOutcome } from "../shard-calls.ts";
 import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 

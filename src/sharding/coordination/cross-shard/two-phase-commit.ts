@@ -28,7 +28,7 @@ import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { ask, askAll, decoded, timeoutAtOf } from "./session.ts";
-import { isTransient, type ShardCall, type ShardReply } from "./shard-calls.ts";
+import { isTransient, type ShardCall, type ShardReply } from "../shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
 export interface Findings {

@@ -1,62 +1,30 @@
 // Sends a data command to the leader of any shard, this node's own included, on the links that forward clients' commands. A command that
 // surely was not executed is sent again until its time is up.
 
-import { byteStringOf } from "../../../base/byte-strings.ts";
-import type { Timer } from "../../../base/clock.ts";
-import { assert } from "../../../base/assert.ts";
-import { CallReport, type ReportedCall, reportMessage } from "../../../engine/call-report.ts";
-import { slotsOfCall } from "../../../engine/slots/ownership.ts";
-import { errors } from "../../../resp/errors.ts";
-import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
-import type { ShardId } from "../../state/slot-table.ts";
-import { Request, type Requester } from "../../../node/requests/request.ts";
-import { callerOf } from "../../../node/requests/write-admission.ts";
-import type { ShardEnvironment, ShardMember } from "../member.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
+import type { Timer } from "../../base/clock.ts";
+import { assert } from "../../base/assert.ts";
+import { CallReport, type ReportedCall, reportMessage } from "../../engine/call-report.ts";
+import { slotsOfCall } from "../../engine/slots/ownership.ts";
+import { errors } from "../../resp/errors.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { ShardId } from "../state/slot-table.ts";
+import { Request, type Requester } from "../../node/requests/request.ts";
+import { callerOf } from "../../node/requests/write-admission.ts";
+import type { ShardEnvironment, ShardMember } from "./member.ts";
+import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "./shard-calls.ts";
 
-export interface ShardCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "executedFor"> {
+export interface ForwardedCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "executedFor"> {
   readonly member: ShardMember;
 }
-
-export interface ShardCall {
-  readonly shardId: ShardId;
-  readonly args: readonly string[];
-  /** On the monotonic clock. */
-  readonly untilMs: number;
-  /** From then on the reply is not waited for, and is an unknown outcome. */
-  readonly abortAtMs?: number | undefined;
-  readonly dbIndex?: number;
-  /** Whose permissions count; the node's own without one. */
-  readonly user?: string;
-  readonly protocol?: 2 | 3;
-  readonly noTouch?: boolean;
-  /** It may be executed twice, so it is also sent again when its outcome is unknown. */
-  readonly isRepeatable?: boolean;
-  /** The client's command, whose report gets the messages that this call publishes. */
-  readonly reported?: ReportedCall;
-}
-
-/** The encoded reply as a byte string. Null if the time is up or the keys are another shard's by now, and nothing was executed. */
-export type ShardReply = string | null;
 
 const noReply = `-${errors.timeoutNoReply}\r\n`;
 const retryMs = 10;
 const idlePerShardMax = 64;
-const unknownOutcome = /^-TIMEOUT /;
-const notExecuted = /^-(MOVED|TRYAGAIN|CLUSTERDOWN|LOADING) /;
-
-/** Whether a reply says that the shard could not execute the command for the moment, or that nobody knows whether it has. */
-export function isTransient(reply: string): boolean {
-  return notExecuted.test(reply) || unknownOutcome.test(reply);
-}
-
-/** Whether a reply says that the command may have been executed. */
-export function isUnknownOutcome(reply: string): boolean {
-  return unknownOutcome.test(reply);
-}
 
 /** One for each member. */
-export class ShardCalls {
-  readonly #options: ShardCallsOptions;
+export class ForwardedCalls {
+  readonly #options: ForwardedCallsOptions;
   /** Those that could not be sent, oldest first. */
   readonly #waiting = new Set<OpenCall>();
   /** By shard. A leader keeps state for each client, and would have to be told of the end of each. */
@@ -64,11 +32,11 @@ export class ShardCalls {
   #timer: Timer | null = null;
   #isStopped = false;
 
-  constructor(options: ShardCallsOptions) {
+  constructor(options: ForwardedCallsOptions) {
     this.#options = options;
   }
 
-  /** `done` is called once, after this has returned, unless the returned function is called before. */
+  /** As `ShardCalls.ask`. */
   ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
     const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
     const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0, timer: null };

@@ -9,7 +9,7 @@ import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
 
 /** Between two looks: what the disks do is judged by that time. */
-const lookMs = 1000;
+const pollIntervalMs = 1000;
 
 const marks: Readonly<Record<Severity, string>> = { down: "DOWN", risk: "RISK", hint: "HINT" };
 
@@ -24,9 +24,9 @@ export async function doctor(
   const watched = polledCluster(command, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
-  await watch.look();
-  await pause(lookMs);
-  const view = await watch.look();
+  await watch.poll();
+  await pause(pollIntervalMs);
+  const view = await watch.poll();
   const { cluster, shards, moves } = view;
   const told = shards.length === 1 ? cluster : { ...cluster, shards, moves };
   console.log(

@@ -32,7 +32,7 @@ export async function skip(
   const command = { name: "skip", flags: { yes: "--yes", force: "--force" }, about, readsSettings: false };
   const watched = polledCluster(command, args, env);
   if (watched === null) return 0;
-  const { cluster, shards } = await watched.watch.look();
+  const { cluster, shards } = await watched.watch.poll();
   const stuck = shards.flatMap((shard) => {
     const halt = commandToSkip(shard.nodes);
     return halt === null ? [] : [{ shard, halt }];

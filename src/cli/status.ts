@@ -54,7 +54,7 @@ export async function status(
   const { address: start, flags, login, watch } = watched;
   const nodes = await statusOf(start, login);
   const isAnswering = (nodes[0]?.id ?? null) !== null || nodes[0]?.problem === null;
-  const whole = isAnswering ? await watch.lookIfSeveral() : null;
+  const whole = isAnswering ? await watch.pollIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   const archive = archiveSummary([{ nodes }]);
   if (flags.has("json")) console.log(JSON.stringify({ nodes, archive }, null, 2));

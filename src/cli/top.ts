@@ -40,7 +40,7 @@ export async function top(
   process.on("SIGTERM", leave);
   if (isTerminal) process.stdout.write(`${hideCursor}${toTop}${clearBelow}`);
   for (let pictures = 1; ; pictures++) {
-    const lines = screenOf(await watch.look(), new Date(systemClock.wallMs())).map(printable);
+    const lines = screenOf(await watch.poll(), new Date(systemClock.wallMs())).map(printable);
     if (isTerminal) process.stdout.write(toTop + onTerminal(lines, process.stdout) + clearBelow);
     else console.log(lines.join("\n"));
     if (pictures >= count) break;

@@ -57,7 +57,7 @@ export class ClusterPoller {
    * Asks all of them now. Rates are those since the last look. Never fails: who gives no answer is shown so. It begins with the first of
    * `members` that somebody else has named, if there are any.
    */
-  async look(members: readonly Address[] = []): Promise<ClusterView> {
+  async poll(members: readonly Address[] = []): Promise<ClusterView> {
     const known = [...[...this.#answers.values()].map(({ address }) => address), ...members];
     const first = await this.#answerOf(members[0] ?? this.#options.start);
     const named = this.#membersIn(first);

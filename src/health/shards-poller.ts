@@ -70,22 +70,22 @@ export class ShardsPoller {
   }
 
   /** As `ClusterPoller.look`. */
-  async look(): Promise<WholeView> {
-    const several = await this.lookIfSeveral();
+  async poll(): Promise<WholeView> {
+    const several = await this.pollIfSeveral();
     if (several !== null) return several;
-    const seen = await this.#alone.look();
+    const seen = await this.#alone.poll();
     const findings = [...seen.findings, ...missingShards(seen.nodes, 1), ...differentArchives(seen.nodes)];
     const view = { ...seen, findings: worstFirst(findings) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
   }
 
   /** Null where there is one shard, or nobody says that there are more. */
-  async lookIfSeveral(): Promise<WholeView | null> {
+  async pollIfSeveral(): Promise<WholeView | null> {
     const places = await this.#places();
     if (places.length < 2) return null;
     this.#known = places.flatMap(({ nodes }) => nodes);
     const ordered = places.toSorted((a, b) => compareAddresses(firstOf(a), firstOf(b)));
-    const shards = await Promise.all(ordered.map((place) => this.#lookAt(place)));
+    const shards = await Promise.all(ordered.map((place) => this.#pollShard(place)));
     const moves = await Promise.all(shards.map((shard) => this.#movesFrom(shard)));
     const nodes = shards.flatMap((shard) => shard.nodes);
     const idle = shards.filter(({ id, slots }) => slots === "" && !moves.flat().some(({ to }) => to === id));
@@ -136,10 +136,10 @@ export class ShardsPoller {
     return own === undefined ? [] : [{ address, slots: own.slots }];
   }
 
-  async #lookAt({ id, slots, nodes }: ShardPlace): Promise<ShardView> {
+  async #pollShard({ id, slots, nodes }: ShardPlace): Promise<ShardView> {
     const watch = this.#watches.get(id) ?? new ClusterPoller(this.#options);
     this.#watches.set(id, watch);
-    return { ...(await watch.look(nodes)), id, slots: formatSlots(slots) };
+    return { ...(await watch.poll(nodes)), id, slots: formatSlots(slots) };
   }
 
   async #movesFrom({ id, nodes, slots }: ShardView): Promise<readonly MoveView[]> {

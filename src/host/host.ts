@@ -70,7 +70,7 @@ export class Host {
       return ended(fallen?.lastStatus ?? 0, fallen?.lastLine ?? "");
     this.#tellRunning();
     const isListening = this.#nodes.every((node) => node.isListening || node.endStatus !== null);
-    if (!this.#hasListened && listening !== null) this.#lookForFailure();
+    if (!this.#hasListened && listening !== null) this.#checkForFailure();
     if (!this.#hasListened && isListening && this.#failure === null) {
       this.#hasListened = true;
       listening?.();
@@ -79,7 +79,7 @@ export class Host {
   }
 
   /** Whoever waits until all nodes listen hears at once that one cannot, and the others end. */
-  #lookForFailure(): void {
+  #checkForFailure(): void {
     if (this.#failure !== null) return;
     this.#failure = this.#nodes.find(({ lastStatus }) => lastStatus !== 0) ?? null;
     if (this.#failure !== null) this.signal("SIGTERM");

@@ -377,7 +377,7 @@ export class ClusterMember {
     this.followerReads.changed();
     this.catchUp.changed();
     this.readIndexService.settle();
-    this.archiver?.look();
+    this.archiver?.poll();
     const before = this.disposition;
     this.disposition = this.#currentDisposition();
     if (before !== this.disposition) this.proxyTarget.standingChanged();

@@ -41,7 +41,7 @@ export class Eviction {
   }
 
   /** Has keys removed if there has to be room. To be called when entries have been applied, and now and then. */
-  look(limits: Limits): void {
+  poll(limits: Limits): void {
     const policy = this.#policy();
     if (policy === "noeviction" || this.#openCount > 0) return;
     const { member, random, clock, config } = this.#options;

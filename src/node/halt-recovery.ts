@@ -77,7 +77,7 @@ export class HaltRecovery implements HaltPort {
   }
 
   /** Looks for a member that has applied the command, while this node is halted. To be called periodically. */
-  look(): void {
+  poll(): void {
     const { clock, member } = this.#options;
     const { halt } = member.replica.guard;
     if (halt === null) return;

@@ -54,7 +54,7 @@ export class Indexing {
   constructor(options: IndexingOptions) {
     this.#options = options;
     this.#memory = new IndexMemory(options);
-    options.config.onChange("search-max-memory", () => this.look());
+    options.config.onChange("search-max-memory", () => this.poll());
   }
 
   stop(): void {
@@ -64,7 +64,7 @@ export class Indexing {
   }
 
   /** To be called when entries have been applied, and now and then. */
-  look(): void {
+  poll(): void {
     if (!this.#isActive && !this.#isAwaited && this.#options.keyspace().definitions.count("index") === 0)
       return;
     this.#admittedCount = 0;

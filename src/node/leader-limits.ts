@@ -43,9 +43,9 @@ export class LeaderLimits {
   }
 
   /** To be called when entries have been applied, and periodically. */
-  look(): void {
+  poll(): void {
     this.#replicateLimits();
-    this.#eviction.look(this.#usable);
+    this.#eviction.poll(this.#usable);
     this.#report();
   }
 

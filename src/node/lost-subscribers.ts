@@ -15,7 +15,7 @@ export class LostSubscribers {
   }
 
   /** To be called periodically. */
-  look(): void {
+  poll(): void {
     const { disposition, id, replica, transport } = this.#member;
     if (disposition !== "serve" || this.#isClearing) return;
     for (const nodeId of replica.stateMachine.keyspace.subscribers.nodeIds) {

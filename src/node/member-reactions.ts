@@ -97,10 +97,10 @@ export class MemberReactions {
     member.followerReads.applied();
     member.catchUp.applied();
     if (member.disposition === "wait") changed();
-    limits.look();
+    limits.poll();
     member.sharding.look();
-    member.indexing.look();
-    member.archiver?.look();
+    member.indexing.poll();
+    member.archiver?.poll();
   }
 
   /** As `ReplicaEvents.restored`. */
@@ -124,23 +124,23 @@ export class MemberReactions {
       for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
     member.unheard.retry();
     member.copyWaits.check();
-    limits.look();
+    limits.poll();
     member.sharding.look();
-    member.indexing.look();
+    member.indexing.poll();
     this.#slowDiskHandover.tick();
-    this.#lostSubscribers.look();
+    this.#lostSubscribers.poll();
     raiseLevel(member, this.#options);
     member.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
     member.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
     member.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
     member.administration.tick();
-    member.haltRecovery.look();
+    member.haltRecovery.poll();
     if (this.#undecodable?.isDropped === true) this.#dropValues(this.#undecodable);
-    member.ownSettings.look();
+    member.ownSettings.poll();
     this.leaderPriority.tick();
     member.compactor.tick();
     member.lending.tick();
-    member.archiver?.look();
+    member.archiver?.poll();
     member.checkpoint.look();
   }
 

@@ -41,7 +41,7 @@ export class OwnSettings {
     for (const name of [...announcingOptions, "leader-priority"] as const) {
       options.config.onChange(name, () => {
         announce();
-        this.look();
+        this.poll();
       });
     }
   }
@@ -51,11 +51,11 @@ export class OwnSettings {
     const { member } = this.#options;
     const isKnown = untilMs > 0 && member.rules.pausesExpiry;
     this.#wanted.set(pauseSettingOf(member.id), isKnown ? String(Math.ceil(untilMs)) : "");
-    this.look();
+    this.poll();
   }
 
   /** To be called now and then. */
-  look(): void {
+  poll(): void {
     const { clock, commands, member } = this.#options;
     if (member.isStopped || member.isLoading || member.disposition === "wait") return;
     if (!member.rules.sharesSettings || clock.monotonicMs() < this.#nextWriteMs) return;
@@ -71,7 +71,7 @@ export class OwnSettings {
     };
     writeAs(node, commands, settingsArgs(differing.flat()), (error) => {
       this.#nextWriteMs = error === null ? 0 : clock.monotonicMs() + retryMs;
-      clock.after(error === null ? 0 : retryMs, () => this.look());
+      clock.after(error === null ? 0 : retryMs, () => this.poll());
     });
   }
 }

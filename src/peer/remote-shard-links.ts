@@ -60,7 +60,7 @@ const idleMsMax = 60_000;
 /** A link is dropped after this many response timeouts of silence. On an encrypted one nobody speaks for a node that is busy. */
 const silenceFactor = 2;
 const encryptedSilenceFactor = 10;
-const looksPerTimeout = 2;
+const pollsPerTimeout = 2;
 /** Before a node is tried again that could not be reached. */
 const pauseMs = 100;
 
@@ -72,8 +72,8 @@ export class RemoteShardLinks {
   readonly #byNumber = new Map<number, OutgoingRemoteShard>();
   readonly #sessions = new Set<RemoteShardSession>();
   #nextNumber = 1;
-  #lookTimer: Timer | null = null;
-  #nextLookMs = 0;
+  #pollTimer: Timer | null = null;
+  #nextPollMs = 0;
 
   constructor(environment: LinkEnvironment, listener: RemoteShardListener) {
     this.#environment = environment;
@@ -81,8 +81,8 @@ export class RemoteShardLinks {
   }
 
   stop(): void {
-    this.#lookTimer?.cancel();
-    this.#lookTimer = null;
+    this.#pollTimer?.cancel();
+    this.#pollTimer = null;
     for (const outgoing of this.#byNumber.values()) outgoing.stop();
     for (const session of this.#sessions) session.link.discard();
     this.#byNumber.clear();
@@ -98,7 +98,7 @@ export class RemoteShardLinks {
       outgoing = new OutgoingRemoteShard(this.#nextNumber++, node, this.#environment, this.#listener);
       this.#outgoing.set(key, outgoing);
       this.#byNumber.set(outgoing.number, outgoing);
-      this.#lookLater();
+      this.#schedulePoll();
     }
     return outgoing.number;
   }
@@ -147,33 +147,33 @@ export class RemoteShardLinks {
       },
     });
     this.#sessions.add(session);
-    this.#lookLater();
+    this.#schedulePoll();
     return session.link;
   }
 
-  #lookLater(): void {
-    if (this.#lookTimer !== null) return;
+  #schedulePoll(): void {
+    if (this.#pollTimer !== null) return;
     const { clock, options } = this.#environment;
-    const waitMs = Math.max(1, options.responseTimeoutMs / looksPerTimeout);
-    this.#nextLookMs = clock.monotonicMs() + waitMs;
-    this.#lookTimer = clock.after(waitMs, () => this.#look());
+    const waitMs = Math.max(1, options.responseTimeoutMs / pollsPerTimeout);
+    this.#nextPollMs = clock.monotonicMs() + waitMs;
+    this.#pollTimer = clock.after(waitMs, () => this.#poll());
   }
 
-  #look(): void {
+  #poll(): void {
     const { clock, options } = this.#environment;
     const nowMs = clock.monotonicMs();
     // If this process itself stood still, what the others said meanwhile has yet to be read.
-    const stoodStill = nowMs - this.#nextLookMs >= options.responseTimeoutMs / looksPerTimeout;
-    this.#lookTimer = null;
+    const hasStalled = nowMs - this.#nextPollMs >= options.responseTimeoutMs / pollsPerTimeout;
+    this.#pollTimer = null;
     if (this.#listener.isQuiet()) this.#closeUnused(nowMs - idleMsMax);
     const links = [...this.#sessions, ...this.#byNumber.values()].flatMap(({ link }) => link ?? []);
     for (const link of links) {
       const factor = link.isEncrypted ? encryptedSilenceFactor : silenceFactor;
-      if (stoodStill) link.excuseSilence();
+      if (hasStalled) link.excuseSilence();
       else link.checkSilence(options.responseTimeoutMs * factor);
       link.showLife();
     }
-    if (this.#byNumber.size + this.#sessions.size > 0) this.#lookLater();
+    if (this.#byNumber.size + this.#sessions.size > 0) this.#schedulePoll();
   }
 
   #closeUnused(sinceMs: number): void {

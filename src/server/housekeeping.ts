@@ -71,7 +71,7 @@ export class Housekeeping {
     const { used, files, rss } = memory.usage(status.raftStatus().log.mappedBytes);
     memory.collectOld(used - (cluster.keyspace?.storedBytes ?? 0));
     statistics.sample(nowMs);
-    history.look(clock.wallMs());
+    history.poll(clock.wallMs());
     statistics.noteMemory(usedMemory(cluster.keyspace), used);
     messaging.tellOfNodes();
     statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);

@@ -30,7 +30,7 @@ export function supervisorOf(
   return named.find(isThere) ?? null;
 }
 
-const lookMs = 100;
+const pollIntervalMs = 100;
 /** For so long systemd is asked to wait for the next word. */
 const timeoutMs = 60_000;
 
@@ -60,12 +60,12 @@ export class Supervision {
 
   /** To be called when the node listens. */
   begin(): void {
-    if (this.#options.supervisor !== null) this.#look();
+    if (this.#options.supervisor !== null) this.#poll();
   }
 
   /** To be called when the node's place in the cluster may have changed. */
   changed(): void {
-    if (this.#isAtRest) this.#look();
+    if (this.#isAtRest) this.#poll();
   }
 
   /** To be called before the process ends. */
@@ -74,13 +74,13 @@ export class Supervision {
   }
 
   /** Looks again until the node serves: some of what that takes comes without anybody saying so. */
-  #look(): void {
+  #poll(): void {
     const { clock, logger, supervisor, pause } = this.#options;
     const status = this.#options.status();
     const serves = isServing(status);
     const isTold = supervisor === "upstart" || this.#tell(status, serves);
     this.#isAtRest = serves && isTold;
-    if (!this.#isAtRest) clock.after(lookMs, () => this.#look());
+    if (!this.#isAtRest) clock.after(pollIntervalMs, () => this.#poll());
     if (this.#isReady || !this.#isAtRest) return;
     this.#isReady = true;
     if (supervisor !== "host") logger.notice(`Notified ${supervisor} that the server is ready`);

@@ -8,7 +8,7 @@ import { StorageError } from "./errors.ts";
 import { identityPath } from "./notes/identity.ts";
 
 /** So many files and folders are looked into, which takes some milliseconds. */
-const lookedIntoMax = 1000;
+const examinedMax = 1000;
 const namedMax = 3;
 
 /**
@@ -38,7 +38,7 @@ function directoryAround(disk: Disk, here: string): string | null {
 /** The first data directories right below `here`. */
 function directoriesIn(disk: Disk, here: string): string[] {
   const found: string[] = [];
-  for (const name of disk.list(here).slice(0, lookedIntoMax)) {
+  for (const name of disk.list(here).slice(0, examinedMax)) {
     const path = join(here, name);
     if (hasIdentity(disk, `${path}/${nodeName}`)) found.push(path);
     if (found.length === namedMax) break;

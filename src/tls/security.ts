@@ -70,7 +70,7 @@ const demands: Readonly<Record<OptionValue<"tls-auth-clients">, Demand>> = {
   yes: "valid certificate",
 };
 
-const lookMs = 1000;
+const pollIntervalMs = 1000;
 const dayMs = 86_400_000;
 const warningDays = 30;
 
@@ -80,7 +80,7 @@ export class Security {
   /** What follows from options that are about to be set. */
   #approved: Materials | null = null;
   #hasBegun = false;
-  #lookedMs = 0;
+  #polledAtMs = 0;
   /** What was wrong with them, to be told once. */
   #problem = "";
   /** The same for hosts that were connected to without encryption. */
@@ -109,7 +109,7 @@ export class Security {
 
   /** Until the first certificate in use ends, negative when it has; null without one. */
   get expiresInSeconds(): number | null {
-    this.#look();
+    this.#poll();
     if (this.#materials === null) return null;
     const firstMs = Math.min(...this.#materials.keyPairs.map(({ expiresAtMs }) => expiresAtMs));
     return Math.floor((firstMs - this.#options.clock.wallMs()) / 1000);
@@ -117,19 +117,19 @@ export class Security {
 
   /** Why the files on disk are not in use; "" when they are. */
   get reloadError(): string {
-    this.#look();
+    this.#poll();
     return this.#problem;
   }
 
   /** What this node shows to clients; null when it has none. */
   get keyPair(): KeyPair | null {
-    this.#look();
+    this.#poll();
     return this.#materials?.keyPairs[0] ?? null;
   }
 
   /** How connections that come in are encrypted. */
   get entrance(): Upgrade | null {
-    this.#look();
+    this.#poll();
     return this.#materials?.entrance ?? null;
   }
 
@@ -154,7 +154,7 @@ export class Security {
   get exit(): Exit | null {
     const wanted = linkEncryptionOf(this.#options.config);
     if (wanted === "no") return null;
-    this.#look();
+    this.#poll();
     assert(this.#materials !== null, "a certificate where links are encrypted");
     const { exit: upgrade } = this.#materials;
     return wanted === "yes" ? { upgrade } : { upgrade, fellBack: this.#fellBack };
@@ -163,7 +163,7 @@ export class Security {
   /** The same for another thread, which has to make the upgrade itself; null when connections to other nodes are not encrypted. */
   get exitRequest(): ContextOptions | null {
     if (linkEncryptionOf(this.#options.config) === "no") return null;
-    this.#look();
+    this.#poll();
     return this.#materials?.exitRequest ?? null;
   }
 
@@ -187,7 +187,7 @@ export class Security {
   /** Reads the files anew; those in use stay when they cannot be used. */
   reload(): void {
     const { config, clock, logger } = this.#options;
-    this.#lookedMs = clock.monotonicMs();
+    this.#polledAtMs = clock.monotonicMs();
     try {
       this.#use(this.#replacement((name) => config.get(name)));
     } catch (error) {
@@ -218,10 +218,10 @@ export class Security {
     return faultsOf(materials?.uses ?? [], this.#options.clock.wallMs(), this.ownHost);
   }
 
-  #look(): void {
+  #poll(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - this.#lookedMs < lookMs) return;
-    this.#lookedMs = nowMs;
+    if (nowMs - this.#polledAtMs < pollIntervalMs) return;
+    this.#polledAtMs = nowMs;
     const { config } = this.#options;
     // Those that cannot be used are tried again: they may be half written.
     if (this.#materials?.filesState !== filesStateOf((name) => config.get(name))) this.reload();
@@ -252,7 +252,7 @@ export class Security {
   /** Looks every day, for the files too: nobody may come by TLS for long. */
   #watchExpiry(): void {
     this.#options.clock.after(dayMs, () => {
-      this.#look();
+      this.#poll();
       this.#warnOfExpiry();
       this.#watchExpiry();
     });

@@ -13,7 +13,7 @@ function recorded({ seconds, perSecond, role }) {
   ];
   const raftStatus = () => ({ role, log: { syncCount: now * 10, syncTotalMicros: now * 50_000 } });
   const history = new WorkloadHistory({ used }, { raftStatus });
-  for (; now <= seconds; now += 5) history.look(1_000_000_000 + now * 1000);
+  for (; now <= seconds; now += 5) history.poll(1_000_000_000 + now * 1000);
   return new Map(history.fields);
 }
 

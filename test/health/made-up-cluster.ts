@@ -35,7 +35,7 @@ export async function seenInTurn(...moments: readonly (readonly MadeUpNode[])[])
     readsSettings: true,
   });
   const views: ClusterView[] = [];
-  for (nodes of moments) views.push(await watch.look());
+  for (nodes of moments) views.push(await watch.poll());
   return views;
 }
 

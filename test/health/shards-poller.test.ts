@@ -70,7 +70,7 @@ function answerOf(shards: readonly MadeUpShard[], port: number, args: readonly s
 }
 
 function look(shards: readonly MadeUpShard[]): Promise<WholeView> {
-  return watchOf(shards).look();
+  return watchOf(shards).poll();
 }
 
 function watchOf(shards: readonly MadeUpShard[]): ShardsPoller {
@@ -151,7 +151,7 @@ test("two shards that claim one slot are found at the second look, and a shard w
     { id: "b", slots: [8001, 16383], claimed: [0, 16383], ports: [2] },
     { id: "c", slots: [], ports: [3] },
   ]);
-  const texts = async () => (await watch.look()).cluster.findings.map(({ text }) => text);
+  const texts = async () => (await watch.poll()).cluster.findings.map(({ text }) => text);
   const idle = "The shard of 10.0.0.1:3 owns no slots, so it holds no data.";
   expect(await texts()).toEqual([idle]);
   expect(await texts()).toEqual([

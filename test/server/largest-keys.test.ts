@@ -13,12 +13,12 @@ test("LargestKeys finds them a little at a time, and forgets those that are gone
   let nowMs = 0;
   // Each glance at the clock finds that a millisecond has passed.
   const search = new LargestKeys({ monotonicMs: () => nowMs++ }, () => keyspace);
-  search.look();
+  search.poll();
   const first = search.seen;
   expect(first).toBeGreaterThan(0);
   expect(first).toBeLessThan(0.2);
   let looks = 1;
-  for (; search.seen < 1; looks++) search.look();
+  for (; search.seen < 1; looks++) search.poll();
   expect(looks).toBeGreaterThan(10);
   const keys = (): string[] => search.largest.map(({ key }) => key);
   expect(keys().slice(0, 3)).toEqual(["key 999", "key 998", "key 997"]);
@@ -28,13 +28,13 @@ test("LargestKeys finds them a little at a time, and forgets those that are gone
   keyspace.db(0).set("key 998", "");
   keyspace.db(3).set("new", "x".repeat(50_000));
   expect(keys()[0]).toBe("key 997");
-  for (let more = 0; more <= looks; more++) search.look();
+  for (let more = 0; more <= looks; more++) search.poll();
   expect(keys()[0]).toBe("new");
   expect(keys()).toHaveLength(keptMax);
 });
 
 test("LargestKeys has nothing to say before there are data", () => {
   const search = new LargestKeys({ monotonicMs: () => 0 }, () => null);
-  search.look();
+  search.poll();
   expect([search.largest, search.seen]).toEqual([[], 1]);
 });

@@ -12,13 +12,13 @@ function watching(): { cluster: FakeCluster; news: SentinelEvents; heard: () => 
     publish: (channel, messageFor) => void messages.push(`${channel} ${messageFor({})}`),
   });
   cluster.members = [viewOf(8, 6380, { leader: true }), viewOf(7, 6379, { myself: true }), viewOf(9, 6381)];
-  news.look();
+  news.poll();
   messages.length = 0;
   return {
     cluster,
     news,
     heard: () => {
-      news.look();
+      news.poll();
       return messages.splice(0);
     },
   };

@@ -31,7 +31,7 @@ const slotsPerStep = 128;
 const foundPerStep = 1000;
 /** So many keys are kept in mind. Where there are more, each step looks at the next keys of all slots. */
 const knownMax = 50_000;
-const lookedAtPerStep = 2000;
+const scannedPerStep = 2000;
 
 /**
  * A walk over the live keys of all databases that are in some slots. Keys that are there all the while come once each; the order is the
@@ -54,7 +54,7 @@ export class SlotWalk {
   step(keyspace: Keyspace, place: WalkPlace): WalkStep {
     const { dbIndex, cursor } = place;
     if (this.#unseen !== null) {
-      this.#look(keyspace, this.#unseen);
+      this.#scanStep(keyspace, this.#unseen);
       return { dbIndex, found: [], next: place };
     }
     if (this.#known === null) return this.#stepOverAll(keyspace, place);
@@ -73,7 +73,7 @@ export class SlotWalk {
   }
 
   /** Looks into some more slots. */
-  #look({ databases }: Keyspace, unseen: SlotRange[]): void {
+  #scanStep({ databases }: Keyspace, unseen: SlotRange[]): void {
     const known = (this.#known ??= []);
     const range = unseen.pop();
     if (range === undefined) {
@@ -96,7 +96,7 @@ export class SlotWalk {
   }
 
   #stepOverAll({ databases, pins }: Keyspace, { dbIndex, cursor }: WalkPlace): WalkStep {
-    const step = databases[dbIndex]?.listing.scan(cursor, lookedAtPerStep);
+    const step = databases[dbIndex]?.listing.scan(cursor, scannedPerStep);
     const found = (step?.entries ?? []).filter(({ key }) =>
       hasSlot(this.#slots, slotOfKey(pins, dbIndex, key)),
     );

@@ -65,7 +65,7 @@ export class Archiver {
   }
 
   /** Entries have been applied, the role has changed, or time has passed. Cheap. */
-  look(): void {
+  poll(): void {
     const { compactor, replica } = this.#options.member;
     const { raft, stateMachine } = replica;
     if (this.#isStopped || !stateMachine.isLoaded) return;

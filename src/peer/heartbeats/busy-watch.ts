@@ -62,14 +62,14 @@ export class BusyWatch {
       this.#workedMs = nowMs;
     }
     if (nowMs - this.#turnedMs < intervalMs || nowMs - this.#gotOnMs > busyMsMax) return false;
-    this.#lookAtWork(nowMs);
+    this.#pollWork(nowMs);
     const isHanging = nowMs - this.#workedMs > hangIntervalsMax * intervalMs;
     if (isHanging || nowMs - this.#saidMs < intervalMs) return false;
     this.#saidMs = nowMs;
     return true;
   }
 
-  #lookAtWork(nowMs: number): void {
+  #pollWork(nowMs: number): void {
     const workMs = this.#view.workMs();
     const hasWorked = workMs - this.#workMs >= Math.max(workMsMin, workShareMin * (nowMs - this.#workedMs));
     if (!hasWorked && !this.#view.isRunning()) return;

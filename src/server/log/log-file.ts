@@ -12,7 +12,7 @@ import type { StandardError } from "./standard-error.ts";
 const standardOutput = 1;
 const retryMs = 1000;
 /** A look at where the file is takes 14 µs. Until the next one its old place may be written to. */
-const lookMs = 100;
+const pollIntervalMs = 100;
 /** Lines that are held are tried so often, for two seconds; they are written in any case then, or when they are so many. */
 const heldRetryMs = 2;
 const heldRetriesMax = 1000;
@@ -33,7 +33,7 @@ export class LogFile {
   #output: LineOutput;
   #unreported = 0;
   #retry: Timer | null = null;
-  #lookedAtMs = -Infinity;
+  #polledAtMs = -Infinity;
   #held: string[] = [];
   /** Since the start. */
   lostLines = 0;
@@ -54,7 +54,7 @@ export class LogFile {
   }
 
   write(line: string): void {
-    if (this.#held.length === 0 && !this.#lookFindsEndAway()) return this.#writeNow(line);
+    if (this.#held.length === 0 && !this.#pollFindsEndUncached()) return this.#writeNow(line);
     const count = this.#held.push(line);
     if (count === 1) this.#flushSoon(heldRetriesMax);
     else if (count >= heldLinesMax) this.flush();
@@ -82,10 +82,10 @@ export class LogFile {
   }
 
   /** Looks at the file, unless it has a moment ago; true when its end has to be fetched. */
-  #lookFindsEndAway(): boolean {
+  #pollFindsEndUncached(): boolean {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - this.#lookedAtMs < lookMs) return false;
-    this.#lookedAtMs = nowMs;
+    if (nowMs - this.#polledAtMs < pollIntervalMs) return false;
+    this.#polledAtMs = nowMs;
     this.#follow();
     return this.#output.fetchEnd();
   }

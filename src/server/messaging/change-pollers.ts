@@ -50,7 +50,7 @@ export class ChangePollers {
   }
 
   /** Starts and ends readers as clients and shards come and go. Cheap. */
-  look(): void {
+  poll(): void {
     const { cluster, config, isWanted, missed } = this.#options;
     const isOn = isWanted() && !this.#isStopped && config.get("follower-mode") === "standalone";
     const shard = isOn && cluster.shards !== null ? cluster.keyspace!.shard : null;
@@ -71,7 +71,7 @@ export class ChangePollers {
 
   /** Calls `done` later, once each shard has answered or failed. False, without a call, if there is nothing to wait for. */
   afterStart(done: () => void): boolean {
-    this.look();
+    this.poll();
     if (!this.#some("starting")) return false;
     this.#waiting.push(done);
     return true;

@@ -26,7 +26,7 @@ export class MessageGaps {
   }
 
   /** To be called after entries have been applied. Cheap. */
-  look(): void {
+  poll(): void {
     const { keyspace } = this.#options.cluster;
     const relayGapCount = keyspace?.shard?.messageGapCount ?? 0;
     const isNew = keyspace === null || !this.#seen.has(keyspace);

@@ -120,10 +120,10 @@ export class Messaging {
 
   /** As `send`, for what no client here waits for, and what is told once a turn. */
   endTurn(): void {
-    this.#shardChannels.look();
-    this.#gaps.look();
-    this.reports.look();
-    this.shardChanges.look();
+    this.#shardChannels.poll();
+    this.#gaps.poll();
+    this.reports.poll();
+    this.shardChanges.poll();
     this.send();
     this.tracking.broadcast();
   }
@@ -147,7 +147,7 @@ export class Messaging {
 
   /** Tells those who listen to a Sentinel what is new of the nodes; to be called between replies. */
   tellOfNodes(): void {
-    this.#sentinelEvents.look();
+    this.#sentinelEvents.poll();
     this.#outbox.send();
   }
 

@@ -54,7 +54,7 @@ export class SentinelEvents {
   }
 
   /** Tells what has changed since the last look. */
-  look(): void {
+  poll(): void {
     const seen = watchedMaster(this.#options.cluster);
     // Who has led last is not forgotten by a node that is being replaced.
     if (seen === null) return;

@@ -105,9 +105,9 @@ export class ShardChanges implements ChangesPort {
   }
 
   /** To be called once a turn. */
-  look(): void {
-    this.keyReaders.look();
-    this.eventReaders.look();
+  poll(): void {
+    this.keyReaders.poll();
+    this.eventReaders.poll();
   }
 
   stop(): void {

@@ -23,7 +23,7 @@ export class ShardChannels {
   }
 
   /** To be called between replies; costs next to nothing while no slot moves. */
-  look(): void {
+  poll(): void {
     const { cluster, subscriptions, clients } = this.#options;
     const shard = cluster.keyspace?.shard ?? null;
     if (shard === null || shard.table.revision === this.#revision) return;

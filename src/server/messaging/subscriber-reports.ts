@@ -66,7 +66,7 @@ export class SubscriberReports {
   }
 
   /** To be called after entries have been applied. Cheap. */
-  look(): void {
+  poll(): void {
     if (!this.#isBusy && this.#isOutdated(this.#current)) this.#schedule();
   }
 

@@ -15,7 +15,7 @@ export interface FoundKey {
 }
 
 /** How long a look may take. */
-const lookMsMax = 1;
+const pollMsMax = 1;
 /** Keys between two glances at the clock. */
 const stepKeys = 64;
 export const keptMax = 50;
@@ -37,10 +37,10 @@ export class LargestKeys {
   }
 
   /** Goes on with the walk for a moment; what it has found so far is in `largest`. */
-  look(): void {
+  poll(): void {
     const keyspace = this.#keyspace();
     if (keyspace === null) return;
-    const endMs = this.#clock.monotonicMs() + lookMsMax;
+    const endMs = this.#clock.monotonicMs() + pollMsMax;
     do if (!this.#step(keyspace)) return;
     while (this.#clock.monotonicMs() < endMs);
   }

@@ -22,7 +22,7 @@ export class WorkloadHistory {
   }
 
   /** To be called at least every ten seconds. */
-  look(wallMs: number): void {
+  poll(wallMs: number): void {
     const seconds = Math.floor(wallMs / 1000 / intervalSeconds) * intervalSeconds;
     if (seconds === this.#lastSeconds) return;
     this.#lastSeconds = seconds;

@@ -12,7 +12,7 @@ import { dataPage, type Page, plain } from "../page.ts";
 import type { Post, PostHandlers } from "../posts.ts";
 import { act } from "./actions.ts";
 import { Backups } from "./backups.ts";
-import { ClusterLook } from "./cluster-look.ts";
+import { ConsolePoller } from "./console-poller.ts";
 import type { LargeKey, LargestKeys as ShownKeys, Outcome, Rights, Welcome } from "./console-view.ts";
 import { LoginPace } from "./login-pace.ts";
 import { NodeCalls } from "./node-calls.ts";
@@ -37,7 +37,7 @@ export interface ConsoleOptions {
 interface Visitor {
   readonly credentials: Credentials;
   readonly calls: NodeCalls;
-  readonly look: ClusterLook;
+  readonly poller: ConsolePoller;
 }
 
 const tokenDigits = 48;
@@ -66,8 +66,8 @@ export class Console {
         this.#sessions.end(token);
         return dataPage({});
       },
-      "/console/look": (post) => this.#forVisitor(post, ({ look }) => look.look(shardIn(post))),
-      "/console/history": (post) => this.#forVisitor(post, ({ look }) => look.history(shardIn(post))),
+      "/console/look": (post) => this.#forVisitor(post, ({ poller }) => poller.poll(shardIn(post))),
+      "/console/history": (post) => this.#forVisitor(post, ({ poller }) => poller.history(shardIn(post))),
       "/console/keys": (post) => this.#forVisitor(post, async (visitor) => this.#keysFor(visitor)),
       "/console/act": (post) => this.#forVisitor(post, (visitor) => this.#act(visitor, post)),
       "/console/backup": (post) => this.#forVisitor(post, (visitor) => this.#backUp(visitor, post)),
@@ -115,8 +115,8 @@ export class Console {
     const calls = this.#callsFor(credentials, from);
     const who = { user: shownText(credentials.user), isOpenToAll: credentials === defaultLogin };
     const rights = (): Rights => this.#rightsOf(credentials.user);
-    const look = new ClusterLook({ clock: this.#options.clock, calls, who, rights });
-    const token = this.#sessions.open({ credentials, calls, look });
+    const poller = new ConsolePoller({ clock: this.#options.clock, calls, who, rights });
+    const token = this.#sessions.open({ credentials, calls, poller });
     return { token, problem: "" };
   }
 
@@ -152,7 +152,7 @@ export class Console {
   #keysFor({ credentials: { user } }: Visitor): ShownKeys {
     const { access, largestKeys } = this.#options;
     if (!this.#rightsOf(user).seeKeys) return { keys: [], seen: 1 };
-    largestKeys.look();
+    largestKeys.poll();
     const keys: LargeKey[] = [];
     for (const { key, dbIndex, type, bytes } of largestKeys.largest) {
       if (!access.allows(user, ["MEMORY", "USAGE", key])) continue;
@@ -162,7 +162,7 @@ export class Console {
     return { keys, seen: largestKeys.seen };
   }
 
-  async #act({ calls, look, credentials: { user } }: Visitor, post: Post): Promise<Outcome> {
+  async #act({ calls, poller, credentials: { user } }: Visitor, post: Post): Promise<Outcome> {
     const { body } = post;
     const { addNodes, removeNodes, handOver } = this.#rightsOf(user);
     const rights: Readonly<Record<string, boolean>> = {
@@ -174,12 +174,12 @@ export class Console {
     // Nodes that are to join are asked as somebody else, so it is for this node to say who may.
     if (typeof body["action"] !== "string" || rights[body["action"]] !== true)
       return { problem: "This user does not have permission for this action.", path: "" };
-    const { nodes } = await look.look(shardIn(post));
+    const { nodes } = await poller.poll(shardIn(post));
     return { problem: await act({ calls, nodes, body }), path: "" };
   }
 
-  async #backUp({ calls, look }: Visitor, post: Post): Promise<Outcome> {
-    const { nodes } = await look.look(shardIn(post));
+  async #backUp({ calls, poller }: Visitor, post: Post): Promise<Outcome> {
+    const { nodes } = await poller.poll(shardIn(post));
     const leader = parseAddress(nodes.find(({ role }) => role === "leader")?.address ?? "", null);
     if (leader === null)
       return { problem: "There is no leader to write the backup. Try again when there is one.", path: "" };

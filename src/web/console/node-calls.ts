@@ -29,7 +29,7 @@ export interface NodeCallsOptions {
 }
 
 /** As long as somebody waits who looks at a node. */
-const lookMsMax = 1500;
+const pollMsMax = 1500;
 
 export class NodeCalls {
   readonly #options: NodeCallsOptions;
@@ -50,7 +50,7 @@ export class NodeCalls {
   ask(
     address: Address,
     args: readonly string[],
-    { timeoutMs = lookMsMax, credentials = this.#options.credentials } = {},
+    { timeoutMs = pollMsMax, credentials = this.#options.credentials } = {},
   ): Promise<ReplyValue | Unreachable> {
     const { clock, within, here } = this.#options;
     const network = formatAddress(address) === formatAddress(here()) ? within : this.#options.network;

@@ -12,7 +12,7 @@ import { findingsView, headlineView, lostView } from "./overview.ts";
 import { type Question, questionView } from "./questions.ts";
 import { shardTable } from "./shard-table.ts";
 
-const lookMs = 2000;
+const pollIntervalMs = 2000;
 /** While the largest keys are looked for, and once all have been looked at. */
 const searchMs = 500;
 const searchedMs = 10_000;
@@ -33,19 +33,19 @@ class ConsolePage {
 
   start(): void {
     this.#dialog.addEventListener("close", () => this.#ask(null));
-    void this.#keepLooking(lookMs, () => this.#look());
-    void this.#keepLooking(searchMs, () => this.#search());
+    void this.#keepPolling(pollIntervalMs, () => this.#poll());
+    void this.#keepPolling(searchMs, () => this.#search());
   }
 
   /** Again and again, but not while nobody can see it. */
-  async #keepLooking(pauseMs: number, look: () => Promise<void>): Promise<void> {
+  async #keepPolling(pauseMs: number, poll: () => Promise<void>): Promise<void> {
     for (;;) {
-      if (document.visibilityState === "visible") await look();
+      if (document.visibilityState === "visible") await poll();
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     if (this.#login !== null) return;
     try {
       if (!this.#server.hasSession) await this.#enter(null);
@@ -53,7 +53,7 @@ class ConsolePage {
       const { shard } = this.#server;
       // A hidden tab does not look, so its charts have a gap to fill.
       const hasGap = this.#moments.length === 0 || Date.now() - this.#seenAtMs > gapMs;
-      const view = await this.#server.look();
+      const view = await this.#server.poll();
       const moments = hasGap ? await this.#server.history() : this.#moments;
       // Another shard has been opened meanwhile.
       if (shard !== this.#server.shard) return;
@@ -63,7 +63,7 @@ class ConsolePage {
       this.#moments = recent([...moments, momentOf(view)], view.atMs);
     } catch (error) {
       // Over, or never begun in a node that was started anew.
-      if (error instanceof LoggedOut) return this.#look();
+      if (error instanceof LoggedOut) return this.#poll();
       this.#isLost = true;
     }
     this.#show();
@@ -98,7 +98,7 @@ class ConsolePage {
       this.#login = { problem: "The node does not answer.", isBusy: false };
     }
     this.#show();
-    await this.#look();
+    await this.#poll();
   }
 
   async #logOut(): Promise<void> {
@@ -106,13 +106,13 @@ class ConsolePage {
     this.#view = null;
     this.#keys = null;
     this.#moments = [];
-    await this.#look();
+    await this.#poll();
   }
 
   #open(shard: number): void {
     this.#server.shard = shard;
     this.#moments = [];
-    void this.#look();
+    void this.#poll();
   }
 
   #ask(question: Question | null): void {
@@ -148,7 +148,7 @@ class ConsolePage {
     if (this.#question !== question) return;
     if (problem === null) this.#ask(null);
     else this.#work = { isBusy: false, problem };
-    await this.#look();
+    await this.#poll();
   }
 
   // ── What is shown ───────────────────────────────────────────────────────────────────────────────────────────────

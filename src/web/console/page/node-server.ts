@@ -36,7 +36,7 @@ export class NodeServer {
     this.#keep("");
   }
 
-  look(): Promise<ConsoleView> {
+  poll(): Promise<ConsoleView> {
     return this.#ask("look", {});
   }
 

@@ -24,7 +24,7 @@ const slowlyMs = 10_000;
 const slowCommandsMax = 50;
 const shownBytesMax = 300;
 
-export interface ClusterLookOptions {
+export interface ConsolePollerOptions {
   readonly clock: Clock;
   readonly calls: NodeCalls;
   readonly who: Pick<ConsoleView, "user" | "isOpenToAll">;
@@ -64,22 +64,22 @@ interface Remembered {
   readonly reply: ReplyValue;
 }
 
-export class ClusterLook {
-  readonly #options: ClusterLookOptions;
+export class ConsolePoller {
+  readonly #options: ConsolePollerOptions;
   #watch: ShardsPoller;
   #watchStart: string;
   #last: { readonly atMs: number; readonly view: Promise<WholeView> } | null = null;
   /** Answers to questions that are asked now and then, by address and question. */
   readonly #remembered = new Map<string, Remembered>();
 
-  constructor(options: ClusterLookOptions) {
+  constructor(options: ConsolePollerOptions) {
     this.#options = options;
     this.#watchStart = formatAddress(options.calls.here);
     this.#watch = this.#newWatch();
   }
 
   /** Of the shard with this number, or else of this node's. Never fails: what cannot be seen is missing, or says why. */
-  async look(wantedNumber = 0): Promise<ConsoleView> {
+  async poll(wantedNumber = 0): Promise<ConsoleView> {
     const { calls, clock, who, rights } = this.#options;
     const here = formatAddress(calls.here);
     const may = rights();
@@ -113,7 +113,7 @@ export class ClusterLook {
 
   /** The last hour of the same shard, as far as its nodes answer and have run. */
   async history(shardNumber: number): Promise<readonly Moment[]> {
-    const { nodes } = await this.look(shardNumber);
+    const { nodes } = await this.poll(shardNumber);
     const addresses = nodes.flatMap(
       ({ address, problem }) => (problem === null && parseAddress(address, null)) || [],
     );
@@ -130,7 +130,7 @@ export class ClusterLook {
     }
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#last === null || nowMs - this.#last.atMs >= freshMs)
-      this.#last = { atMs: nowMs, view: this.#watch.look() };
+      this.#last = { atMs: nowMs, view: this.#watch.poll() };
     return this.#last.view;
   }
 
@@ -182,7 +182,7 @@ function slowCommandIn(item: ReplyValue, node: string): SlowCommand[] {
   const [, at, micros, args, address, name] = item.items;
   if (at?.kind !== "integer" || micros?.kind !== "integer" || args?.kind !== "array") return [];
   const words = args.items.map((word) => (word.kind === "bulk" ? word.text : ""));
-  if (isOwnLook(words)) return [];
+  if (isOwnPoll(words)) return [];
   const command = shownText(words.join(" ").slice(0, shownBytesMax));
   const client = textOf(name) || textOf(address);
   return [
@@ -197,7 +197,7 @@ function slowCommandIn(item: ReplyValue, node: string): SlowCommand[] {
 }
 
 /** On a machine that is busy these are slow as well, and so are links between nodes: they would hide why. */
-function isOwnLook(words: readonly string[]): boolean {
+function isOwnPoll(words: readonly string[]): boolean {
   const [command = ""] = words;
   return ["AUTH", "RAFT.PEER"].includes(command) || ownQuestions.has(words.join(" "));
 }

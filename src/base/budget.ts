@@ -2,7 +2,7 @@
 // budget before it does the work or allocates. Both are counts that follow from the arguments and the data, never from a cache or a clock,
 // so every replica stops a logged command at the same place. Only a read may have a time limit in place of the limit on steps.
 
-import { noteGarbage } from "./command-garbage.ts";
+import { recordGarbage } from "./command-garbage.ts";
 
 /** The message is the error reply. It must be thrown before the command has changed anything or begun its reply. */
 export class BudgetError extends Error {}
@@ -106,7 +106,7 @@ export class Budget {
       throw new BudgetError(
         "ERR This command needs more work than one command may do, and has changed nothing. Split it, or raise the limit with CONFIG SET script-max-steps",
       );
-    noteGarbage((this.spentSteps - this.#checkedSteps) * garbageBytesPerStep);
+    recordGarbage((this.spentSteps - this.#checkedSteps) * garbageBytesPerStep);
     this.#planCheck();
     const time = this.#time;
     if (time !== null && time.monotonicMs() >= this.#untilMs) throw new BudgetError(time.error);

@@ -22,18 +22,18 @@ export function setCommandGarbageCollector(collect: Collector | null): Collector
 }
 
 /** To be called when a script begins. */
-export function noteScriptStart(): void {
+export function recordScriptStart(): void {
   hasCollectedInRun = false;
 }
 
 /** To be called after a collection between two commands. */
-export function noteCollection(): void {
+export function recordCollection(): void {
   hasCollectedInRun = false;
   uncollectedBytes = 0;
 }
 
 /** To be called after a piece of work, such as a call by a script, with the size of the strings and objects that it has made. */
-export function noteGarbage(bytes: number): void {
+export function recordGarbage(bytes: number): void {
   uncollectedBytes += bytesPerEvent + bytes;
   if (uncollectedBytes < uncollectedBytesMax) return;
   uncollectedBytes = 0;

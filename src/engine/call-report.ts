@@ -57,7 +57,7 @@ export class CallReport {
   }
 
   /** The call is about to read `key`. */
-  noteRead(keyspace: Keyspace, dbIndex: number, key: string): void {
+  recordRead(keyspace: Keyspace, dbIndex: number, key: string): void {
     if (this.#keyBytes > keyBytesMax) return;
     const known = this.#versions.get(key);
     if (known === undefined) this.#keyBytes += key.length + keyOverheadBytes;

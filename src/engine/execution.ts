@@ -245,7 +245,7 @@ export class Execution implements DataContext {
   }
 
   tracked(key: string): void {
-    this.#readsReport?.noteRead(this.keyspace, this.dbIndex, key);
+    this.#readsReport?.recordRead(this.keyspace, this.dbIndex, key);
   }
 
   denied(call: DeniedCall): void {
@@ -331,7 +331,7 @@ export class Execution implements DataContext {
       return this.#events.published(channel, message, isSharded, staysHere);
     if (this.#isHeard) reportMessage(this.#call!, shard.id, this.#index);
     const count = this.#events.published(channel, message, false, false);
-    if (rulesAt(levelOfAllShards(this.keyspace)).numbersMessages) shard.notePublished(this.#index);
+    if (rulesAt(levelOfAllShards(this.keyspace)).numbersMessages) shard.recordPublished(this.#index);
     return count;
   }
 

@@ -131,6 +131,6 @@ function folderOf(root: string, number: number): string {
 
 /** Whether the directory has a node, or one that is being replaced. */
 export function hasNode(disk: Disk, path: string): boolean {
-  const note = replacementNotePath(path).slice(path.length + 1);
-  return disk.list(path).some((name) => name === nodeName || name === note);
+  const replacementFile = replacementNotePath(path).slice(path.length + 1);
+  return disk.list(path).some((name) => name === nodeName || name === replacementFile);
 }

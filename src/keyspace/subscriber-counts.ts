@@ -56,7 +56,7 @@ export class SubscriberCounts {
   }
 
   /** To be called once for each report, so that its node can tell when another has changed its counts. */
-  noteReport(nodeId: number): void {
+  recordReport(nodeId: number): void {
     this.#reportCounts.set(nodeId, this.reportCountOf(nodeId) + 1);
   }
 

@@ -19,7 +19,7 @@ export class LeaderHistory {
   count = 0;
 
   /** To be called whenever it may have changed; knows by itself whether it has. */
-  note(term: Term, leaderId: NodeId, wallMs: number): void {
+  record(term: Term, leaderId: NodeId, wallMs: number): void {
     if (leaderId === noNode || this.changes.at(-1)?.term === term) return;
     this.changes.push({ atSeconds: Math.floor(wallMs / 1000), term, leaderId });
     this.count++;

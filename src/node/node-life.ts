@@ -188,7 +188,7 @@ export class NodeLife {
         changed: () => this.#memberChanged(),
         removed: () => this.#leave(),
         failed: (error) => {
-          if (isDamage(error)) this.#noteDamage(error);
+          if (isDamage(error)) this.#recordCorruption(error);
           events.failed(error);
         },
       },
@@ -206,7 +206,7 @@ export class NodeLife {
   #memberChanged(): void {
     const member = this.#member;
     if (member !== null)
-      this.leaders.note(member.raft.currentTerm, member.raft.leaderId, this.#options.clock.wallMs());
+      this.leaders.record(member.raft.currentTerm, member.raft.leaderId, this.#options.clock.wallMs());
     const own = member?.memberOf(member.id);
     if (this.#joined !== null && hasFinalRole(own) && member?.raft.leaderId !== noNode) this.#answerJoin();
     this.#options.events.changed();
@@ -279,7 +279,7 @@ export class NodeLife {
     this.#state = "replacing";
   }
 
-  #noteDamage(error: StorageError): void {
+  #recordCorruption(error: StorageError): void {
     const directory = this.#directory;
     const raft = this.#member?.raft;
     if (directory === null || raft === undefined) return;

@@ -3,7 +3,7 @@
 // copy: what it does depends on nothing that ran before, not even where its tables lie in memory, and it leaves nothing behind.
 
 import { assert } from "../base/assert.ts";
-import { noteGarbage } from "../base/command-garbage.ts";
+import { recordGarbage } from "../base/command-garbage.ts";
 import { platform } from "../platform/platform.ts";
 import type { Image, ImageDelta } from "./image-delta.ts";
 import { type ScriptLimits, wideLimits } from "./limits.ts";
@@ -289,7 +289,7 @@ export class LuaMachine {
       this.#words[stepsWord]! -= stepsPerJump;
       exports._emscripten_stack_restore(stack);
       exports.setThrew(1, 0);
-      noteGarbage(garbageBytesPerJump);
+      recordGarbage(garbageBytesPerJump);
     }
   };
 }

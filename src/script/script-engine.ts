@@ -8,7 +8,7 @@
 
 import { assert } from "../base/assert.ts";
 import { lazily } from "../base/lazily.ts";
-import { noteGarbage, noteScriptStart } from "../base/command-garbage.ts";
+import { recordGarbage, recordScriptStart } from "../base/command-garbage.ts";
 import { CallArguments } from "./call-arguments.ts";
 import { engineModule } from "./engine-module.ts";
 import { type Image, ImageDelta } from "./image-delta.ts";
@@ -194,7 +194,7 @@ export class ScriptEngine {
 
   #enter(machine: LuaMachine, program: Program, args: ScriptArguments, sink: ReplySink | null): Outcome {
     const { code, result } = program.entrance;
-    noteScriptStart();
+    recordScriptStart();
     machine.restore(program.state);
     this.#writer.protocol = 2;
     machine.begin(args.limits);
@@ -282,7 +282,7 @@ export class ScriptEngine {
         machine.called(this.#host.steps);
       }
       const reply = this.#reply(machine);
-      noteGarbage(
+      recordGarbage(
         reader.garbageBytes + reply.length * garbageBytesPerReplyByte + (this.#host?.garbageBytes ?? 0),
       );
       return reply;
@@ -291,13 +291,13 @@ export class ScriptEngine {
       const machine = this.#machine!;
       machine.charge(length / bytesPerStep);
       this.#host?.log(level, machine.bytes.latin1Slice(address, address + length));
-      noteGarbage(length);
+      recordGarbage(length);
     },
     sha1hex: (address, length) => {
       const machine = this.#machine!;
       machine.charge(length / bytesPerStep);
       const digest = sha1Hex(machine.bytes.subarray(address, address + length));
-      noteGarbage(hasherBytes);
+      recordGarbage(hasherBytes);
       return writeText(machine, digest);
     },
   };

@@ -406,7 +406,7 @@ export class Server implements ServerPort, ClientHost {
     const isSlow = tookMs >= slowCommands.thresholdMs;
     const sender = { address: isSlow || longWait !== null ? this.#addressOf(nodeId) : "", name: "" };
     if (command.runsOthers === true) this.innerCalls.outerEnded(sender);
-    if (longWait !== null) slowCommands.noteWait(sender, request, longWait);
+    if (longWait !== null) slowCommands.recordWait(sender, request, longWait);
     if (isSlow) this.statistics.noteSlow(sender, request);
   }
 

@@ -53,7 +53,7 @@ test("a slow sync of the log and a slow command are events", async () => {
   if (command?.scope !== "data") throw new Error("KEYS is a command on data");
   const caller = { address: "127.0.0.1:1", name: "" };
   for (const tookMs of [99.9, 101, 300.5, 120])
-    serving.server.statistics.slowCommands.note(caller, command, ["KEYS", "*"], tookMs);
+    serving.server.statistics.slowCommands.record(caller, command, ["KEYS", "*"], tookMs);
   const latest = (await ask("LATENCY", "LATEST")) as [string, number, number, number][];
   // A machine that is busy otherwise may add one more.
   const known = latest.filter(([name]) => name !== "event-loop");

@@ -135,7 +135,7 @@ export class ShardCuts {
       for (const other of this.all)
         if (other !== cut && this.#mayNeedMore(other, cut)) pending.add(other.part.history);
     }
-    if (!mayStop) this.#noteDrained();
+    if (!mayStop) this.#recordDrained();
   }
 
   /** Whether `dependent` has to be checked again, now that `cut` is known. */
@@ -227,7 +227,7 @@ export class ShardCuts {
   }
 
   /** A shard without a history is not needed if all its slots have gone to shards that have one. */
-  #noteDrained(): void {
+  #recordDrained(): void {
     const shards = this.all.map(({ shard }) => shard);
     const absent = new Set(this.all.flatMap(({ missing }) => missing.map(({ shardId }) => shardId)));
     for (const id of absent) {

@@ -82,7 +82,7 @@ export class SlotClaims {
     this.addReleases(part);
     for (let slot = 0; slot < slotCount; slot++) {
       const epoch = table.epochOf(slot);
-      if (table.isOwn(slot)) this.#note(slot, { epoch, part, release: null });
+      if (table.isOwn(slot)) this.#record(slot, { epoch, part, release: null });
       if (epoch <= this.#knownEpochs[slot]!) continue;
       this.#knownEpochs[slot] = epoch;
       this.#knownOwners[slot] = folderName(table.ownerOf(slot));
@@ -92,7 +92,7 @@ export class SlotClaims {
   /** To be called again when more have been found. */
   addReleases(part: Part): void {
     for (const { slots, epoch, index, stampMs } of part.releases)
-      for (const slot of slotsOf(slots)) this.#note(slot, { epoch, part, release: { index, stampMs } });
+      for (const slot of slotsOf(slots)) this.#record(slot, { epoch, part, release: { index, stampMs } });
   }
 
   /** A release at epoch e leaves the slot at e + 1 in the shard's table. */
@@ -161,7 +161,7 @@ export class SlotClaims {
     });
   }
 
-  #note(slot: number, claim: Claim): void {
+  #record(slot: number, claim: Claim): void {
     if (claim.epoch > (this.#claims[slot]?.epoch ?? 0)) this.#claims[slot] = claim;
   }
 }

@@ -42,7 +42,7 @@ export function* verify(
 ): Task<Verification> {
   const { catalog, shard } = history;
   const problems: ArchiveError[] = [];
-  function* noting(task: Task<unknown>): Task<void> {
+  function* collectingProblems(task: Task<unknown>): Task<void> {
     try {
       yield* task;
     } catch (error) {
@@ -50,11 +50,13 @@ export function* verify(
       problems.push(error);
     }
   }
-  for (const snapshot of catalog.snapshots) yield* noting(verifySnapshot(context, history, snapshot));
+  for (const snapshot of catalog.snapshots)
+    yield* collectingProblems(verifySnapshot(context, history, snapshot));
   for (const name of [...catalog.gaps.map(gapName), ...catalog.starts.map(startName)])
-    yield* noting(shard.read(name));
-  for (const log of catalog.redundant) yield* noting(history.entries(log, []));
-  for (const at of catalog.logs.keys()) yield* noting(verifyLog(context, history, catalog.logs, at));
+    yield* collectingProblems(shard.read(name));
+  for (const log of catalog.redundant) yield* collectingProblems(history.entries(log, []));
+  for (const at of catalog.logs.keys())
+    yield* collectingProblems(verifyLog(context, history, catalog.logs, at));
   // The leader may have merged or removed objects meanwhile.
   yield* history.relist();
   if (history.catalog.snapshots.length === 0) problems.push(notArchived(history, newestState));
@@ -63,7 +65,7 @@ export function* verify(
     if (hole !== null && isMissing(history, hole)) problems.push(missingError(history, hole));
   }
   const replayed: Replayed = { comparedCount: 0, slotOwners: [] };
-  if (isDeep && problems.length === 0) yield* noting(compareDigests(context, history, replayed));
+  if (isDeep && problems.length === 0) yield* collectingProblems(compareDigests(context, history, replayed));
   return { problems, notes: notesOf(history), ...replayed };
 }
 

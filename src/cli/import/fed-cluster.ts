@@ -181,7 +181,7 @@ export class FedCluster {
     }
     if (!this.#hasAnswered || (answer.kind === "error" && !passing.test(answer.text)))
       throw this.#failure(problem);
-    this.#noteOutage(problem);
+    this.#recordOutage(problem);
     this.#connection.close();
     await pause(pauseMs);
     this.#addresses = [...this.#addresses.slice(1), this.address];
@@ -189,7 +189,7 @@ export class FedCluster {
     return true;
   }
 
-  #noteOutage(problem: string): void {
+  #recordOutage(problem: string): void {
     const nowMs = systemClock.monotonicMs();
     const outage = (this.#outage ??= { sinceMs: nowMs, isTold: false });
     if (nowMs - outage.sinceMs > this.#policy.outageMsMax) throw this.#failure(problem);

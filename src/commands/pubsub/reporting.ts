@@ -39,7 +39,7 @@ export const subscribersCommand: DataCommand = {
   run({ keyspace: { subscribers }, reply }, args) {
     const nodeId = parseSafeInteger(args[1] ?? "") ?? -1;
     if (nodeId < 0) return reply.error(errors.syntax);
-    subscribers.noteReport(nodeId);
+    subscribers.recordReport(nodeId);
     if (args.length === 2) subscribers.clear(nodeId);
     for (let at = 2; at < args.length; at += 3) {
       const kind = subscriptionKinds.find((each) => each === args[at]);

@@ -37,7 +37,7 @@ const replicationConfiguration: LocalCommand = {
       // Both are never answered.
       if (option === "ack") return client.replica?.acknowledge(parseSafeInteger(args[at + 1] as string) ?? 0);
       if (option === "getack") return;
-      const error = note(client.handshake, option, args[at + 1] as string);
+      const error = applyHandshakeOption(client.handshake, option, args[at + 1] as string);
       if (error !== null) return reply.error(error);
     }
     reply.ok();
@@ -45,7 +45,7 @@ const replicationConfiguration: LocalCommand = {
 };
 
 /** Notes what matters here of one option; an error reply, or null. */
-function note(handshake: ReplicaHandshake, option: string, value: string): string | null {
+function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value: string): string | null {
   switch (option) {
     case "capa":
     case "version":

@@ -2,7 +2,7 @@
 // The limits here decide the results of log entries: changing one needs a feature level.
 
 import { rulesAt } from "../../base/level-rules.ts";
-import type { NamedChange, NotedChange } from "../../keyspace/feeds/feeds.ts";
+import type { NamedChange, RecordedChange } from "../../keyspace/feeds/feeds.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isPinned } from "../../sharding/state/pins.ts";
@@ -27,13 +27,13 @@ export interface FeedEntry {
 
 /** Adds the events of keyspace notifications, but `new`. A key whose changes have no such event gets one with the command's name. */
 export function nameChanges(
-  noted: readonly NotedChange[],
+  recorded: readonly RecordedChange[],
   command: ChangingCommand | null,
   named: NamedChange[],
 ): void {
   const from = named.length;
-  const unnamed: NotedChange[] = [];
-  for (const each of noted) {
+  const unnamed: RecordedChange[] = [];
+  for (const each of recorded) {
     const { change, dbIndex, key } = each;
     const count = named.length;
     eventsOf(change, each.event, command, (_, event) => {

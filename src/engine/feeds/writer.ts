@@ -72,7 +72,7 @@ export class FeedWriter implements EffectConsumer {
     const feeds = this.#feeds;
     const mayChangeSlots = command?.group === "raft" && command.runsOthers !== true && args[1] !== "piece";
     if (mayChangeSlots) releaseHeldEvents(this.#keyspace);
-    if (feeds.noted.length > 0) nameChanges(feeds.noted.splice(0), command, feeds.named);
+    if (feeds.recorded.length > 0) nameChanges(feeds.recorded.splice(0), command, feeds.named);
     if (feeds.isGathering) feeds.setForeignAside();
     this.#isAppending = true;
     if (this.#replaced.size > 0) this.#restoreEntries();

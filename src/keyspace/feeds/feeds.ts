@@ -13,7 +13,7 @@ import type { Keyspace } from "../keyspace.ts";
 import { type Feed, type KeyEvents, matchesKey, omittedEvent, parseDefinition } from "./feed.ts";
 import { isTaggedStreamKey, streamKeyIn } from "./stream-names.ts";
 
-export type NotedChange = Readonly<Pick<ChangeEvent, "change" | "dbIndex" | "event" | "key">>;
+export type RecordedChange = Readonly<Pick<ChangeEvent, "change" | "dbIndex" | "event" | "key">>;
 
 export interface NamedChange {
   readonly dbIndex: number;
@@ -32,7 +32,7 @@ export class Feeds implements ChangeSubscriber {
 
   // The rest is empty or false between commands.
   /** Changes of the running command. */
-  noted: NotedChange[] = [];
+  recorded: RecordedChange[] = [];
   /** Changes that are ready to be appended. */
   named: NamedChange[] = [];
   /** Databases that the running command has flushed or swapped. */
@@ -67,7 +67,7 @@ export class Feeds implements ChangeSubscriber {
       if (this.get(name) === undefined) this.#streamKeys.delete(name);
     if (this.all.length > 0) return;
     this.held.clear();
-    this.noted = [];
+    this.recorded = [];
     this.named = [];
   }
 
@@ -115,15 +115,16 @@ export class Feeds implements ChangeSubscriber {
     const { pins, shard } = this.#keyspace;
     const slot = shard === null ? 0 : slotOfKey(pins, dbIndex, key);
     const standing = shard?.standingOf(slot) ?? "served";
-    const noted = { change, dbIndex, key, event };
+    const recorded = { change, dbIndex, key, event };
     // A key that is copied between shards has not changed. One that is removed as it is accepted has expired on its way.
     const isCopy = origin !== "command" && origin !== "cleanup";
     if (standing === "served") {
-      if (!isCopy || change === "expired") this.noted.push(noted);
-      else if (origin === "accept" && change === "removed") this.noted.push({ ...noted, change: "expired" });
-    } else if (this.isGathering && !isCopy) this.noted.push(noted);
-    else if (standing === "fenced") this.#holdIfAutomatic(noted);
-    else if (this.isStaging(slot)) this.#stagedKeyChanged(noted);
+      if (!isCopy || change === "expired") this.recorded.push(recorded);
+      else if (origin === "accept" && change === "removed")
+        this.recorded.push({ ...recorded, change: "expired" });
+    } else if (this.isGathering && !isCopy) this.recorded.push(recorded);
+    else if (standing === "fenced") this.#holdIfAutomatic(recorded);
+    else if (this.isStaging(slot)) this.#stagedKeyChanged(recorded);
   }
 
   keyNoticed(notice: ChangeEvent): void {
@@ -179,14 +180,14 @@ export class Feeds implements ChangeSubscriber {
   }
 
   /** A key that arrives after its expiry time is removed. So is one that the source has deleted, which ACCEPT tells apart. */
-  #stagedKeyChanged(noted: NotedChange): void {
-    const { change, dbIndex, key } = noted;
+  #stagedKeyChanged(recorded: RecordedChange): void {
+    const { change, dbIndex, key } = recorded;
     if (change === "created") this.held.delete(`${dbIndex}:${key}`);
     else if (change === "removed") this.held.set(`${dbIndex}:${key}`, { dbIndex, key, events: ["expired"] });
-    else this.#holdIfAutomatic(noted);
+    else this.#holdIfAutomatic(recorded);
   }
 
-  #holdIfAutomatic({ change, dbIndex, key, event }: NotedChange): void {
+  #holdIfAutomatic({ change, dbIndex, key, event }: RecordedChange): void {
     if (!isAutomatic(change, event)) return;
     const held = this.held.getOrInsert(`${dbIndex}:${key}`, { dbIndex, key, events: [] });
     held.events.push(event ?? change);

@@ -173,8 +173,8 @@ function* readOutgoing(first: PartReader, shard: Shard): PartSteps<PartReader> {
       const revision = anyInteger(reader, "revision");
       const isEmptied = reader.integer("flag", 0, 1) === 1;
       const key = reader.text();
-      if (isEmptied) changes.noteEmptied(dbIndex, revision);
-      else changes.note(dbIndex, key, revision);
+      if (isEmptied) changes.recordEmptied(dbIndex, revision);
+      else changes.record(dbIndex, key, revision);
     }
     shard.addOutgoing({ id, target, slots, epoch, ...times, stage, isGivenUp, changes });
   }

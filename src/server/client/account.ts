@@ -46,7 +46,7 @@ export class Account {
       const failed = this.#out.countErrors() && !this.#host.innerCalls.hasRun;
       return this.ranInstead(sentExec, request, { isFromHere: true, failed });
     }
-    if (longWait !== null) this.#host.statistics.slowCommands.noteWait(this.#client, request, longWait);
+    if (longWait !== null) this.#host.statistics.slowCommands.recordWait(this.#client, request, longWait);
     this.ran(command, args, tookMs);
   }
 
@@ -111,7 +111,7 @@ export class Account {
 
   /** A client that is not known as a cluster client has been sent to the leader. */
   redirected(): void {
-    this.#host.plainRedirects.note(this.#client.address);
+    this.#host.plainRedirects.record(this.#client.address);
   }
 
   /** A command has been refused, and told so. */
@@ -132,7 +132,7 @@ export class Account {
     if (messaging.monitors.isWatched || longWait !== null) return true;
     if (tookMs >= statistics.slowCommands.thresholdMs) return true;
     const requestBytes = requestBytesOf(args) + valueBytes + String(valueBytes).length;
-    return statistics.traffic.mayNote(requestBytes, this.#out.sizeBytes);
+    return statistics.traffic.mayRecord(requestBytes, this.#out.sizeBytes);
   }
 
   /** `shown` is what the client has sent, where `args` ran in its place. */
@@ -140,11 +140,11 @@ export class Account {
     const { traffic } = this.#host.statistics;
     const requestBytes = requestBytesOf(args);
     const replyBytes = this.#out.takeReplyBytes();
-    traffic.note(this.#client, shown, requestBytes, replyBytes);
+    traffic.record(this.#client, shown, requestBytes, replyBytes);
     if (!traffic.countsSlots || command.scope !== "data") return;
     const { context, dbIndex } = this.#client;
     const pins = context.cluster.keyspace?.pins ?? noPins;
-    traffic.noteSlot({ command, args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
+    traffic.recordSlot({ command, args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
   }
 
   #ended(command: RunnableCommand, args: readonly string[], failed: boolean): void {

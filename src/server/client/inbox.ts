@@ -172,7 +172,7 @@ export class Inbox implements InboxPort, TrackingClient {
     const { monitors } = this.#messaging;
     if (!monitors.isWatched) return;
     for (const { command, args, dbIndex } of queued)
-      if (command.scope === "data") monitors.noteInner({ command, args, dbIndex, isOfScript: false });
+      if (command.scope === "data") monitors.recordInner({ command, args, dbIndex, isOfScript: false });
   }
 
   /** It was not executed, and is about to begin anew. */

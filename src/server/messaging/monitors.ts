@@ -61,7 +61,7 @@ export class Monitors {
   }
 
   /** A command within another begins, while somebody watches: it is kept for `showInner`. */
-  noteInner(call: MonitoredInnerCall): void {
+  recordInner(call: MonitoredInnerCall): void {
     if (this.#inner.length < innerCallsMax) this.#inner.push(call);
   }
 

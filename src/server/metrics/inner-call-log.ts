@@ -46,7 +46,7 @@ export class InnerCallLog implements InnerCalls {
   }
 
   began(command: RunnableCommand, args: readonly string[], dbIndex: number, isOfScript: boolean): void {
-    if (this.#monitors.isWatched) this.#monitors.noteInner({ command, args, dbIndex, isOfScript });
+    if (this.#monitors.isWatched) this.#monitors.recordInner({ command, args, dbIndex, isOfScript });
     this.hasRun = true;
     const begun = (this.#begun[this.#depth++] ??= { args, isOfScript, sinceMs: 0 });
     begun.args = args;
@@ -66,7 +66,7 @@ export class InnerCallLog implements InnerCalls {
     const counters = commands.of(command);
     counters.called(tookMs, latencyTracked);
     if (tookMs >= slowCommands.thresholdMs) {
-      if (isOfScript) slowCommands.note(theScript, command, args, tookMs);
+      if (isOfScript) slowCommands.record(theScript, command, args, tookMs);
       else this.#slow.push({ command, args, tookMs });
     }
     this.#statistics.commandsProcessed++;
@@ -86,7 +86,7 @@ export class InnerCallLog implements InnerCalls {
     const { slowCommands } = this.#statistics;
     if (this.#slow.length > 0) {
       for (const { command, args, tookMs } of this.#slow.splice(0))
-        slowCommands.note(sender, command, args, tookMs);
+        slowCommands.record(sender, command, args, tookMs);
     }
     this.#depth = 0;
     this.hasRun = false;

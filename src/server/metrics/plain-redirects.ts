@@ -34,7 +34,7 @@ export class PlainRedirects {
   }
 
   /** The client at `address` has been sent to the leader. */
-  note(address: string): void {
+  record(address: string): void {
     const isStuck = this.recentCount + 1 >= stuckCount;
     this.#count++;
     if (!isStuck || this.#clock.monotonicMs() < this.#quietUntilMs) return;

@@ -37,7 +37,7 @@ export class SlowCommands {
   }
 
   /** A command has been executed that took `tookMs`, at least `thresholdMs`. */
-  note(caller: Sender, command: RunnableCommand, args: readonly string[], tookMs: number): void {
+  record(caller: Sender, command: RunnableCommand, args: readonly string[], tookMs: number): void {
     if (tookMs >= this.#loggedMs && !command.flags.includes("skip_slowlog") && !isBetweenNodes(command)) {
       this.log.add({ caller, args, tookMs, atSeconds: Math.floor(this.#wallMs() / 1000) });
     }
@@ -45,7 +45,7 @@ export class SlowCommands {
   }
 
   /** A write has been executed that had to wait for long before. */
-  noteWait(caller: Sender, { command, args }: Invocation, wait: LongWait): void {
+  recordWait(caller: Sender, { command, args }: Invocation, wait: LongWait): void {
     const node = this.#addressOf(wait.nodeId);
     this.latency.note("write-waits-disk", wait.diskMs, node);
     this.latency.note("write-waits-network", wait.networkMs, node);

@@ -78,12 +78,12 @@ export class Statistics {
     counters.called(tookMs, this.latencyTracked);
     if (counters.mayNeedOneShard && command.scope === "data")
       this.commands.lookAtSlots(counters, { command, args });
-    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.note(caller, command, args, tookMs);
+    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, args, tookMs);
   }
 
   /** A request has been executed that counts elsewhere: here only if it was slow. */
   noteSlow(caller: Sender, { command, args, tookMs }: Request): void {
-    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.note(caller, command, args, tookMs);
+    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, args, tookMs);
   }
 
   /** To be called at regular times. */

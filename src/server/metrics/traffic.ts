@@ -30,7 +30,7 @@ export interface AnsweredCall {
 export class Traffic implements TrafficPort {
   /** Commands are to be told of. */
   isOn = false;
-  /** Data commands are to be told of with `noteSlot` as well. */
+  /** Data commands are to be told of with `recordSlot` as well. */
   countsSlots = false;
   readonly largeRequests = new SlowLog(0);
   readonly largeReplies = new SlowLog(0);
@@ -55,12 +55,12 @@ export class Traffic implements TrafficPort {
   }
 
   /** Whether a command of at most these sizes may be logged or counted. */
-  mayNote(requestBytes: number, replyBytes: number): boolean {
+  mayRecord(requestBytes: number, replyBytes: number): boolean {
     return this.countsSlots || requestBytes >= this.#requestBytesMin || replyBytes >= this.#replyBytesMin;
   }
 
   /** A command has been answered. */
-  note(caller: Sender, args: readonly string[], requestBytes: number, replyBytes: number): void {
+  record(caller: Sender, args: readonly string[], requestBytes: number, replyBytes: number): void {
     if (requestBytes < this.#requestBytesMin && replyBytes < this.#replyBytesMin) return;
     const call = { caller, args, atSeconds: Math.floor(this.#wallMs() / 1000) };
     if (requestBytes >= this.#requestBytesMin) this.largeRequests.addMeasured(call, requestBytes);
@@ -68,7 +68,7 @@ export class Traffic implements TrafficPort {
   }
 
   /** Counts a call for the slot of its keys, if they have exactly one. */
-  noteSlot(call: AnsweredCall, pins: Pins, requestBytes: number, replyBytes: number): void {
+  recordSlot(call: AnsweredCall, pins: Pins, requestBytes: number, replyBytes: number): void {
     const slot = slotOfCall(this.#commands, call, pins);
     if (typeof slot !== "number" || this.bySlot === null) return;
     this.bySlot.cpuMicros[slot]! += call.tookMs * 1000;

@@ -6,7 +6,7 @@
 // use between two full collections.
 
 import { edenGC, fullGC } from "bun:jsc";
-import { noteCollection, setCommandGarbageCollector } from "../../base/command-garbage.ts";
+import { recordCollection, setCommandGarbageCollector } from "../../base/command-garbage.ts";
 
 /** Processor time between two collections, each of which takes a millisecond or two. */
 const workMsMin = 50;
@@ -29,7 +29,7 @@ export function collectYoungGarbage(): void {
   const startedMs = workedMs();
   if (startedMs < dueMs) return;
   edenGC();
-  noteCollection();
+  recordCollection();
   const endedMs = workedMs();
   dueMs = endedMs + Math.max(workMsMin, (endedMs - startedMs) * workShare);
 }

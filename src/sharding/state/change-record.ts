@@ -18,12 +18,12 @@ export class ChangeRecord {
     return this.#revisions.size;
   }
 
-  note(dbIndex: number, key: string, revision: number): void {
+  record(dbIndex: number, key: string, revision: number): void {
     this.#put(`${dbIndex}:${key}`, revision);
   }
 
   /** All keys of a database are gone: what happened to them before matters no more. */
-  noteEmptied(dbIndex: number, revision: number): void {
+  recordEmptied(dbIndex: number, revision: number): void {
     const prefix = `${dbIndex}:`;
     for (const name of this.#revisions.keys()) if (name.startsWith(prefix)) this.#revisions.delete(name);
     this.#put(String(dbIndex), revision);

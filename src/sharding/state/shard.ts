@@ -80,7 +80,7 @@ export class Shard {
   }
 
   /** A client has published a numbered message in the entry at `index`. */
-  notePublished(index: number): void {
+  recordPublished(index: number): void {
     const last = this.lastMessages.get(this.id);
     this.lastMessages.set(this.id, { index, ordinal: last?.index === index ? last.ordinal + 1 : 1 });
   }
@@ -173,7 +173,7 @@ export class Shard {
     this.outgoingMigrations.delete(id);
     this.outgoingRevision++;
     for (const slot of slotsOf(outgoing.slots)) this.#departing.delete(slot);
-    this.#notePast({ ...outgoing, source: this.id, isDone: outgoing.stage === "released" });
+    this.#recordPast({ ...outgoing, source: this.id, isDone: outgoing.stage === "released" });
     return true;
   }
 
@@ -253,7 +253,7 @@ export class Shard {
     const incoming = this.incomingMigrations.get(id);
     if (incoming === undefined || incoming.stage === "staging") return;
     this.incomingMigrations.delete(id);
-    this.#notePast({ ...incoming, target: this.id, isDone: incoming.stage === "accepted" });
+    this.#recordPast({ ...incoming, target: this.id, isDone: incoming.stage === "accepted" });
   }
 
   statusOf(id: string): IncomingStatus {
@@ -271,7 +271,7 @@ export class Shard {
     return { id, source, slots, epoch, stage, begunMs: nowMs, changedMs: nowMs, ...content };
   }
 
-  #notePast({ id, slots, begunMs, changedMs, pausedMs = 0, source, target, isDone }: PastMove): void {
+  #recordPast({ id, slots, begunMs, changedMs, pausedMs = 0, source, target, isDone }: PastMove): void {
     this.past.push({ id, slots, begunMs, changedMs, pausedMs, source, target, isDone });
     if (this.past.length <= pastMovesMax) return;
     this.pastSinceMs = Math.max(this.pastSinceMs, this.past.shift()?.begunMs ?? 0);
@@ -325,14 +325,14 @@ export class Shard {
     if (this.#departing.size === 0) return undefined;
     const outgoing = this.#departing.get(slotOfKey(pins, dbIndex, key));
     if (outgoing === undefined || !isSending(outgoing)) return undefined;
-    outgoing.changes.note(dbIndex, key, revision);
+    outgoing.changes.record(dbIndex, key, revision);
     return outgoing;
   }
 
   /** All keys of a database were removed. */
   databaseEmptied(dbIndex: number, revision: number): void {
     for (const outgoing of this.outgoingMigrations.values())
-      if (isSending(outgoing)) outgoing.changes.noteEmptied(dbIndex, revision);
+      if (isSending(outgoing)) outgoing.changes.recordEmptied(dbIndex, revision);
   }
 
   /** Takes up a move as it is; for `begin`, and for whoever restores a state. */

@@ -3,7 +3,7 @@
 import type { Budget } from "../../base/budget.ts";
 import { flatCopyOf } from "../../base/byte-strings.ts";
 import { isContainer, type Json, JsonError, type JsonNumber, WholeFloat } from "./json.ts";
-import { noteGarbage } from "../../base/command-garbage.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 
 /** The options of JSON.GET. */
 export interface Layout {
@@ -98,7 +98,7 @@ class Formatter {
     this.#budget?.spend(text.length >>> 2);
     this.#text = "";
     if (text.length < flatBytesMin) return text;
-    noteGarbage(garbagePerByte * text.length);
+    recordGarbage(garbagePerByte * text.length);
     return flatCopyOf(text);
   }
 

@@ -4,7 +4,7 @@ import { parseSlots, slotsOf } from "../sharding/state/slots.ts";
 import type { NodeView } from "../health/node-view.ts";
 import { bytesText } from "../health/phrases.ts";
 import { type ShardSummary, shardSummaries } from "../health/shard-summary.ts";
-import type { MoveView, WholeView } from "../health/shards-poller.ts";
+import type { MigrationView, WholeView } from "../health/shards-poller.ts";
 import { printable } from "./printable.ts";
 import { tableOf } from "./table.ts";
 
@@ -21,7 +21,7 @@ export function shardLines({ shards, moves }: Pick<WholeView, "shards" | "moves"
   const numberOf = (id: string): string => String(shards.findIndex((shard) => shard.id === id) + 1);
   return [
     ...tableOf([["SHARD", "SLOTS", "KEYS", "MEMORY", "LEADER", "OTHERS"], ...rows]),
-    ...moves.map((move) => moveText(move, numberOf)),
+    ...moves.map((migration) => migrationText(migration, numberOf)),
   ].map(printable);
 }
 
@@ -35,7 +35,10 @@ function otherText({ address, lag, problem, role }: NodeView): string {
   return lag === null || lag === 0 ? address : `${address} (lag ${lag})`;
 }
 
-function moveText({ from, to, slots, partsDone, parts }: MoveView, numberOf: (id: string) => string): string {
+function migrationText(
+  { from, to, slots, partsDone, parts }: MigrationView,
+  numberOf: (id: string) => string,
+): string {
   const count = [...slotsOf(parseSlots(slots) ?? [])].length;
   const progress = parts === 1 ? "" : `, ${partsDone} of ${parts} parts done`;
   return `${count} ${count === 1 ? "slot is migrating" : "slots are migrating"} from shard ${numberOf(from)} to shard ${numberOf(to)}${progress}: ${slots}`;

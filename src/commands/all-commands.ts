@@ -72,7 +72,7 @@ import { transactionCommands } from "./transactions/session.ts";
 import { requeueCommands } from "./waiting/requeue.ts";
 import { unblockCommands } from "./waiting/unblock.ts";
 import { waitCommands } from "./waiting/wait.ts";
-import { moveEntryCommands } from "../sharding/entries/move-entries.ts";
+import { migrationEntryCommands } from "../sharding/entries/migration-entries.ts";
 import { ftAggregateCommand } from "./search/aggregate.ts";
 import { ftCursorCommand } from "./search/cursors.ts";
 import { indexCheckCommand } from "./search/definition-changes.ts";
@@ -226,7 +226,7 @@ export const allCommands: readonly Command[] = [
   ...evictionCommands,
   ...limitsCommands,
   ...followingCommands,
-  ...moveEntryCommands,
+  ...migrationEntryCommands,
   ...definitionEntryCommands,
   ...shardEntryCommands,
   ...shardedClusterEntryCommands,

@@ -12,7 +12,7 @@ export interface ShardPlace {
 }
 
 /** A move away from a shard, by the words of GETSLOTMIGRATIONS. */
-export interface KnownMove {
+export interface KnownMigration {
   readonly target: string;
   readonly slots: readonly SlotRange[];
   readonly state: string;
@@ -28,7 +28,7 @@ const nodeDigits = 8;
 const ends: ReadonlySet<string> = new Set(["success", "cancelled", "failed"]);
 
 /** It has neither arrived nor been given up. */
-export function isUnderWay({ state }: KnownMove): boolean {
+export function isUnderWay({ state }: KnownMigration): boolean {
   return !ends.has(state);
 }
 
@@ -53,7 +53,7 @@ export function shardPlacesIn(reply: ReplyValue, isEncrypted: boolean): readonly
 /** Those that slots leave a shard with, also when they are over; none for what is no list of moves. */
 export function outgoingMigrationsIn(
   reply: ReplyValue | { readonly kind: "unreachable" },
-): readonly KnownMove[] {
+): readonly KnownMigration[] {
   if (reply.kind !== "array") return [];
   return reply.items.flatMap((item) => {
     const fields = fieldsIn(item);

@@ -26,7 +26,7 @@ import {
 import {
   outgoingMigrationsIn,
   isUnderWay,
-  type KnownMove,
+  type KnownMigration,
   type ShardPlace,
   shardPlacesIn,
 } from "./shard-places.ts";
@@ -38,7 +38,7 @@ export interface ShardView extends ClusterView {
 }
 
 /** Slots on their way from one shard to another, which go in several parts when there are many keys. */
-export interface MoveView {
+export interface MigrationView {
   readonly from: string;
   readonly to: string;
   /** Those that have yet to get there. */
@@ -52,7 +52,7 @@ export interface WholeView {
   readonly cluster: ClusterView;
   /** In an order that stays when slots move and leaders change: by their lowest ports. One when there are no others. */
   readonly shards: readonly ShardView[];
-  readonly moves: readonly MoveView[];
+  readonly moves: readonly MigrationView[];
 }
 
 export class ShardsPoller {
@@ -86,12 +86,14 @@ export class ShardsPoller {
     this.#known = places.flatMap(({ nodes }) => nodes);
     const ordered = places.toSorted((a, b) => compareAddresses(firstOf(a), firstOf(b)));
     const shards = await Promise.all(ordered.map((place) => this.#pollShard(place)));
-    const moves = await Promise.all(shards.map((shard) => this.#movesFrom(shard)));
+    const migrations = await Promise.all(shards.map((shard) => this.#migrationsFrom(shard)));
     const nodes = shards.flatMap((shard) => shard.nodes);
-    const idle = shards.filter(({ id, slots }) => slots === "" && !moves.flat().some(({ to }) => to === id));
+    const idle = shards.filter(
+      ({ id, slots }) => slots === "" && !migrations.flat().some(({ to }) => to === id),
+    );
     const findings = worstFirst([
       ...vacantSlots(ordered),
-      ...(await this.#contested(ordered, moves.flat())),
+      ...(await this.#contested(ordered, migrations.flat())),
       ...missingShards(nodes, shards.length),
       ...differentArchives(nodes),
       ...idle.flatMap((shard) => shard.nodes.slice(0, 1).map(shardWithoutSlots)),
@@ -102,7 +104,7 @@ export class ShardsPoller {
       findings,
       elections: shards.flatMap(({ elections }) => elections).sort((a, b) => b.atSeconds - a.atSeconds),
     };
-    return { cluster, shards, moves: moves.flat() };
+    return { cluster, shards, moves: migrations.flat() };
   }
 
   /** By the first node that tells. */
@@ -117,9 +119,12 @@ export class ShardsPoller {
   }
 
   /** Two shards are asked at two moments, between which a slot may move: only what the last look has found as well counts. */
-  async #contested(places: readonly ShardPlace[], moves: readonly MoveView[]): Promise<readonly Finding[]> {
+  async #contested(
+    places: readonly ShardPlace[],
+    migrations: readonly MigrationView[],
+  ): Promise<readonly Finding[]> {
     const claims = await Promise.all(places.map(({ nodes }) => this.#claimOf(nodes[0]!)));
-    const moving = moves.flatMap(({ slots }) => parseSlots(slots) ?? []);
+    const moving = migrations.flatMap(({ slots }) => parseSlots(slots) ?? []);
     const found = contestedSlots(claims.flat(), (slot) => hasSlot(moving, slot));
     const before = this.#contestedBefore;
     this.#contestedBefore = new Set(found.map(({ text }) => text));
@@ -142,14 +147,14 @@ export class ShardsPoller {
     return { ...(await watch.poll(nodes)), id, slots: formatSlots(slots) };
   }
 
-  async #movesFrom({ id, nodes, slots }: ShardView): Promise<readonly MoveView[]> {
+  async #migrationsFrom({ id, nodes, slots }: ShardView): Promise<readonly MigrationView[]> {
     const leader = nodes.find(({ role, problem }) => role === "leader" && problem === null);
     if (leader === undefined) return [];
     const address = this.#known.find((known) => formatAddress(known) === leader.address);
     if (address === undefined) return [];
     const known = outgoingMigrationsIn(await this.#options.ask(address, ["CLUSTER", "GETSLOTMIGRATIONS"]));
-    return [...Map.groupBy(known, ({ target }) => target)].flatMap(([to, moves]) =>
-      moveView({ from: id, to }, moves, parseSlots(slots) ?? []),
+    return [...Map.groupBy(known, ({ target }) => target)].flatMap(([to, migrations]) =>
+      migrationView({ from: id, to }, migrations, parseSlots(slots) ?? []),
     );
   }
 }
@@ -169,21 +174,22 @@ function compareAddresses(a: Address, b: Address): number {
 }
 
 /** What is under way to one shard, together with what has got there of the same jobs. */
-function moveView(
-  way: Pick<MoveView, "from" | "to">,
-  moves: readonly KnownMove[],
+function migrationView(
+  way: Pick<MigrationView, "from" | "to">,
+  migrations: readonly KnownMigration[],
   ownSlots: readonly SlotRange[],
-): readonly MoveView[] {
-  const open = moves.filter(isUnderWay);
+): readonly MigrationView[] {
+  const open = migrations.filter(isUnderWay);
   if (open.length === 0) return [];
   const sinceSeconds = Math.min(...open.map(({ begunSeconds }) => begunSeconds));
-  const jobs = moves.filter(
-    (move) => open.includes(move) || (move.state === "success" && move.begunSeconds >= sinceSeconds),
+  const jobs = migrations.filter(
+    (migration) =>
+      open.includes(migration) || (migration.state === "success" && migration.begunSeconds >= sinceSeconds),
   );
-  const isLeaving = (slot: number): boolean => open.some((move) => hasSlot(move.slots, slot));
+  const isLeaving = (slot: number): boolean => open.some((migration) => hasSlot(migration.slots, slot));
   const slots = formatSlots(rangesOf((slot) => hasSlot(ownSlots, slot) && isLeaving(slot)));
-  const sum = (count: (move: KnownMove) => number): number =>
-    jobs.reduce((total, move) => total + count(move), 0);
+  const sum = (count: (migration: KnownMigration) => number): number =>
+    jobs.reduce((total, migration) => total + count(migration), 0);
   return [{ ...way, slots, partsDone: sum(({ partsDone }) => partsDone), parts: sum(({ parts }) => parts) }];
 }
 

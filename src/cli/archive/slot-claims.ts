@@ -4,7 +4,7 @@ import { ArchiveError } from "../../archive/archive-error.ts";
 import { folderName } from "../../archive/object-names.ts";
 import type { Task } from "../../archive/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import type { OutgoingMigration } from "../../sharding/state/move.ts";
+import type { OutgoingMigration } from "../../sharding/state/migration.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
 import { type ChainPoint, chainStart } from "../../storage/log/record.ts";

@@ -9,7 +9,7 @@ import { formatSlots, type SlotRange, slotsOf } from "../../sharding/state/slots
 import type { LocalCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { moveCommand } from "../../sharding/entries/move-entries.ts";
+import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
 import { isOver, type JobInView, type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
 import { leaderName } from "./shard-views.ts";
@@ -133,12 +133,16 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
     const parts = partsWith(keyCount, slots, { shard, owner: source.id });
     const ids = moveIdsOf(task, parts.length);
     const moves = parts.flatMap((part, at) => [ids[at] ?? "", shard.id, formatSlots(part)]);
-    cluster.askOther(address, ["RAFT.RELAY", source.id, moveCommand.name, "begin", ...moves], (begun) => {
-      if (begun?.kind === "integer" && Number(begun.value) === 1)
-        awaitTask(context, task, () => later.answer((out) => out.bulk(task)));
-      else if (begun?.kind === "integer") fail(shardErrors.slotsNotServedHere);
-      else fail(begun?.kind === "error" ? begun.text : errors.timeoutNoReply);
-    });
+    cluster.askOther(
+      address,
+      ["RAFT.RELAY", source.id, migrationEntryCommand.name, "begin", ...moves],
+      (begun) => {
+        if (begun?.kind === "integer" && Number(begun.value) === 1)
+          awaitTask(context, task, () => later.answer((out) => out.bulk(task)));
+        else if (begun?.kind === "integer") fail(shardErrors.slotsNotServedHere);
+        else fail(begun?.kind === "error" ? begun.text : errors.timeoutNoReply);
+      },
+    );
   });
 }
 
@@ -175,7 +179,7 @@ function awaitTask(context: LocalContext, task: string, done: () => void, looks 
 function cancel({ client, cluster }: LocalContext, tasks: readonly JobInView[]): void {
   const open = tasks.filter((task) => !isOver(task));
   const calls = open.flatMap(({ moveIds, source }) =>
-    moveIds.map((id) => ({ source, args: [moveCommand.name, "cancel", id] })),
+    moveIds.map((id) => ({ source, args: [migrationEntryCommand.name, "cancel", id] })),
   );
   const later = client.answerLater();
   const shard = cluster.keyspace?.shard ?? null;

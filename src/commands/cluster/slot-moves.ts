@@ -18,7 +18,7 @@ import type { LocalCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { moveCommand } from "../../sharding/entries/move-entries.ts";
+import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
 import { type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
 import { leaderName, shardWithNode } from "./shard-views.ts";
@@ -92,7 +92,7 @@ function begin(
     for (const [at, part] of parts.entries()) words.push(ids[at] ?? "", target ?? "", formatSlots(part));
   }
   const done = laterOf(client);
-  cluster.ask({ args: [moveCommand.name, "begin", ...words], dbIndex: 0 }, (answer) => {
+  cluster.ask({ args: [migrationEntryCommand.name, "begin", ...words], dbIndex: 0 }, (answer) => {
     if (answer.kind === "error") done(answer.text);
     else
       done(answer.kind === "integer" && Number(answer.value) === 1 ? null : shardErrors.slotsNotServedHere);
@@ -226,7 +226,7 @@ const cancelSlotMigrations: LocalCommand = {
     let open = ids.length;
     let error: string | null = null;
     for (const id of ids) {
-      cluster.ask({ args: [moveCommand.name, "cancel", id], dbIndex: 0 }, (answer) => {
+      cluster.ask({ args: [migrationEntryCommand.name, "cancel", id], dbIndex: 0 }, (answer) => {
         if (answer.kind === "error") error = answer.text;
         if (--open === 0) done(error);
       });
@@ -296,7 +296,7 @@ function beginAnywhere(context: LocalContext, job: Required<Job>, laterOf: typeo
   const done = laterOf(client);
   cluster.askOther(
     addressParts(node.address),
-    ["RAFT.RELAY", owner, moveCommand.name, "begin", ...move],
+    ["RAFT.RELAY", owner, migrationEntryCommand.name, "begin", ...move],
     (answer) => {
       if (answer === null) done(errors.timeoutNoReply);
       else done(answer.kind === "error" ? answer.text : null);

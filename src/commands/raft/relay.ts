@@ -10,7 +10,7 @@ import type { Forwarded, LocalCommand } from "../../engine/command.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
 import { defineCommand, hasNewDefinitions } from "../../sharding/entries/definition-entries.ts";
-import { isTargetWord, moveCommand } from "../../sharding/entries/move-entries.ts";
+import { isTargetWord, migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
 import { requeueCommand } from "../waiting/requeue.ts";
 import { gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
 import { messagesCommand, spreadCommand } from "../../sharding/entries/spreading.ts";
@@ -84,7 +84,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
       word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text))
     );
   // Whoever is asked to move a slot of another shard has that begin, or give up.
-  if (name === moveCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
+  if (name === migrationEntryCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   if (name === takeoverCommand.name || name === messagesCommand.name) return true;
   // What was taken here before the slot went.
   if (name === spreadCommand.name || name === requeueCommand.name) return true;

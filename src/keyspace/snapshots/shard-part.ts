@@ -1,7 +1,7 @@
 // What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see sharding/state/shard.ts.
 
 import { ChangeRecord } from "../../sharding/state/change-record.ts";
-import type { IncomingStage, OutgoingStage } from "../../sharding/state/move.ts";
+import type { IncomingStage, OutgoingStage } from "../../sharding/state/migration.ts";
 import { formatNodes, type ShardNode } from "../../sharding/state/remote-shard.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../sharding/state/slots.ts";

@@ -1,8 +1,8 @@
 // A cancelled slot migration ends at its source without the target's answer if the target is silent for long. The target would keep what it
 // has staged, so the source's leader tells it again, one migration at a time, until it answers.
 
-import { moveCommand, parseStatus } from "../entries/move-entries.ts";
-import type { PastMove } from "../state/move.ts";
+import { migrationEntryCommand, parseStatus } from "../entries/migration-entries.ts";
+import type { PastMigration } from "../state/migration.ts";
 import type { Shard } from "../state/shard.ts";
 import { formatSlots } from "../state/slots.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
@@ -19,7 +19,7 @@ const lookIntervalMs = 2000;
 export class AbandonedMoves {
   readonly #options: AbandonedMovesOptions;
   /** Those that their targets are known to have forgotten. */
-  readonly #forgotten = new WeakSet<PastMove>();
+  readonly #forgotten = new WeakSet<PastMigration>();
   /** The targets that are being told. */
   readonly #busy = new Set<string>();
   #lookedMs: number;
@@ -53,9 +53,9 @@ export class AbandonedMoves {
     this.#tell(shard, move, ["refuse", move.id, shard.id, formatSlots(move.slots), "0"]);
   }
 
-  #tell(shard: Shard, move: PastMove, words: readonly string[]): void {
+  #tell(shard: Shard, move: PastMigration, words: readonly string[]): void {
     const { target } = move;
-    this.#options.calls.relay({ shardId: target, args: [moveCommand.name, ...words] }, (answer) => {
+    this.#options.calls.relay({ shardId: target, args: [migrationEntryCommand.name, ...words] }, (answer) => {
       const stage = answer?.kind === "bulk" ? parseStatus(answer.text)?.stage : undefined;
       if (stage === "refused" && words[0] === "refuse")
         return this.#tell(shard, move, ["forget", move.id, "now"]);

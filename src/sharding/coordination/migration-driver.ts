@@ -4,11 +4,16 @@
 import { assert } from "../../base/assert.ts";
 import { migratingFeeds } from "../entries/migrating-feeds.ts";
 import { encodeAccept } from "../entries/accept-codec.ts";
-import { moveCommand, parseStatus, type SourceWord, type TargetWord } from "../entries/move-entries.ts";
+import {
+  migrationEntryCommand,
+  parseStatus,
+  type SourceWord,
+  type TargetWord,
+} from "../entries/migration-entries.ts";
 import { partsOfPiece } from "../entries/piece-parts.ts";
 import { namesInSlots, SlotWalk, type WalkPlace, walkStart } from "../../engine/slots/slot-keys.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { IncomingStatus, OutgoingMigration } from "../state/move.ts";
+import type { IncomingStatus, OutgoingMigration } from "../state/migration.ts";
 import { nextStep, type Step } from "../state/next-step.ts";
 import { slotOfKey } from "../state/pins.ts";
 import { formatProgress, parseProgress, type Progress, stepwise } from "../state/progress.ts";
@@ -145,7 +150,7 @@ export class MigrationDriver {
   };
 
   #write(args: readonly [SourceWord, ...string[]]): void {
-    this.#options.write([moveCommand.name, ...args], this.#next);
+    this.#options.write([migrationEntryCommand.name, ...args], this.#next);
   }
 
   #tell(word: TargetWord, shard: Shard, outgoing: OutgoingMigration): void {
@@ -164,9 +169,9 @@ export class MigrationDriver {
       if (this.#told === null) this.#options.after(retryMs, this.#next);
       else this.#next();
     };
-    this.#options.tell(outgoing, [moveCommand.name, word, this.id, ...args], heard);
+    this.#options.tell(outgoing, [migrationEntryCommand.name, word, this.id, ...args], heard);
     if (accept !== null)
-      this.#options.tell(outgoing, [moveCommand.name, "accept", this.id, ...accept], heard);
+      this.#options.tell(outgoing, [migrationEntryCommand.name, "accept", this.id, ...accept], heard);
   }
 
   #hear(answer: string | null): void {
@@ -232,7 +237,7 @@ export class MigrationDriver {
     const known = parseProgress(this.#told?.progress ?? "");
     if (known !== null && changes.size > this.#options.changesMax) {
       const revision = String(known.revision);
-      this.#options.write([moveCommand.name, "copied", this.id, revision], () => undefined);
+      this.#options.write([migrationEntryCommand.name, "copied", this.id, revision], () => undefined);
     }
     if (this.#stepwise !== null) return this.#stepwise.nextPiece();
     const part = this.#partArgs();

@@ -5,7 +5,7 @@ import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { pieceKeysMax, pieceOf, pieceWith } from "../entries/key-copies.ts";
 import { type SlotWalk, walkStart } from "../../engine/slots/slot-keys.ts";
-import type { OutgoingMigration } from "../state/move.ts";
+import type { OutgoingMigration } from "../state/migration.ts";
 import type { Work } from "../state/next-step.ts";
 import type { Progress } from "../state/progress.ts";
 

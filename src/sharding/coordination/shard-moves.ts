@@ -3,7 +3,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
-import type { OutgoingMigration } from "../state/move.ts";
+import type { OutgoingMigration } from "../state/migration.ts";
 import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { confirmState } from "../../node/replica/read-barrier.ts";

@@ -11,7 +11,7 @@ import type { SectionKind } from "../entries/staged-pieces.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Change } from "../state/change-record.ts";
-import type { IncomingStatus, OutgoingMigration } from "../state/move.ts";
+import type { IncomingStatus, OutgoingMigration } from "../state/migration.ts";
 import type { Work } from "../state/next-step.ts";
 import { formatStepwise, parseProgress, type Progress } from "../state/progress.ts";
 import { firstProgress } from "./outgoing-keys.ts";

@@ -1,7 +1,7 @@
 // What the leader of a move's source does next, by what its own log says and what the target's log has said last. It keeps nothing
 // in mind that matters: whoever leads next finds the same in both logs, and goes on from there.
 
-import type { IncomingStatus, OutgoingMigration } from "./move.ts";
+import type { IncomingStatus, OutgoingMigration } from "./migration.ts";
 
 /** How far the source has got with its keys. */
 export interface Work {

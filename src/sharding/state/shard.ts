@@ -7,7 +7,7 @@
 import { assert } from "../../base/assert.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
-import type { IncomingMigration, IncomingStatus, OutgoingMigration, PastMove } from "./move.ts";
+import type { IncomingMigration, IncomingStatus, OutgoingMigration, PastMigration } from "./migration.ts";
 import { type Pins, slotOfKey } from "./pins.ts";
 import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
@@ -20,9 +20,9 @@ import { Transactions } from "./transactions.ts";
 export type SlotStanding = "served" | "fenced" | "elsewhere";
 
 /** As much of a move as its source tells with each word. */
-type ArrivingMove = Pick<IncomingMigration, "id" | "slots" | "epoch" | "source">;
+type MigrationHeader = Pick<IncomingMigration, "id" | "slots" | "epoch" | "source">;
 
-const pastMovesMax = 1000;
+const pastMigrationsMax = 1000;
 
 export class Shard {
   readonly id: ShardId;
@@ -42,7 +42,7 @@ export class Shard {
   /** How often another shard has dropped messages that it had yet to relay here. Of this node alone. */
   messageGapCount = 0;
   /** The newest last. Of this node alone, from its start on. */
-  readonly past: PastMove[] = [];
+  readonly past: PastMigration[] = [];
   /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */
   pastSinceMs = 0;
   /** Time of the entry at hand. */
@@ -52,7 +52,7 @@ export class Shard {
   /** Grows with each change of `outgoingMigrations`. It is not replicated. */
   outgoingRevision = 0;
   /** The move that a slot leaves with, until it is cancelled or its keys are freed here. */
-  readonly #departing = new Map<number, OutgoingMigration>();
+  readonly #outgoingBySlot = new Map<number, OutgoingMigration>();
 
   constructor(id: ShardId, shardedClusterId: ShardId) {
     this.id = id;
@@ -76,7 +76,9 @@ export class Shard {
 
   standingOf(slot: number): SlotStanding {
     if (!this.table.isOwn(slot)) return "elsewhere";
-    return this.#departing.size > 0 && this.#departing.get(slot)?.stage === "fenced" ? "fenced" : "served";
+    return this.#outgoingBySlot.size > 0 && this.#outgoingBySlot.get(slot)?.stage === "fenced"
+      ? "fenced"
+      : "served";
   }
 
   /** A client has published a numbered message in the entry at `index`. */
@@ -99,7 +101,7 @@ export class Shard {
 
   /** The move of the slot away from here that is not over yet. */
   outgoingMigrationOf(slot: number): OutgoingMigration | undefined {
-    return this.#departing.get(slot);
+    return this.#outgoingBySlot.get(slot);
   }
 
   /** The leader of the slot's owner, another shard; undefined when nobody is known. */
@@ -114,7 +116,7 @@ export class Shard {
     if (this.outgoingMigrations.has(id) || !this.remoteShards.has(target)) return false;
     let epoch = 0;
     for (const slot of slotsOf(slots)) {
-      if (!this.table.isOwn(slot) || this.#departing.has(slot)) return false;
+      if (!this.table.isOwn(slot) || this.#outgoingBySlot.has(slot)) return false;
       epoch = Math.max(epoch, this.table.epochOf(slot) + 1);
     }
     for (const slot of slotsOf(slots)) this.table.set(slot, this.id, epoch);
@@ -172,7 +174,7 @@ export class Shard {
     if (outgoing?.stage !== "released" && outgoing?.stage !== "cancelled") return false;
     this.outgoingMigrations.delete(id);
     this.outgoingRevision++;
-    for (const slot of slotsOf(outgoing.slots)) this.#departing.delete(slot);
+    for (const slot of slotsOf(outgoing.slots)) this.#outgoingBySlot.delete(slot);
     this.#recordPast({ ...outgoing, source: this.id, isDone: outgoing.stage === "released" });
     return true;
   }
@@ -192,13 +194,13 @@ export class Shard {
   // ── The target's log ────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Makes room for slots that are to come; no effect on a move that is known. False when they cannot come, now or ever. */
-  prepare({ id, slots, epoch, source }: ArrivingMove): boolean {
+  prepare({ id, slots, epoch, source }: MigrationHeader): boolean {
     if (this.incomingMigrations.has(id)) return true;
     if (this.lost.has(source)) return false;
     for (const slot of slotsOf(slots)) {
       if (this.table.settledEpochOf(slot) >= epoch || this.table.isOwn(slot)) return false;
       // Keys of an earlier stay may still be here.
-      if (this.#departing.has(slot)) return false;
+      if (this.#outgoingBySlot.has(slot)) return false;
     }
     const others = this.#openIncomingOf(slots);
     if (others.some((other) => other.epoch >= epoch)) return false;
@@ -235,16 +237,17 @@ export class Shard {
   }
 
   /** Decides that the slots do not come with this move, unless it is decided already. It need not be known. */
-  refuse(move: ArrivingMove): void {
-    const known = this.incomingMigrations.get(move.id);
+  refuse(migration: MigrationHeader): void {
+    const known = this.incomingMigrations.get(migration.id);
     if (known !== undefined) {
       if (known.stage === "staging") this.#settle(known, "refused");
       return;
     }
-    if (this.lost.has(move.source)) return;
-    for (const slot of slotsOf(move.slots)) if (this.table.settledEpochOf(slot) >= move.epoch) return;
-    const incoming = this.#newIncoming(move, "refused");
-    this.incomingMigrations.set(move.id, incoming);
+    if (this.lost.has(migration.source)) return;
+    for (const slot of slotsOf(migration.slots))
+      if (this.table.settledEpochOf(slot) >= migration.epoch) return;
+    const incoming = this.#newIncoming(migration, "refused");
+    this.incomingMigrations.set(migration.id, incoming);
     this.#settle(incoming, "refused");
   }
 
@@ -263,7 +266,7 @@ export class Shard {
   }
 
   #newIncoming(
-    { id, source, slots, epoch }: ArrivingMove,
+    { id, source, slots, epoch }: MigrationHeader,
     stage: IncomingMigration["stage"],
   ): IncomingMigration {
     const { nowMs } = this;
@@ -271,9 +274,9 @@ export class Shard {
     return { id, source, slots, epoch, stage, begunMs: nowMs, changedMs: nowMs, ...content };
   }
 
-  #recordPast({ id, slots, begunMs, changedMs, pausedMs = 0, source, target, isDone }: PastMove): void {
+  #recordPast({ id, slots, begunMs, changedMs, pausedMs = 0, source, target, isDone }: PastMigration): void {
     this.past.push({ id, slots, begunMs, changedMs, pausedMs, source, target, isDone });
-    if (this.past.length <= pastMovesMax) return;
+    if (this.past.length <= pastMigrationsMax) return;
     this.pastSinceMs = Math.max(this.pastSinceMs, this.past.shift()?.begunMs ?? 0);
   }
 
@@ -322,8 +325,8 @@ export class Shard {
 
   /** A key has changed, with `revision`. Returns the migration that has to send it. */
   keyChanged(dbIndex: number, key: string, revision: number, pins: Pins): OutgoingMigration | undefined {
-    if (this.#departing.size === 0) return undefined;
-    const outgoing = this.#departing.get(slotOfKey(pins, dbIndex, key));
+    if (this.#outgoingBySlot.size === 0) return undefined;
+    const outgoing = this.#outgoingBySlot.get(slotOfKey(pins, dbIndex, key));
     if (outgoing === undefined || !isSending(outgoing)) return undefined;
     outgoing.changes.record(dbIndex, key, revision);
     return outgoing;
@@ -339,7 +342,7 @@ export class Shard {
   addOutgoing(outgoing: OutgoingMigration): void {
     this.outgoingMigrations.set(outgoing.id, outgoing);
     this.outgoingRevision++;
-    for (const slot of slotsOf(outgoing.slots)) this.#departing.set(slot, outgoing);
+    for (const slot of slotsOf(outgoing.slots)) this.#outgoingBySlot.set(slot, outgoing);
   }
 }
 

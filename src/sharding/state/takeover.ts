@@ -6,7 +6,7 @@
 // The new shard starts only after all survivors have both. A shard that is told its own BAR retires. docs/safety.md has the argument.
 
 import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
-import type { OutgoingMigration } from "./move.ts";
+import type { OutgoingMigration } from "./migration.ts";
 import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import { noShardedCluster } from "./sharded-cluster.ts";

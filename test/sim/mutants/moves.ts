@@ -32,7 +32,7 @@ export const moves: readonly Mutant[] = [
         replace: 'assert(incoming !== undefined, "a move");',
       },
       {
-        file: "sharding/entries/move-entries.ts",
+        file: "sharding/entries/migration-entries.ts",
         find: 'if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount',
         replace:
           'if (incoming === undefined || incoming.stage === "accepted" || incoming.pieces.length !== pieceCount',
@@ -62,7 +62,7 @@ export const moves: readonly Mutant[] = [
         replace: "else if (entry === undefined) piece.count++;",
       },
       {
-        file: "sharding/entries/move-entries.ts",
+        file: "sharding/entries/migration-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -79,7 +79,7 @@ export const moves: readonly Mutant[] = [
         replace: 'return "nothing";',
       },
       {
-        file: "sharding/entries/move-entries.ts",
+        file: "sharding/entries/migration-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },
@@ -121,7 +121,7 @@ export const moves: readonly Mutant[] = [
         replace: ") return;",
       },
       {
-        file: "sharding/entries/move-entries.ts",
+        file: "sharding/entries/migration-entries.ts",
         find: "if (keys?.digest !== digest)",
         replace: "if (keys === null)",
       },

@@ -12,7 +12,7 @@ import type { SlotRange } from "./slots.ts";
 export type OutgoingStage = "copying" | "fenced" | "released" | "cancelled";
 export type IncomingStage = "staging" | "accepted" | "refused";
 
-interface Move {
+interface Migration {
   /** Given by the source; no other has it. */
   readonly id: string;
   readonly slots: readonly SlotRange[];
@@ -26,7 +26,7 @@ interface Move {
 }
 
 /** A move as its source has it. */
-export interface OutgoingMigration extends Move {
+export interface OutgoingMigration extends Migration {
   readonly target: ShardId;
   stage: OutgoingStage;
   /** Somebody wants it to end. Once the slots are fenced the target has to be asked, which may have accepted. */
@@ -35,7 +35,7 @@ export interface OutgoingMigration extends Move {
 }
 
 /** A move as its target has it. */
-export interface IncomingMigration extends Move {
+export interface IncomingMigration extends Migration {
   readonly source: ShardId;
   stage: IncomingStage;
   /** What has come so far, each piece as the texts of which the source has made it; none once the move is decided. */
@@ -45,7 +45,7 @@ export interface IncomingMigration extends Move {
 }
 
 /** A move that is over, as long as somebody may ask for it. */
-export interface PastMove extends Omit<Move, "epoch"> {
+export interface PastMigration extends Omit<Migration, "epoch"> {
   readonly source: ShardId;
   readonly target: ShardId;
   readonly isDone: boolean;

@@ -1,4 +1,4 @@
-// The entries of a move of slots, in the logs of its two shards (sharding/state/move.ts has the states that they lead to).
+// The entries of a move of slots, in the logs of its two shards (sharding/state/migration.ts has the states that they lead to).
 //
 //   source   RAFT.MOVE begin { id target slots } … , all or none · fence id · release id · lift id · cancel id · end id     answer 1, or 0 when void
 //            RAFT.MOVE free id database key …        keys that are the target's now
@@ -15,7 +15,7 @@ import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import { Staging } from "../../keyspace/staging.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { IncomingMigration, IncomingStatus } from "../state/move.ts";
+import type { IncomingMigration, IncomingStatus } from "../state/migration.ts";
 import { slotOfKey } from "../state/pins.ts";
 import { stepwise } from "../state/progress.ts";
 import type { Shard } from "../state/shard.ts";
@@ -36,7 +36,7 @@ export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "en
 /** Words of the target's. */
 export type TargetWord = "prepare" | "piece" | "accept" | "refuse" | "forget";
 
-export const moveCommand: DataCommand = {
+export const migrationEntryCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.move",
   effects: "from-handler",
@@ -237,4 +237,4 @@ export function parseStatus(text: string): IncomingStatus | null {
   return { stage: stage as IncomingStatus["stage"], pieceCount: Number(count), progress };
 }
 
-export const moveEntryCommands: readonly Command[] = [moveCommand];
+export const migrationEntryCommands: readonly Command[] = [migrationEntryCommand];

@@ -27,7 +27,7 @@ import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { counted } from "./counted.ts";
 import { subcommandFlags } from "./flags.ts";
-import { foundingLevel, holdAtLevel } from "./founding-level.ts";
+import { checkedBootstrapLevel, holdAtLevel } from "./bootstrap-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -133,8 +133,8 @@ export function found(
   { keyspace, point, slots }: FoundingData,
 ): void {
   const identity = founderAt(founderAddress(config), config);
-  if (slots !== null) keepSlots(keyspace, Shard.founder(identity.clusterId, slots));
-  const level = foundingLevel(config);
+  if (slots !== null) keepSlots(keyspace, Shard.bootstrap(identity.clusterId, slots));
+  const level = checkedBootstrapLevel(config);
   directory.create(identity, level, stateOf(keyspace, point, level));
   directory.close();
   console.log(

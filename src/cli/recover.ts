@@ -22,7 +22,7 @@ import { isConfirmed } from "./confirmation.ts";
 import { counted } from "./counted.ts";
 import { withFailuresTold } from "./failures.ts";
 import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from "./founding.ts";
-import { foundingLevel } from "./founding-level.ts";
+import { checkedBootstrapLevel } from "./bootstrap-level.ts";
 
 const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-index N] [--yes] [--addr host:port]
 
@@ -58,7 +58,7 @@ export async function recover(
   }
   const path = namedDirectory("recover", config);
   const toIndex = indexFlag(flags.get("to-index"));
-  const level = foundingLevel(config);
+  const level = checkedBootstrapLevel(config);
   return withFailuresTold("recover", async () => {
     const report = checkDirectory(new ReadOnlyDisk(), path);
     const status = statusOf(report);

@@ -124,7 +124,7 @@ export class NodeLife {
     const joinsOthers = addresses.length > 0 || config.get("bootstrap-expect") > 0;
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null && (config.get("init") || joinsOthers)) throw misplaced;
-    if (config.get("init")) this.#found(undefined, this.#options.firstSlots);
+    if (config.get("init")) this.#bootstrapCluster(undefined, this.#options.firstSlots);
     else if (joinsOthers) this.#startBootstrap(addresses);
     else if (misplaced !== null)
       logger.warning(`No cluster yet, and this node will not create one: ${misplaced.message}`);
@@ -297,7 +297,7 @@ export class NodeLife {
     if (!this.#options.config.get("voting")) return { error: errors.nonVotingFounder };
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null) return { error: errorFor.dataNearby(misplaced.message) };
-    return { clusterId: this.#found(clusterId, slots) };
+    return { clusterId: this.#bootstrapCluster(clusterId, slots) };
   }
 
   /** Under what names this node will found a cluster, if it is told none; null once it belongs to one, or is about to. */
@@ -307,13 +307,13 @@ export class NodeLife {
     return this.#prospect;
   }
 
-  #found(clusterId: string | undefined, slots?: readonly SlotRange[] | null): string {
+  #bootstrapCluster(clusterId: string | undefined, slots?: readonly SlotRange[] | null): string {
     const id = clusterId ?? this.#prospect?.clusterId ?? randomHex(this.#options.random, 32);
     const nodeId = this.#prospect?.nodeId ?? newNodeId(this.#options);
     const address = this.#options.advertised(null);
-    const founder = { id: nodeId, ...address, voting: true };
+    const bootstrapNode = { id: nodeId, ...address, voting: true };
     const firstSlots = slots ?? firstSlotsOf(this.#options.config);
-    this.#becomeMember({ clusterId: id, nodeId, founder, address }, firstSlots);
+    this.#becomeMember({ clusterId: id, nodeId, founder: bootstrapNode, address }, firstSlots);
     this.#options.logger.notice(`Bootstrapped cluster ${id} as node ${nodeId} at ${formatAddress(address)}`);
     return id;
   }
@@ -385,9 +385,9 @@ export class NodeLife {
       addresses,
       expect: config.get("bootstrap-expect"),
       self: () => this.#bootstrapState(),
-      storePromise: (founder) => this.#useDisk(() => this.#directory?.promiseFounder(founder)),
+      storePromise: (bootstrapNode) => this.#useDisk(() => this.#directory?.promiseFounder(bootstrapNode)),
       found: () => {
-        if (this.#state === "uninitialized") this.#found(undefined, this.#options.firstSlots);
+        if (this.#state === "uninitialized") this.#bootstrapCluster(undefined, this.#options.firstSlots);
       },
       join: (members) => this.#joinFromBootstrap(members),
     });

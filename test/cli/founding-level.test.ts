@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { bootstrapLevelMin, featureLevel } from "../../src/base/version.ts";
-import { foundingLevel } from "../../src/cli/founding-level.ts";
+import { checkedBootstrapLevel } from "../../src/cli/bootstrap-level.ts";
 import { stateOf } from "../../src/cli/founding.ts";
 import { Config } from "../../src/config/config.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
@@ -53,12 +53,12 @@ test("stateOf() leaves out a dispensable part below its level, and keeps it from
   ]);
 });
 
-test("foundingLevel() refuses a level that cannot be written", () => {
-  expect([0, 10, featureLevel].map((level) => foundingLevel(held(level)))).toEqual([
+test("checkedBootstrapLevel() refuses a level that cannot be written", () => {
+  expect([0, 10, featureLevel].map((level) => checkedBootstrapLevel(held(level)))).toEqual([
     featureLevel,
     10,
     featureLevel,
   ]);
-  expect(() => foundingLevel(held(9))).toThrow("below feature level 10");
-  expect(() => foundingLevel(held(10), 11)).toThrow("below feature level 11");
+  expect(() => checkedBootstrapLevel(held(9))).toThrow("below feature level 10");
+  expect(() => checkedBootstrapLevel(held(10), 11)).toThrow("below feature level 11");
 });

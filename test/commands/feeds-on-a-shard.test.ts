@@ -17,7 +17,7 @@ const gossip = (atMs: number, text: string): string => `RAFT.DEFINE hear feed f 
 /** It owns the slot of `f` alone. */
 function shardAt(level: number, ...lines: readonly string[]): CommandHarness {
   const h = harnessAt(level, ...lines);
-  h.keyspace.shard = Shard.founder("own", [{ first: slot, last: slot }]);
+  h.keyspace.shard = Shard.bootstrap("own", [{ first: slot, last: slot }]);
   return runAll(h, "RAFT.DEFINE begin");
 }
 

@@ -22,7 +22,7 @@ afterEach(() => {
 
 test("RAFT.SHARDGROUP GET tells how slots stand, as RedisRaft does", async () => {
   expect(await ask("RAFT.SHARDGROUP", "GET")).toEqual([clusterId, [[0, 16383, 1]], nodes]);
-  const shard = Shard.founder(clusterId, [{ first: 0, last: 99 }]);
+  const shard = Shard.bootstrap(clusterId, [{ first: 0, last: 99 }]);
   shard.hear({ id: other, asOf: 1, nodes: [{ id: 9, address: "10.0.0.1:7000", tlsPort: 0 }], slots: [] });
   shard.begin("m", other, [{ first: 50, last: 59 }]);
   shard.prepare({ id: "n", source: other, slots: [{ first: 200, last: 200 }], epoch: 2 });

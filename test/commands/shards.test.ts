@@ -112,7 +112,7 @@ test("words of sharded clusters that are not meant for what has become of a shar
   const harness = new CommandHarness();
   const run = (...args: string[]): string => harness.runArgs(["RAFT.UNION", ...args]);
   const gossip = ["one", "1", "1/0/one:1", ""];
-  harness.keyspace.shard = Shard.founder("two", [{ first: 5, last: 5 }]);
+  harness.keyspace.shard = Shard.bootstrap("two", [{ first: 5, last: 5 }]);
   expect(run("claim", "two", "6", "one")).toContain("does not belong");
   expect(run("grant", "two", "5", ...gossip)).toBe("(error) ERR Slot 5 is already busy");
   expect(run("pledge", "two", "one")).toBe('"5"');

@@ -9,7 +9,7 @@ function shardNode() {
   const node = new NodeState();
   node.ask("FT.CREATE i SCHEMA n NUMERIC".split(" "));
   for (let at = 0; at < 100; at++) node.ask(["HSET", `k${at}`, "n", String(at)]);
-  node.keyspace.shard = Shard.founder("a", [{ first: 0, last: 9999 }]);
+  node.keyspace.shard = Shard.bootstrap("a", [{ first: 0, last: 9999 }]);
   return node;
 }
 

@@ -39,7 +39,7 @@ test("keys that have expired but are not freed yet, and evicted ones, are not fo
 test("keys count only while their slot is this shard's, and a query is refused while slots are handed over", () => {
   const node = nodeWith(2);
   const [own, other] = ["k0", "k1"].map(keySlot);
-  const shard = Shard.founder("a", [{ first: own, last: own }]);
+  const shard = Shard.bootstrap("a", [{ first: own, last: own }]);
   node.keyspace.shard = shard;
   expect(node.ask(["FT.SEARCH", "i", "all", "NOCONTENT"])).toEqual([1, "k0"]);
   shard.table.set(other, "a", 5);

@@ -128,7 +128,7 @@ function faultsOf(cuts: ShardCuts, lost: readonly LostPart[]): readonly string[]
 
 function emptyState(slots: readonly SlotRange[]): ReplayedState {
   const keyspace = new Keyspace(databaseCount);
-  keyspace.shard = Shard.founder(placeholderId, slots);
+  keyspace.shard = Shard.bootstrap(placeholderId, slots);
   return { keyspace, point: chainStart, membership: { index: 0, membership: emptyMembership } };
 }
 

@@ -19,7 +19,7 @@ import { counted } from "../counted.ts";
 import { commandNetwork, encryptConnections } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
-import { foundingLevel, holdAtLevel } from "../founding-level.ts";
+import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoinData } from "./rejoin-data.ts";
@@ -73,7 +73,7 @@ export async function rejoin(
   const identity = founderAt(founderAddress(config), config);
   const address = formatAddress(addressArgument(flags.get("rejoin") ?? ""));
   const named = (flags.get("lost") ?? "").split(",").filter((name) => name !== "");
-  const level = foundingLevel(config, takeoverLevel);
+  const level = checkedBootstrapLevel(config, takeoverLevel);
   const ask = askAsNode(config);
   const files = await source.files();
   try {

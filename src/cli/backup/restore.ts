@@ -10,7 +10,7 @@ import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { counted } from "../counted.ts";
 import { withFailuresTold } from "../failures.ts";
 import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
-import { foundingLevel, holdAtLevel } from "../founding-level.ts";
+import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
@@ -91,7 +91,7 @@ export async function restore(
     );
   }
   const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
-  const level = foundingLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
+  const level = checkedBootstrapLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
   return withFailuresTold("restore", () => {
     const directory = path === null ? null : openVacant(path, config);
     // The data directory has room for the data, while the temporary directory may be small or in memory.

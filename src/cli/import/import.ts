@@ -8,7 +8,7 @@ import { withFailuresTold } from "../failures.ts";
 import { followData, isFollowing } from "./follow.ts";
 import { importFile } from "./file-import.ts";
 import { found, foundingArguments, namedDirectory, openVacant, slotsOfShare } from "../founding.ts";
-import { foundingLevel } from "../founding-level.ts";
+import { checkedBootstrapLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
 import type { Imported } from "./rdb-import.ts";
 import { redisAddress } from "./redis-address.ts";
@@ -62,7 +62,7 @@ export async function importData(
   encryptConnections(flags, env, server !== null && (server.isEncrypted || flags.has("tls")));
   const path = namedDirectory("import", config);
   const slots = slotsOfShare(flags.get("shard"));
-  foundingLevel(config);
+  checkedBootstrapLevel(config);
   return withFailuresTold("import", async () => {
     const directory = openVacant(path, config);
     const progress = new Progress(flags.has("quiet"));

@@ -38,7 +38,7 @@ export interface Uniting {
 /** `done` is called once; an error that begins with TRYAGAIN passes. */
 export function unite({ asked, other, askNode }: Uniting, done: United): void {
   const isOne = asked.shardedClusterId !== "" && asked.shardedClusterId === other.shardedClusterId;
-  const isPending = [asked, other].some(({ founder }) => founder.length === 0);
+  const isPending = [asked, other].some(({ bootstrapNodes: founder }) => founder.length === 0);
   if (asked.gossip.id === other.gossip.id || (isOne && !isPending)) return done(null);
   const [joiner, keeper] = joinerFirst(asked, other);
   if (isForsaken(joiner, keeper))
@@ -66,12 +66,12 @@ function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
 
 /** The founder of whom it waits for a word has become part of another sharded cluster itself, and will hand out nothing any more. */
 function isForsaken(joiner: Party, keeper: Party): boolean {
-  const isWaiting = joiner.founder.length === 0 && joiner.shardedClusterId === keeper.gossip.id;
-  return isWaiting && keeper.founder.length > 0 && shardedClusterOf(keeper) !== keeper.gossip.id;
+  const isWaiting = joiner.bootstrapNodes.length === 0 && joiner.shardedClusterId === keeper.gossip.id;
+  return isWaiting && keeper.bootstrapNodes.length > 0 && shardedClusterOf(keeper) !== keeper.gossip.id;
 }
 
 /** What it would take for a cluster to join another sharded cluster; the last cannot. */
-function effortOf({ founder, isAlone, isFree }: Party): number {
+function effortOf({ bootstrapNodes: founder, isAlone, isFree }: Party): number {
   // It is about to already.
   if (founder.length === 0) return 0;
   if (isAlone) return isFree ? 1 : 2;
@@ -141,7 +141,7 @@ function askFounder({ keeper, askNode }: Joining, call: readonly string[], done:
       else done(answer);
     });
   };
-  askFrom(keeper.founder);
+  askFrom(keeper.bootstrapNodes);
 }
 
 function errorIn(answer: ReplyValue | null): string | null {

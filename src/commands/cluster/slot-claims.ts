@@ -6,7 +6,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
-import { founderOf, isFounder, isPledged } from "../../sharding/state/sharded-cluster.ts";
+import { bootstrapShardOf, isBootstrapShard, isPledged } from "../../sharding/state/sharded-cluster.ts";
 import type { LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
@@ -100,12 +100,17 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
   const args = [shardedClusterCommand.name, "claim", shard.id, formatSlots(slots), shard.shardedClusterId];
   const take = (): void =>
     cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
-  if (isFounder(shard)) return take();
-  const founder = shard.remoteShards.get(founderOf(shard))?.nodes[0];
+  if (isBootstrapShard(shard)) return take();
+  const founder = shard.remoteShards.get(bootstrapShardOf(shard))?.nodes[0];
   const { shardGossip } = cluster;
   if (isPledged(shard) || founder === undefined || shardGossip === null)
     return done(shardErrors.founderUnknown);
-  const grant = ["grant", founderOf(shard), formatSlots(slots), ...gossipArgs({ ...shardGossip, slots: [] })];
+  const grant = [
+    "grant",
+    bootstrapShardOf(shard),
+    formatSlots(slots),
+    ...gossipArgs({ ...shardGossip, slots: [] }),
+  ];
   cluster.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
     if (answer === null) done(errors.timeoutNoReply);
     else if (answer.kind === "error") done(answer.text);

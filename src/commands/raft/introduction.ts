@@ -7,7 +7,12 @@ import {
   type ShardGossip,
   type ShardNode,
 } from "../../sharding/state/remote-shard.ts";
-import { founderOf, isAlone, isFounder, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
+import {
+  bootstrapShardOf,
+  isAlone,
+  isBootstrapShard,
+  noShardedCluster,
+} from "../../sharding/state/sharded-cluster.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { LocalCommand } from "../../engine/command.ts";
@@ -29,7 +34,7 @@ export interface Introduction {
   /** No other shard depends on it: it would become part of another sharded cluster with its slots. Not said by builds of level 7. */
   readonly isAlone: boolean;
   /** Of the shard that has founded its sharded cluster; none while it is about to enter one. */
-  readonly founder: readonly ShardNode[];
+  readonly bootstrapNodes: readonly ShardNode[];
 }
 
 /** Words that one cluster may ask of another, each with the command of the entry that it becomes there. */
@@ -74,7 +79,7 @@ const introduce: LocalCommand = {
     const shard = cluster.keyspace?.shard ?? null;
     // Whoever asks for slots names the founder by the id of the sharded cluster, also after the founder was replaced.
     const isForHeir =
-      call[0] === "grant" && shard !== null && shard.shardedClusterId === call[1] && isFounder(shard);
+      call[0] === "grant" && shard !== null && shard.shardedClusterId === call[1] && isBootstrapShard(shard);
     const args = introductionEntry(shard?.id ?? cluster.clusterId, isForHeir ? call.with(1, shard.id) : call);
     if (args === null || cluster.clusterId === "" || !mayBeNode(client, config)) return null;
     return { args, answer: (context, encoded) => context.client.pass(encoded) };
@@ -85,8 +90,8 @@ const introduce: LocalCommand = {
     if (!config.get("cluster-enabled")) return reply.error(errors.clusterDisabled);
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
     if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
-      const founded = cluster.init(undefined, []);
-      return "error" in founded ? reply.error(founded.error) : reply.ok();
+      const initialized = cluster.init(undefined, []);
+      return "error" in initialized ? reply.error(initialized.error) : reply.ok();
     }
     const own = introductionOf(cluster);
     if (own === null) return reply.error(cluster.stateError() ?? errors.noCluster);
@@ -97,7 +102,7 @@ const introduce: LocalCommand = {
       own.isFree ? "1" : "0",
       ...gossipArgs(own.gossip),
       own.isAlone ? "1" : "0",
-      formatNodes(own.founder),
+      formatNodes(own.bootstrapNodes),
       own.isNewcomer ? "1" : "0",
     ];
     reply.array(texts.length);
@@ -110,17 +115,20 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
   if (keyspace === null || isLoading || shardGossip === null) return null;
   const { shard } = keyspace;
   const shardedClusterId = shard?.shardedClusterId ?? "";
-  const founderId = shard === null ? "" : founderOf(shard);
+  const bootstrapShardId = shard === null ? "" : bootstrapShardOf(shard);
   // With the founder the last slots that were nobody's are gone: anybody can say so.
-  const isUpToThis = founderId === "" || founderId === shard?.id || shard?.departed.has(founderId) === true;
-  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(founderId);
+  const isUpToThis =
+    bootstrapShardId === "" ||
+    bootstrapShardId === shard?.id ||
+    shard?.departed.has(bootstrapShardId) === true;
+  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(bootstrapShardId);
   return {
     shardedClusterId,
     isFree: mayJoin(keyspace, ""),
     isNewcomer: shard?.isNewcomer === true,
     gossip: shardGossip,
     isAlone: shard === null || isAlone(shard),
-    founder: founder?.nodes ?? [],
+    bootstrapNodes: founder?.nodes ?? [],
   };
 }
 
@@ -139,7 +147,7 @@ export function introductionIn(answer: ReplyValue | null): Introduction | null {
     isNewcomer: newcomer === "1",
     gossip,
     isAlone: alone === undefined ? shardedClusterId === "" : alone === "1",
-    founder: alone === undefined ? gossip.nodes : (parseNodes(founder) ?? []),
+    bootstrapNodes: alone === undefined ? gossip.nodes : (parseNodes(founder) ?? []),
   };
 }
 

@@ -18,7 +18,7 @@ import type { Disk } from "../../storage/disk/disk.ts";
 import type { Identity } from "../../storage/notes/identity.ts";
 import type { FoundingState } from "../../storage/snapshots/founding-state.ts";
 
-interface Founder {
+interface FirstStateOptions {
   readonly config: Config;
   readonly clock: Pick<Clock, "wallMs">;
   readonly logger: Logger;
@@ -29,22 +29,22 @@ interface Founder {
 }
 
 /** The state in which a cluster begins; null for nothing, and for a node that joins one. */
-export function firstState(identity: Identity, founder: Founder): FoundingState | null {
-  const { config, clock, logger, slots = null } = founder;
+export function firstState(identity: Identity, options: FirstStateOptions): FoundingState | null {
+  const { config, clock, logger, slots = null } = options;
   const { definitions: users, notes } = config.firstUsers;
   if (identity.founder === null) return null;
-  warnOfRedisData(founder);
+  warnOfRedisData(options);
   if (users.length === 0 && slots === null) return null;
   for (const note of notes) logger.warning(note);
   const stampMs = Math.floor(clock.wallMs());
   const keyspace = new Keyspace(databaseCount);
   keyspace.beginEntry(stampMs);
   define(users, keyspace.definitions);
-  if (slots !== null) keyspace.shard = Shard.founder(identity.clusterId, slots);
+  if (slots !== null) keyspace.shard = Shard.bootstrap(identity.clusterId, slots);
   return { point: { index: 1, term: 1, stampMs, crc: 0 }, chunks: keyspaceChunks(keyspace), users };
 }
 
-function warnOfRedisData({ logger, disk, directory }: Founder): void {
+function warnOfRedisData({ logger, disk, directory }: FirstStateOptions): void {
   const files = disk.list(directory).filter((name) => /\.(?:rdb|aof)$|^appendonlydir$/.test(name));
   // Redis reads these first, when it has both.
   const newest = files.find((name) => name.startsWith("appendonly")) ?? files[0];

@@ -14,7 +14,7 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../state/pins.ts";
-import { isFounder } from "../state/sharded-cluster.ts";
+import { isBootstrapShard } from "../state/sharded-cluster.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import { compiledLibrary } from "../../engine/scripts/programs.ts";
 import { shardEntryFacts } from "./facts.ts";
@@ -84,7 +84,7 @@ function firstEditions({ clockMs, definitions, pins, shard }: Keyspace): Edition
   const editions = new Editions();
   if (shard === null) return editions;
   if (pins.epoch > 0) editions.revision++;
-  const atMs = isFounder(shard) ? clockMs : 1;
+  const atMs = isBootstrapShard(shard) ? clockMs : 1;
   for (const kind of sharedKinds)
     for (const [name] of definitions.entries(kind)) editions.take(kind, name, { atMs, shardId: shard.id });
   return editions;

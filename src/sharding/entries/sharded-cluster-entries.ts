@@ -21,7 +21,7 @@ import {
   enter,
   forget,
   grant,
-  isFounder,
+  isBootstrapShard,
   isPledged,
   leave,
   mayLeave,
@@ -52,7 +52,7 @@ const entries: Readonly<Record<ShardedClusterWord, ShardedClusterEntry>> = {
     const slots = parseSlots(text);
     const gossip = gossipOf(rest);
     if (slots === null || gossip === null) return false;
-    if (!isFounder(shard)) {
+    if (!isBootstrapShard(shard)) {
       reply.error(isPledged(shard) ? shardErrors.shardedClusterForming : shardErrors.notTheFounder);
       return true;
     }

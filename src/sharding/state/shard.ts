@@ -68,7 +68,7 @@ export class Shard {
   }
 
   /** The same with some of the slots; the others are nobody's (sharded-cluster.ts). */
-  static founder(id: ShardId, slots: readonly SlotRange[]): Shard {
+  static bootstrap(id: ShardId, slots: readonly SlotRange[]): Shard {
     const shard = new Shard(id, id);
     claim(shard, slots);
     return shard;

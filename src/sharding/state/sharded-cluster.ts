@@ -27,13 +27,13 @@ export const noShardedCluster = "-";
 const departedMax = 1000;
 
 /** The shard that has founded the sharded cluster, or has replaced the one that did. */
-export function founderOf({ lost, shardedClusterId }: Shard): ShardId {
+export function bootstrapShardOf({ lost, shardedClusterId }: Shard): ShardId {
   return heirOf(lost, shardedClusterId);
 }
 
 /** It is the founder of the sharded cluster that it belongs to. */
-export function isFounder(shard: Shard): boolean {
-  return shard.id === founderOf(shard);
+export function isBootstrapShard(shard: Shard): boolean {
+  return shard.id === bootstrapShardOf(shard);
 }
 
 /** It owns slots. */
@@ -44,13 +44,13 @@ export function ownsSlots({ id, table }: Shard): boolean {
 /** Its founder has yet to say whether it may belong to the sharded cluster with its slots. Whoever has entered one knows somebody there. */
 export function isPledged(shard: Shard): boolean {
   const knownCount = shard.remoteShards.size + shard.departed.size + shard.lost.size;
-  return !isFounder(shard) && knownCount === 0 && ownsSlots(shard);
+  return !isBootstrapShard(shard) && knownCount === 0 && ownsSlots(shard);
 }
 
 /** Nobody depends on its sharded cluster: no other shard has ever been in it. */
 export function isAlone(shard: Shard): boolean {
   return (
-    isFounder(shard) &&
+    isBootstrapShard(shard) &&
     shard.remoteShards.size +
       shard.lost.size +
       shard.outgoingMigrations.size +
@@ -63,7 +63,9 @@ export function isAlone(shard: Shard): boolean {
 /** Others may yet ask it for slots that are nobody's. */
 export function isNeededByOthers(shard: Shard): boolean {
   return (
-    isFounder(shard) && shard.remoteShards.size > 0 && shard.table.runs().some(({ owner }) => owner === "")
+    isBootstrapShard(shard) &&
+    shard.remoteShards.size > 0 &&
+    shard.table.runs().some(({ owner }) => owner === "")
   );
 }
 

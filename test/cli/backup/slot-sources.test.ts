@@ -23,6 +23,6 @@ test("a slot that was handed over between two snapshots is in neither", () => {
 });
 
 test("a slot that nobody owns is no reason to do without the others", () => {
-  const sources = slotSources([Shard.founder("a", [{ first: 0, last: 9 }])]);
+  const sources = slotSources([Shard.bootstrap("a", [{ first: 0, last: 9 }])]);
   expect([sources[9], sources[10]]).toEqual([0, -1]);
 });

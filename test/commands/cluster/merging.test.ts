@@ -21,7 +21,7 @@ function party(
     isFree: false,
     isNewcomer: false,
     isAlone: true,
-    founder: nodes,
+    bootstrapNodes: nodes,
     gossip: { id, asOf: 1, nodes, slots: first > last ? [] : [{ first, last, epoch: 1 }] },
     write: ([word = "", ...args], done) => {
       said.push(`${id} ${word} ${args.slice(0, 3).join(" ")}`);

@@ -15,7 +15,7 @@ const nowMs = Date.now();
 let shard: Shard;
 
 beforeEach(async () => {
-  shard = Shard.founder(cluster.clusterId, [{ first: 0, last: 99 }]);
+  shard = Shard.bootstrap(cluster.clusterId, [{ first: 0, last: 99 }]);
   for (const [at, id] of [second, third].entries()) {
     const slots = [{ first: 100 * (at + 1), last: 100 * (at + 1) + 99, epoch: 1 }];
     shard.hear({ id, asOf: 1, nodes: [{ id: 9, address: `10.0.0.${at}:7000`, tlsPort: 0 }], slots });

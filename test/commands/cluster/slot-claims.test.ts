@@ -15,7 +15,7 @@ const founder = "b".repeat(32);
 
 beforeEach(() => {
   cluster.keyspace = new Keyspace(databaseCount);
-  cluster.keyspace.shard = Shard.founder(clusterId, [{ first: 0, last: 9 }]);
+  cluster.keyspace.shard = Shard.bootstrap(clusterId, [{ first: 0, last: 9 }]);
   cluster.members = [viewOf(7, 6379, { leader: true, myself: true })];
   cluster.asked.length = 0;
 });
@@ -67,7 +67,7 @@ test("a node without cluster is shown under the names that it would have in one 
 
 test("while a slot is nobody's its commands and the whole cluster are down", async () => {
   expect(await ask("CLUSTER", "INFO")).toContain("cluster_state:fail\r\ncluster_slots_assigned:10\r\n");
-  (cluster.keyspace as Keyspace).shard = Shard.founder(clusterId, []);
+  (cluster.keyspace as Keyspace).shard = Shard.bootstrap(clusterId, []);
   expect(await ask("CLUSTER", "SLOTS")).toEqual([]);
 });
 

@@ -19,7 +19,7 @@ const ending: Ending = { atMs: startMs, runsPart: false, calls: [], pieces: [], 
 /** A shard that owns `key` alone, and has locked it for the transaction `lines`. */
 function prepared(key: string, setup: readonly string[], lines: readonly string[]): CommandHarness {
   const h = new CommandHarness();
-  h.keyspace.shard = Shard.founder(key, [{ first: keySlot(key), last: keySlot(key) }]);
+  h.keyspace.shard = Shard.bootstrap(key, [{ first: keySlot(key), last: keySlot(key) }]);
   for (const line of setup) if (line.split(" ")[1] === key) h.run(line);
   const calls = lines.map((line) => ({ dbIndex: 0, args: line.split(" ") }));
   const opening = { keys: [{ dbIndex: 0, key }], isWhole: false, checked: [], watched: [], calls };

@@ -16,7 +16,7 @@ import { shardErrors } from "../../../src/resp/shard-errors.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { Shard } from "../../../src/sharding/state/shard.ts";
 import { formatSlots, rangesOf, type SlotRange, slotsOf } from "../../../src/sharding/state/slots.ts";
-import { isAlone, isFounder, isPledged } from "../../../src/sharding/state/sharded-cluster.ts";
+import { isAlone, isBootstrapShard, isPledged } from "../../../src/sharding/state/sharded-cluster.ts";
 import { ReplyRecorder } from "../../commands/reply-recorder.ts";
 
 const table = new CommandTable(allCommands);
@@ -35,7 +35,7 @@ class Log {
     const id = `${host}${life}`;
     this.id = id;
     this.host = host;
-    this.#keyspace.shard = Shard.founder(id, slots);
+    this.#keyspace.shard = Shard.bootstrap(id, slots);
   }
 
   get shard(): Shard {
@@ -67,19 +67,21 @@ class Log {
     const { id, shardedClusterId, remoteShards, table: slots } = shard;
     const own = slots.runs().filter(({ owner }) => owner === id);
     const gossip = { id, asOf: this.#index, nodes: nodesOf(this.host), slots: own };
-    const founder = isFounder(shard) ? gossip.nodes : (remoteShards.get(shardedClusterId)?.nodes ?? []);
+    const founder = isBootstrapShard(shard)
+      ? gossip.nodes
+      : (remoteShards.get(shardedClusterId)?.nodes ?? []);
     return {
       shardedClusterId,
       isFree: mayJoin(this.#keyspace, ""),
       gossip,
       isAlone: isAlone(shard),
-      founder,
+      bootstrapNodes: founder,
       write,
     };
   }
 }
 
-function nodesOf(host: string): Party["founder"] {
+function nodesOf(host: string): Party["bootstrapNodes"] {
   return [{ id: 1, address: `${host}:1`, tlsPort: 0 }];
 }
 

@@ -24,7 +24,7 @@ const gossipOf = (id: string): Parameters<Shard["hear"]>[0] => ({
 });
 
 test("slots that are nobody's are taken and given all or none, and each once", () => {
-  const one = Shard.founder("one", slots(0, 9));
+  const one = Shard.bootstrap("one", slots(0, 9));
   expect(one.standingOf(0)).toBe("served");
   expect(one.standingOf(10)).toBe("elsewhere");
   expect(claim(one, slots(8, 20))).toBe(8);
@@ -48,7 +48,7 @@ test("a slot that has been here and has gone is not taken again by a late word",
 });
 
 test("who is about to enter a sharded cluster keeps its slots, gets no others, and believes the founder alone", () => {
-  const two = Shard.founder("two", slots(5));
+  const two = Shard.bootstrap("two", slots(5));
   expect(pledge(two, "one")).toBe(true);
   expect(pledge(two, "one")).toBe(true);
   expect(pledge(two, "three")).toBe(false);
@@ -67,14 +67,14 @@ test("who is about to enter a sharded cluster keeps its slots, gets no others, a
 });
 
 test("a shard on which others depend enters no other sharded cluster", () => {
-  const one = Shard.founder("one", slots(0));
+  const one = Shard.bootstrap("one", slots(0));
   one.hear(gossipOf("two"));
   expect(pledge(one, "three")).toBe(false);
-  expect(pledge(Shard.founder("four", []), "three")).toBe(false);
+  expect(pledge(Shard.bootstrap("four", []), "three")).toBe(false);
 });
 
 test("who has nothing and is not needed may leave, and gets no slot from then on", () => {
-  const one = Shard.founder("one", slots(0));
+  const one = Shard.bootstrap("one", slots(0));
   one.hear(gossipOf("two"));
   expect(mayLeave(one)).toBe(false);
   one.begin("m", "two", slots(0));
@@ -96,7 +96,7 @@ test("who has nothing and is not needed may leave, and gets no slot from then on
 });
 
 test("a shard that has left is not believed in again, and none is forgotten that may have slots", () => {
-  const one = Shard.founder("one", slots(0, 9));
+  const one = Shard.bootstrap("one", slots(0, 9));
   for (const id of ["two", "three"]) one.hear(gossipOf(id));
   grant(one, "two", slots(10));
   expect(forget(one, "two")).toBe(false);

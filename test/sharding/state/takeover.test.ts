@@ -17,7 +17,7 @@ function gossip(id: string, first: number, epoch: number): ShardGossip {
 
 /** Owns slots 0 to 9, and knows that `old` owns 10 to 19. */
 function survivor(): Shard {
-  const shard = Shard.founder("own", slots);
+  const shard = Shard.bootstrap("own", slots);
   shard.hear(gossip("old", 10, 1));
   return shard;
 }

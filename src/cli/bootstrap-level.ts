@@ -17,7 +17,7 @@ import { counted } from "./counted.ts";
 type Finding = readonly [text: string, level: number];
 
 /** Throws ConfigError if `max-feature-level` is below `levelMin`, the lowest that the subcommand can write. */
-export function foundingLevel(config: Config, levelMin: number = bootstrapLevelMin): number {
+export function checkedBootstrapLevel(config: Config, levelMin: number = bootstrapLevelMin): number {
   const level = allowedLevel({ config, featureLevel });
   if (level >= levelMin) return level;
   const text = `max-feature-level is ${level}, but this command cannot write a node below feature level ${levelMin}. Nothing has been changed.`;

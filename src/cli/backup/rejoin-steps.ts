@@ -2,7 +2,7 @@
 
 import { introductionIn } from "../../commands/raft/introduction.ts";
 import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
-import { barArgs, surveyIn, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
+import { declareLostArgs, surveyIn, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -165,7 +165,8 @@ export async function takeOver(
   node: ShardNode,
 ): Promise<Shard> {
   const { shardedClusterId, lost, replaced, survivors } = takeover;
-  for (const [other, one] of lost) await tellAll(ask, takeover, barArgs(shardedClusterId, other, one));
+  for (const [other, one] of lost)
+    await tellAll(ask, takeover, declareLostArgs(shardedClusterId, other, one));
   // Only now can no slot reach or leave a lost shard any more.
   const answers = await tellAll(ask, takeover, [takeoverCommand.name, "survey", shardedClusterId]);
   const surveys = answers.map((answer) => surveyFrom(answer));

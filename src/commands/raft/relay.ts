@@ -15,7 +15,7 @@ import { requeueCommand } from "../waiting/requeue.ts";
 import { gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
 import { messagesCommand, spreadCommand } from "../../sharding/entries/spreading.ts";
 import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
-import { isKnownBar, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
+import { isKnownLoss, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
 import { isOverruled } from "../../sharding/state/takeover.ts";
 import { isAnnouncement } from "../../sharding/state/client-address.ts";
 import { isLevelSetting } from "../../sharding/state/remote-levels.ts";
@@ -46,7 +46,7 @@ const relay: LocalCommand = {
       return null;
     if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
     if (call[0] === settingsCommand.name && isSet(keyspace.settings, call.slice(2))) return null;
-    if (call[0] === takeoverCommand.name && (call[1] === "check" || isKnownBar(shard, call))) return null;
+    if (call[0] === takeoverCommand.name && (call[1] === "check" || isKnownLoss(shard, call))) return null;
     if (call[0] !== shardCommand.name) return { args: call, dbIndex, answer: passOn };
     const gossip = gossipOf(call.slice(2));
     if (gossip === null || !isOfShardedCluster(shard, call)) return null;

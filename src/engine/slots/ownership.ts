@@ -10,7 +10,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
 import { isPinned, noPins, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
-import { isRetired } from "../../sharding/state/takeover.ts";
+import { isReplaced } from "../../sharding/state/takeover.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
 import { transactionOf } from "../transactions/codec.ts";
@@ -179,7 +179,7 @@ export function refusalOfSlot(keyspace: SlotOwners, slot: number, view: ClientVi
 /** Sends a client to the owner of a slot that is another shard's. */
 export function redirectionTo({ shard, settings }: SlotOwners, slot: number, view: ClientView): string {
   const node = shard?.nodeFor(slot);
-  if (shard !== null && isRetired(shard)) return shardErrors.shardReplaced;
+  if (shard !== null && isReplaced(shard)) return shardErrors.shardReplaced;
   if (shard === null || node === undefined) return shardErrors.slotNotServed;
   const announced = announcedIn(settings, shard.table.ownerOf(slot), node.id);
   const { host, port } = addressFor(

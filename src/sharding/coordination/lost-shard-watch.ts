@@ -4,11 +4,11 @@
 //           slots wait for the answers, for one election timeout at most: a shard that reaches no other one must still serve.
 //   tells   each lost shard that it is lost, at its last addresses, until that shard has recorded it
 
-import { barArgs, takeoverCommand } from "../entries/takeover-entries.ts";
+import { declareLostArgs, takeoverCommand } from "../entries/takeover-entries.ts";
 import { unknownNode } from "../state/lost-shard.ts";
 import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
-import { isRetired } from "../state/takeover.ts";
+import { isReplaced } from "../state/takeover.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { ShardCalls } from "./shard-calls.ts";
@@ -54,7 +54,7 @@ export class LostShardWatch {
     const { clock, member } = this.#options;
     const shard = this.#shard;
     if (shard === null || !member.rules.takesOverShards) return;
-    if (isRetired(shard)) return this.#retired();
+    if (isReplaced(shard)) return this.#retired();
     const nowMs = clock.monotonicMs();
     const wasAbsent = nowMs - this.#ledMs > absenceTimeouts * this.#timeoutMs;
     if (wasAbsent && this.#standing !== "lost") this.#standing = "due";
@@ -115,7 +115,7 @@ export class LostShardWatch {
   #retire({ id, shardedClusterId }: Shard): void {
     const { clock, commands, member } = this.#options;
     this.#nextAskMs = clock.monotonicMs() + this.#timeoutMs;
-    const args = barArgs(shardedClusterId, id, { successor: "", nodes: [unknownNode] });
+    const args = declareLostArgs(shardedClusterId, id, { successor: "", nodes: [unknownNode] });
     askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, () => undefined);
   }
 
@@ -135,7 +135,7 @@ export class LostShardWatch {
       this.#nextTellMs.set(id, Infinity);
       let open = known.nodes.length;
       let isTold = false;
-      const args = barArgs(shardedClusterId, id, known);
+      const args = declareLostArgs(shardedClusterId, id, known);
       for (const node of known.nodes)
         this.#options.calls.relay({ shardId: id, nodes: [node], args }, (answer) => {
           isTold ||= answer !== null;

@@ -5,7 +5,7 @@ import { rulesAt } from "../../base/level-rules.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
 import { gossipArgs, shardCommand } from "../entries/shard-entries.ts";
 import { shardedClusterCommand } from "../entries/sharded-cluster-entries.ts";
-import { barArgs } from "../entries/takeover-entries.ts";
+import { declareLostArgs } from "../entries/takeover-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../state/client-address.ts";
 import { levelSettingOf } from "../state/remote-levels.ts";
@@ -98,7 +98,7 @@ export class ShardGossiper {
         gossip.push({
           about: `lost ${other}`,
           content: lost.successor,
-          args: barArgs(shard.shardedClusterId, other, lost),
+          args: declareLostArgs(shard.shardedClusterId, other, lost),
         });
       // After all else, which a build before level 14 has to get although it refuses this.
       if (rulesAt(level).gossipsLevel)

@@ -13,7 +13,7 @@ import { formatNodes, parseNodes, type ShardGossip } from "../state/remote-shard
 import { Shard } from "../state/shard.ts";
 import { formatSlots, parseSlots } from "../state/slots.ts";
 import { isPledged, mayLeave, noShardedCluster } from "../state/sharded-cluster.ts";
-import { isOverruled, retire } from "../state/takeover.ts";
+import { isOverruled, markReplaced } from "../state/takeover.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { shardEntryFacts } from "./facts.ts";
@@ -40,17 +40,17 @@ export const shardCommand: DataCommand = {
       }
     } else if (word !== "hear") return reply.error(errors.syntax);
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    const mayRetire = isGossip && keyspace.rules.takesOverShards && !isPledged(keyspace.shard);
-    if (gossip !== null && mayRetire && isOverruled(keyspace.shard, gossip))
-      retireShard(context, keyspace.shard);
+    const mayBeReplaced = isGossip && keyspace.rules.takesOverShards && !isPledged(keyspace.shard);
+    if (gossip !== null && mayBeReplaced && isOverruled(keyspace.shard, gossip))
+      stopReplacedShard(context, keyspace.shard);
     else if (gossip !== null) keyspace.shard.hear(gossip);
     reply.ok();
   },
 };
 
 /** As `retire`. Blocked commands are retried, and refused. */
-export function retireShard(context: DataContext, shard: Shard): void {
-  retire(shard);
+export function stopReplacedShard(context: DataContext, shard: Shard): void {
+  markReplaced(shard);
   context.keyspace.replicationStream = null;
   for (const waiter of context.keyspace.waiters.all()) context.end(waiter.id, null);
 }

@@ -19,11 +19,11 @@ import { formatNodes, parseNodes, type ShardGossip } from "../state/remote-shard
 import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { type Survey, surveyOf } from "../state/takeover-plan.ts";
-import { bar, isNewBar, isRetired, replace } from "../state/takeover.ts";
+import { declareLost, isNewLoss, isReplaced, replace } from "../state/takeover.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import { allDefinitionWords } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
-import { gossipArgs, gossipOf, retireShard } from "./shard-entries.ts";
+import { gossipArgs, gossipOf, stopReplacedShard } from "./shard-entries.ts";
 
 const gossipLength = 4;
 const shardIdPattern = /^\w+$/;
@@ -39,7 +39,7 @@ export const takeoverCommand: DataCommand = {
     const { keyspace, reply } = context;
     const { shard } = keyspace;
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    if (isRetired(shard)) return word === "bar" ? reply.ok() : reply.error(shardErrors.shardReplaced);
+    if (isReplaced(shard)) return word === "bar" ? reply.ok() : reply.error(shardErrors.shardReplaced);
     if (shard.shardedClusterId !== shardedClusterId) return reply.error(shardErrors.otherShardedCluster);
     if (word === "survey") return replyWith(reply, surveyWords(surveyOf(shard)));
     if (word === "definitions") return replyWith(reply, allDefinitionWords(keyspace));
@@ -56,20 +56,20 @@ export const takeoverCommand: DataCommand = {
     const nodes = parseNodes(nodesText);
     const hasIds = shardIdPattern.test(id) && (successor === "" || shardIdPattern.test(successor));
     if (word !== "bar" || nodes === null || !hasIds) return reply.error(errors.syntax);
-    if (id === shard.id) retireShard(context, shard);
-    else bar(shard, id, { successor, nodes });
+    if (id === shard.id) stopReplacedShard(context, shard);
+    else declareLost(shard, id, { successor, nodes });
     reply.ok();
   },
 };
 
 /** The entry that bars a shard. */
-export function barArgs(shardedClusterId: ShardId, id: ShardId, lost: LostShard): readonly string[] {
+export function declareLostArgs(shardedClusterId: ShardId, id: ShardId, lost: LostShard): readonly string[] {
   return [takeoverCommand.name, "bar", shardedClusterId, id, lost.successor, formatNodes(lost.nodes)];
 }
 
 /** Whether a call is a `bar` that the shard has already. */
-export function isKnownBar(shard: Shard, [, word, , id = "", successor = ""]: readonly string[]): boolean {
-  return word === "bar" && (isRetired(shard) || !isNewBar(shard, id, successor));
+export function isKnownLoss(shard: Shard, [, word, , id = "", successor = ""]: readonly string[]): boolean {
+  return word === "bar" && (isReplaced(shard) || !isNewLoss(shard, id, successor));
 }
 
 /** Id, sharded cluster and highest epoch, then records of a kind, a successor and a gossip. */

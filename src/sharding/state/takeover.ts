@@ -14,14 +14,14 @@ import type { ShardId } from "./slot-table.ts";
 import { hasSlot, rangesIn, slotCount, slotsOf } from "./slots.ts";
 
 /** Whether `bar` would change anything. */
-export function isNewBar({ lost }: Shard, id: ShardId, successor: ShardId): boolean {
+export function isNewLoss({ lost }: Shard, id: ShardId, successor: ShardId): boolean {
   const known = lost.get(id);
   return known === undefined || (known.successor === "" && successor !== "");
 }
 
 /** Ends all dealings with another shard, which is lost. */
-export function bar(shard: Shard, id: ShardId, lost: LostShard): void {
-  if (!isNewBar(shard, id, lost.successor)) return;
+export function declareLost(shard: Shard, id: ShardId, lost: LostShard): void {
+  if (!isNewLoss(shard, id, lost.successor)) return;
   shard.lost.set(id, lost);
   shard.remoteShards.delete(id);
   for (const incoming of [...shard.incomingMigrations.values()]) {
@@ -82,7 +82,7 @@ export function isOverruled(shard: Shard, { id, slots }: ShardGossip): boolean {
 }
 
 /** This shard has been replaced: from here on it owns nothing, knows nobody and gets nothing. Its keys stay. */
-export function retire(shard: Shard): void {
+export function markReplaced(shard: Shard): void {
   for (const outgoing of [...shard.outgoingMigrations.values()]) drop(shard, outgoing);
   shard.incomingMigrations.clear();
   shard.remoteShards.clear();
@@ -94,7 +94,7 @@ export function retire(shard: Shard): void {
 }
 
 /** Whether `retire` has happened. */
-export function isRetired({ id, lost }: Shard): boolean {
+export function isReplaced({ id, lost }: Shard): boolean {
   return lost.has(id);
 }
 

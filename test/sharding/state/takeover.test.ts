@@ -6,7 +6,13 @@ import { shardIn } from "../../../src/keyspace/snapshots/shard-in-snapshot.ts";
 import { keyspaceChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
 import type { ShardGossip } from "../../../src/sharding/state/remote-shard.ts";
 import { Shard } from "../../../src/sharding/state/shard.ts";
-import { bar, isOverruled, isRetired, replace, retire } from "../../../src/sharding/state/takeover.ts";
+import {
+  declareLost,
+  isOverruled,
+  isReplaced,
+  replace,
+  markReplaced,
+} from "../../../src/sharding/state/takeover.ts";
 
 const nodes = [{ id: 1, tlsPort: 0, address: "m4:6379" }];
 const slots = [{ first: 0, last: 9 }];
@@ -31,7 +37,7 @@ function reloaded(shard: Shard): Shard | null {
 test("a lost shard gets one successor, and none that is barred itself", () => {
   const shard = survivor();
   expect(replace(shard, "old", gossip("one", 10, 50), [])).toBe(false);
-  for (const id of ["old", "barred"]) bar(shard, id, { successor: "", nodes });
+  for (const id of ["old", "barred"]) declareLost(shard, id, { successor: "", nodes });
   expect(replace(shard, "old", gossip("barred", 10, 50), [])).toBe(false);
   expect(replace(shard, "old", gossip("one", 10, 50), [])).toBe(true);
   expect(replace(shard, "old", gossip("two", 10, 60), [])).toBe(false);
@@ -47,7 +53,7 @@ test("after the bar, nothing that the lost shard has said or says takes effect",
     true,
     true,
   ]);
-  bar(shard, "old", { successor: "", nodes });
+  declareLost(shard, "old", { successor: "", nodes });
   shard.refuse({ ...arriving, epoch: 3 });
   expect(shard.statusOf("in").stage).toBe("gone");
   expect([shard.prepare({ ...arriving, epoch: 9 }), shard.release("out"), shard.lift("out")]).toEqual([
@@ -70,9 +76,9 @@ test("only a higher epoch for a slot that it serves overrules a shard", () => {
 
 test("a retired shard stays so across a snapshot", () => {
   const shard = survivor();
-  retire(shard);
+  markReplaced(shard);
   const again = reloaded(shard) as Shard;
-  expect([isRetired(again), again.standingOf(0), again.isNew(gossip("new", 0, 9))]).toEqual([
+  expect([isReplaced(again), again.standingOf(0), again.isNew(gossip("new", 0, 9))]).toEqual([
     true,
     "elsewhere",
     false,

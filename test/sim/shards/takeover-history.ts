@@ -18,7 +18,7 @@ import { keyspaceChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { addressParts } from "../../../src/sharding/state/remote-shard.ts";
 import type { Shard } from "../../../src/sharding/state/shard.ts";
 import { slotCount } from "../../../src/sharding/state/slots.ts";
-import { isRetired } from "../../../src/sharding/state/takeover.ts";
+import { isReplaced } from "../../../src/sharding/state/takeover.ts";
 import { DataDirectory } from "../../../src/storage/data-directory.ts";
 import { segmentSizeBytesMin } from "../../../src/storage/log/segment.ts";
 import { textOf } from "../world/virtual-client.ts";
@@ -298,5 +298,5 @@ function hasCurrent(world: VirtualWorld, key: string, lost: readonly string[]): 
 
 function hasRetired(world: VirtualWorld): boolean {
   const shard = world.leader?.process?.node.keyspace?.shard ?? null;
-  return shard !== null && isRetired(shard);
+  return shard !== null && isReplaced(shard);
 }

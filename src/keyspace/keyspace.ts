@@ -19,7 +19,7 @@ import { someBlocksAreScarce } from "./records/blocks.ts";
 import { defaultStreamSettings, type StreamSettings } from "../values/stream/stream-settings.ts";
 import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
-import { type Editions, isShared } from "./editions.ts";
+import { type DefinitionVersions, isShared } from "./definition-versions.ts";
 import { Feeds } from "./feeds/feeds.ts";
 import { type FrozenKeys, Moment } from "./snapshots/frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
@@ -58,7 +58,7 @@ export class Keyspace {
   /** Replicated. */
   readonly feeds: Feeds = new Feeds(this);
   /** Of the definitions that shards have in common; null where nobody has to know, or not all nodes would note the same. */
-  editions: Editions | null = null;
+  editions: DefinitionVersions | null = null;
   /** What the cluster was told of its options, by name: texts that all replicas share and that mean nothing to the data. */
   readonly settings = new Map<string, string>();
   /**

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { changesAfter } from "../../src/sharding/entries/definition-entries.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
-import { sharedKinds } from "../../src/keyspace/editions.ts";
+import { sharedKinds } from "../../src/keyspace/definition-versions.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Shard } from "../../src/sharding/state/shard.ts";

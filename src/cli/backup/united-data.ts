@@ -3,7 +3,7 @@
 import { adoptPins } from "../../sharding/entries/definition-entries.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { definitionKinds, type Definitions } from "../../keyspace/definitions.ts";
-import { Editions } from "../../keyspace/editions.ts";
+import { DefinitionVersions } from "../../keyspace/definition-versions.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { FoundingData } from "../founding.ts";
@@ -57,12 +57,12 @@ export function adoptRest({ definitions, settings }: Keyspace, states: readonly 
 
 /** A change or deletion of a user, for example, may not have reached all shards. Its newest version counts, as in gossip. */
 function adoptNewestVersions(definitions: Definitions, states: readonly StateBesideKeys[]): void {
-  const newest = new Editions();
+  const newest = new DefinitionVersions();
   for (const { rest } of states)
-    for (const edition of rest.editions?.after(0) ?? []) {
-      const { kind, name } = edition;
-      if (!newest.isNewer(kind, name, edition)) continue;
-      newest.take(kind, name, edition);
+    for (const version of rest.editions?.after(0) ?? []) {
+      const { kind, name } = version;
+      if (!newest.isNewer(kind, name, version)) continue;
+      newest.take(kind, name, version);
       const text = rest.definitions.get(kind, name);
       if (text === undefined) definitions.delete(kind, name);
       else definitions.set(kind, name, text);

@@ -26,7 +26,7 @@ import { readStreamPosition, writeStreamPosition } from "../replication/replicat
 import { readShard, writeShard } from "./shard-part.ts";
 import {
   readDefinitions,
-  readEditions,
+  readDefinitionVersions,
   readFollowing,
   readLimits,
   readRefusedScripts,
@@ -34,7 +34,7 @@ import {
   readWaiterCount,
   readWaiters,
   writeDefinitions,
-  writeEditions,
+  writeDefinitionVersions,
   writeFollowing,
   writeLimits,
   writeRefusedScripts,
@@ -122,8 +122,8 @@ export const stateParts: readonly StatePart[] = [
     kind: "editions",
     level: sharedDefinitionsLevel,
     isPresent: ({ editions }) => editions !== null,
-    write: writeEditions,
-    read: readEditions,
+    write: writeDefinitionVersions,
+    read: readDefinitionVersions,
   },
   {
     kind: "limits",

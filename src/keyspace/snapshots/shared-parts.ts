@@ -5,7 +5,7 @@ import type { PartReader, PartSteps, PartWriter } from "../../values/collections
 import { anyInteger, more } from "../../values/collections/collection.ts";
 import { databaseCount } from "../database-count.ts";
 import { basicDefinitionKinds, type DefinitionKind } from "../definitions.ts";
-import { Editions, sharedKinds } from "../editions.ts";
+import { DefinitionVersions, sharedKinds } from "../definition-versions.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { evictionScopes } from "../limits.ts";
 import { valueTypeNames } from "../../values/table.ts";
@@ -47,7 +47,10 @@ export function* readDefinitions(
 }
 
 /** Pauses after each. */
-export function* writeEditions({ editions }: Keyspace, writer: PartWriter): Generator<void, void, void> {
+export function* writeDefinitionVersions(
+  { editions }: Keyspace,
+  writer: PartWriter,
+): Generator<void, void, void> {
   writer.number(editions?.size ?? 0);
   for (const { kind, name, atMs, shardId } of editions?.after(0) ?? []) {
     writer.number(sharedKinds.indexOf(kind));
@@ -58,9 +61,9 @@ export function* writeEditions({ editions }: Keyspace, writer: PartWriter): Gene
   }
 }
 
-/** Reads what `writeEditions` wrote into a keyspace without any. */
-export function* readEditions(first: PartReader, keyspace: Keyspace): PartSteps<void> {
-  const editions = new Editions();
+/** Reads what `writeDefinitionVersions` wrote into a keyspace without any. */
+export function* readDefinitionVersions(first: PartReader, keyspace: Keyspace): PartSteps<void> {
+  const editions = new DefinitionVersions();
   let reader = first;
   for (let count = reader.integer("count of versions", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);

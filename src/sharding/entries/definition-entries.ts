@@ -1,4 +1,4 @@
-// The entries by which all shards come to the same users, function libraries and change feeds (keyspace/editions.ts).
+// The entries by which all shards come to the same users, function libraries and change feeds (keyspace/definition-versions.ts).
 //
 //   RAFT.DEFINE begin                                                   from here on this shard notes which changes are the newest
 //   RAFT.DEFINE hear { kind name time shard present text } …            what another shard has; older than what is here, it is void
@@ -8,7 +8,13 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { sharedDefinitionsLevel } from "../../base/version.ts";
 import { definitionLevels, isSearchKind } from "../../keyspace/definitions.ts";
-import { type Edition, Editions, isShared, type SharedKind, sharedKinds } from "../../keyspace/editions.ts";
+import {
+  type DefinitionVersion,
+  DefinitionVersions,
+  isShared,
+  type SharedKind,
+  sharedKinds,
+} from "../../keyspace/definition-versions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -21,7 +27,7 @@ import { shardEntryFacts } from "./facts.ts";
 import { addAllLibraries } from "../../engine/effects/rewrites.ts";
 
 /** A user or a library, or that there is none any more, as one shard tells another. */
-interface ToldDefinition extends Edition {
+interface ToldDefinition extends DefinitionVersion {
   readonly kind: SharedKind;
   readonly name: string;
   /** Null for what is gone. */
@@ -46,7 +52,7 @@ export const defineCommand: DataCommand = {
   run(context, [, word, ...rest]) {
     const { keyspace, reply } = context;
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    if (word === "begin") keyspace.editions ??= firstEditions(keyspace);
+    if (word === "begin") keyspace.editions ??= firstVersions(keyspace);
     else {
       const { pins, rows } = keyspace.rules.pinsDatabases ? splitPins(rest) : { pins: noPins, rows: rest };
       const told = word === "hear" ? toldIn(rows) : null;
@@ -80,8 +86,8 @@ export const defineCommand: DataCommand = {
 };
 
 /** What was there before counts as old, but where the sharded cluster began: a cluster that joins takes over what has the same name there. */
-function firstEditions({ clockMs, definitions, pins, shard }: Keyspace): Editions {
-  const editions = new Editions();
+function firstVersions({ clockMs, definitions, pins, shard }: Keyspace): DefinitionVersions {
+  const editions = new DefinitionVersions();
   if (shard === null) return editions;
   if (pins.epoch > 0) editions.revision++;
   const atMs = isBootstrapShard(shard) ? clockMs : 1;
@@ -90,7 +96,7 @@ function firstEditions({ clockMs, definitions, pins, shard }: Keyspace): Edition
   return editions;
 }
 
-function hear({ definitions }: Keyspace, editions: Editions, told: ToldDefinition): void {
+function hear({ definitions }: Keyspace, editions: DefinitionVersions, told: ToldDefinition): void {
   const { kind, name, text } = told;
   if (!editions.isNewer(kind, name, told)) return;
   if (text === null) definitions.delete(kind, name);
@@ -112,12 +118,12 @@ export function changesAfter(
   const words = pins.epoch > 0 && revision < newest ? [pinsWord, formatPins(pins)] : [];
   let reached = revision;
   let size = 0;
-  for (const edition of editions?.after(revision) ?? []) {
+  for (const version of editions?.after(revision) ?? []) {
     if (size >= entryBytes) return { words, revision: reached };
-    const row = definitionWords({ definitions, editions }, edition.kind, edition.name);
+    const row = definitionWords({ definitions, editions }, version.kind, version.name);
     words.push(...row);
-    reached = edition.revision;
-    size += edition.name.length + row.at(-1)!.length;
+    reached = version.revision;
+    size += version.name.length + row.at(-1)!.length;
   }
   return { words, revision: newest };
 }
@@ -130,10 +136,10 @@ export function definitionWords(
   kind: SharedKind,
   name: string,
 ): readonly string[] {
-  const edition = editions?.of(kind, name);
+  const version = editions?.of(kind, name);
   const text = definitions.get(kind, name);
-  if (edition === undefined) return [];
-  return [kind, name, String(edition.atMs), edition.shardId, text === undefined ? "0" : "1", text ?? ""];
+  if (version === undefined) return [];
+  return [kind, name, String(version.atMs), version.shardId, text === undefined ? "0" : "1", text ?? ""];
 }
 
 /** The same for all changes, in one list. */
@@ -150,7 +156,7 @@ export function allDefinitionWords(keyspace: Keyspace): readonly string[] {
 
 /** Brings the users and functions of a restored shard up to date with `allDefinitionWords` of another shard. */
 export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): void {
-  const editions = (keyspace.editions ??= firstEditions(keyspace));
+  const editions = (keyspace.editions ??= firstVersions(keyspace));
   const { pins, rows } = splitPins(words);
   for (const definition of toldIn(rows) ?? []) hear(keyspace, editions, definition);
   adoptPins(keyspace, pins);

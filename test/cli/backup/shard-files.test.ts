@@ -8,7 +8,7 @@ import { backupShards } from "../../../src/cli/backup/shard-backups.ts";
 import { unitedData } from "../../../src/cli/backup/united-data.ts";
 import { Progress } from "../../../src/cli/progress.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
-import { Editions } from "../../../src/keyspace/editions.ts";
+import { DefinitionVersions } from "../../../src/keyspace/definition-versions.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { writeState } from "../../../src/node/snapshots/snapshot-maker.ts";
 import { emptyMembership } from "../../../src/raft/types.ts";
@@ -35,7 +35,7 @@ function half(id: string, first: number, epoch = 1): Keyspace {
   const keyspace = new Keyspace(databaseCount);
   keyspace.shard = new Shard(id, "a");
   keyspace.shard.table.setRun({ first, last: first + 8191, owner: id, epoch, settledEpoch: 0 });
-  keyspace.editions = new Editions();
+  keyspace.editions = new DefinitionVersions();
   return keyspace;
 }
 

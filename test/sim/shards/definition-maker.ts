@@ -1,7 +1,7 @@
 // Whoever changes users and functions all the time, on any shard; in the end all shards must have the same.
 
 import type { SeededRandom } from "../../../src/base/random.ts";
-import { sharedKinds } from "../../../src/keyspace/editions.ts";
+import { sharedKinds } from "../../../src/keyspace/definition-versions.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 

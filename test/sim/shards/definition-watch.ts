@@ -1,7 +1,7 @@
 // Checks after every step that no shard replaces a user or a function library by an older version. The shards may agree again a moment
 // later, so the end of a history seldom shows it.
 
-import type { Edition } from "../../../src/keyspace/editions.ts";
+import type { DefinitionVersion } from "../../../src/keyspace/definition-versions.ts";
 import type { WorldInvariants } from "../invariants/world-invariants.ts";
 import type { StepObserver } from "../world/step-observer.ts";
 
@@ -10,7 +10,7 @@ export class DefinitionWatch implements StepObserver {
   /** By shard: how far its changes have been checked. */
   readonly #revisions = new Map<string, number>();
   /** By shard, kind and name. */
-  readonly #newest = new Map<string, Edition>();
+  readonly #newest = new Map<string, DefinitionVersion>();
 
   constructor(invariants: WorldInvariants) {
     this.#invariants = invariants;

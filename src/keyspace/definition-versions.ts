@@ -19,7 +19,7 @@ export const sharedKinds = [
 export type SharedKind = (typeof sharedKinds)[number];
 
 /** What orders two changes of the same. */
-export interface Edition {
+export interface DefinitionVersion {
   /** Milliseconds since 1970. */
   readonly atMs: number;
   /** Id of the shard in whose log it was made. */
@@ -27,7 +27,7 @@ export interface Edition {
 }
 
 /** A change with the name of what it has changed. */
-export interface NamedEdition extends Edition {
+export interface NamedVersion extends DefinitionVersion {
   readonly kind: SharedKind;
   readonly name: string;
   /** Counts changes on this node. */
@@ -40,43 +40,43 @@ export function isShared(kind: string): kind is SharedKind {
 }
 
 /** All operations are O(1) but `after`. */
-export class Editions {
+export class DefinitionVersions {
   /** The newest last. */
-  readonly #editions = new Map<string, NamedEdition>();
+  readonly #versions = new Map<string, NamedVersion>();
   /** Moves with every change; of this node alone. */
   revision = 0;
 
   get size(): number {
-    return this.#editions.size;
+    return this.#versions.size;
   }
 
   /** Something is changed by an entry of the shard's own log, at `nowMs` by its clock. */
   changed(kind: SharedKind, name: string, nowMs: number, shardId: string): void {
-    const known = this.#editions.get(`${kind} ${name}`);
+    const known = this.#versions.get(`${kind} ${name}`);
     this.take(kind, name, { atMs: Math.max(nowMs, (known?.atMs ?? 0) + 1), shardId });
   }
 
-  of(kind: SharedKind, name: string): Edition | undefined {
-    return this.#editions.get(`${kind} ${name}`);
+  of(kind: SharedKind, name: string): DefinitionVersion | undefined {
+    return this.#versions.get(`${kind} ${name}`);
   }
 
   /** Whether a change is newer than what is here. */
-  isNewer(kind: SharedKind, name: string, { atMs, shardId }: Edition): boolean {
-    const known = this.#editions.get(`${kind} ${name}`);
+  isNewer(kind: SharedKind, name: string, { atMs, shardId }: DefinitionVersion): boolean {
+    const known = this.#versions.get(`${kind} ${name}`);
     if (known === undefined) return true;
     return atMs === known.atMs ? shardId > known.shardId : atMs > known.atMs;
   }
 
   /** What is here is of this edition from now on. */
-  take(kind: SharedKind, name: string, { atMs, shardId }: Edition): void {
+  take(kind: SharedKind, name: string, { atMs, shardId }: DefinitionVersion): void {
     const key = `${kind} ${name}`;
-    this.#editions.delete(key);
-    this.#editions.set(key, { kind, name, atMs, shardId, revision: ++this.revision });
+    this.#versions.delete(key);
+    this.#versions.set(key, { kind, name, atMs, shardId, revision: ++this.revision });
   }
 
   /** What has changed behind `revision`, oldest first. */
-  *after(revision: number): Generator<NamedEdition, void, undefined> {
+  *after(revision: number): Generator<NamedVersion, void, undefined> {
     if (revision === this.revision) return;
-    for (const edition of this.#editions.values()) if (edition.revision > revision) yield edition;
+    for (const version of this.#versions.values()) if (version.revision > revision) yield version;
   }
 }

@@ -55,7 +55,7 @@ import { settingsCommands } from "./server/settings.ts";
 import { limitsCommands } from "./server/limits.ts";
 import { evictionCommands } from "./server/eviction.ts";
 import { unavailableCommands } from "./server/unavailable.ts";
-import { followingCommands } from "./raft/following.ts";
+import { liveImportCommands } from "./raft/live-import.ts";
 import { databaseCommands } from "./keys/databases.ts";
 import { expiryCommands } from "./keys/expiry.ts";
 import { iterationCommands } from "./keys/iteration.ts";
@@ -225,7 +225,7 @@ export const allCommands: readonly Command[] = [
   ...settingsCommands,
   ...evictionCommands,
   ...limitsCommands,
-  ...followingCommands,
+  ...liveImportCommands,
   ...migrationEntryCommands,
   ...definitionEntryCommands,
   ...shardEntryCommands,

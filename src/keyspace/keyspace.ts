@@ -24,7 +24,7 @@ import { Feeds } from "./feeds/feeds.ts";
 import { type FrozenKeys, Moment } from "./snapshots/frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
-import type { Following } from "./following.ts";
+import type { LiveImport } from "./live-import.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
@@ -106,11 +106,11 @@ export class Keyspace {
   }
 
   /** Null while the data are the cluster's own. Meanwhile nothing ends by itself; afterwards all does whose deadline has come. */
-  get following(): Following | null {
+  get following(): LiveImport | null {
     return this.#timeline.following;
   }
 
-  set following(following: Following | null) {
+  set following(following: LiveImport | null) {
     const timeline = this.#timeline;
     timeline.following = following;
     timeline.moveClock(timeline.clockMs);

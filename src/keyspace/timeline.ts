@@ -3,7 +3,7 @@
 import { noPins, type Pins } from "../sharding/state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { type ChangeEvent, ChangeEvents, isAutomatic, type KeyChange } from "./change-events.ts";
-import type { Following } from "./following.ts";
+import type { LiveImport } from "./live-import.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../sharding/state/shard.ts";
 import type { KeyRows } from "./records/key-rows.ts";
@@ -30,7 +30,7 @@ export class Timeline {
   /** Deadlines up to this one have come: the clock, or 0 while another server says when keys end. */
   dueMs = 0;
   /** Null while the data are the cluster's own. */
-  following: Following | null = null;
+  following: LiveImport | null = null;
   /** Null while the data are all of the cluster's. */
   shard: Shard | null = null;
   pins: Pins = noPins;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { followArgs } from "../../src/commands/raft/following.ts";
+import { followArgs } from "../../src/commands/raft/live-import.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { CommandHarness, harnessWith } from "./harness.ts";

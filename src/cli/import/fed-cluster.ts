@@ -2,7 +2,7 @@
 // again, of each member in turn, until the answer says that the data stand behind it. Asking twice does no harm (RAFT.FOLLOW).
 
 import { randomHex } from "../../base/random.ts";
-import { followArgs } from "../../commands/raft/following.ts";
+import { followArgs } from "../../commands/raft/live-import.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";

@@ -9,7 +9,7 @@ import { Progress } from "../progress.ts";
 import type { OutagePolicy } from "./fed-cluster.ts";
 import { FedShards } from "./fed-shards.ts";
 import { TakenOverError } from "./follow-error.ts";
-import { isComplete } from "./followed-position.ts";
+import { isComplete } from "./import-position.ts";
 import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { missingCommands } from "./missing-commands.ts";
@@ -55,12 +55,12 @@ const known = [
 ];
 
 /** Whether the arguments of `vlot import` ask for this. */
-export function isFollowing(args: readonly string[]): boolean {
+export function isLiveImport(args: readonly string[]): boolean {
   return args.some((arg) => /^--follow(=|$)/.test(arg));
 }
 
 /** Follows; the exit status is one of the table in docs/operations.md. */
-export async function followData(
+export async function runLiveImport(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {

@@ -9,8 +9,8 @@ import { megabytes } from "../progress.ts";
 import { CrossShardError } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { StartOverError } from "./follow-error.ts";
-import { type FollowedPlace, placesIn } from "./followed-position.ts";
-import { FollowedSource, type Transfer } from "./followed-source.ts";
+import { type ImportPlace, placesIn } from "./import-position.ts";
+import { LiveSource, type Transfer } from "./live-source.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { shownAddress } from "./redis-address.ts";
 import { RedisSourceError } from "./redis-source-error.ts";
@@ -28,7 +28,7 @@ export class Follower {
   readonly #target: FedShards;
   readonly #settings: ImportSettings;
   #layout: SourceLayout;
-  #sources: FollowedSource[] = [];
+  #sources: LiveSource[] = [];
   #feed: StreamFeed | null = null;
   #change = Promise.withResolvers<void>();
   #layoutPoll: { readonly atMs: number; hasChanged: boolean | null } = { atMs: 0, hasChanged: false };
@@ -167,10 +167,10 @@ export class Follower {
     await this.#target.settle();
   }
 
-  #connect(server: number, from: FollowedPlace | null): FollowedSource {
+  #connect(server: number, from: ImportPlace | null): LiveSource {
     const { progress, say } = this.#settings;
     const source = this.#layout.servers[server]!;
-    return new FollowedSource(source, from, {
+    return new LiveSource(source, from, {
       changed: () => this.#change.resolve(),
       progress: (received, total) => progress.show(received, total),
       interrupted: (reason) => say(reason ?? `${shownAddress(source)} is connected again`),
@@ -209,7 +209,7 @@ export class Follower {
 }
 
 /** Of the shards' places in one server's stream, the one with the lowest offset. */
-function lowest(places: readonly (readonly FollowedPlace[])[], server: number): FollowedPlace {
+function lowest(places: readonly (readonly ImportPlace[])[], server: number): ImportPlace {
   return places
     .map((ofShard) => ofShard[server]!)
     .reduce((low, place) => (place.offset < low.offset ? place : low));

@@ -5,7 +5,7 @@ import { ConfigError, startExitStatus, usageExitStatus } from "../../config/conf
 import { RdbError, type RdbErrorCode } from "../../values/rdb/rdb-error.ts";
 import { encryptConnections, encryptionFlags, encryptionUsage } from "../encryption.ts";
 import { withFailuresTold } from "../failures.ts";
-import { followData, isFollowing } from "./follow.ts";
+import { runLiveImport, isLiveImport } from "./follow.ts";
 import { importFile } from "./file-import.ts";
 import { found, foundingArguments, namedDirectory, openVacant, slotsOfShare } from "../founding.ts";
 import { checkedBootstrapLevel } from "../bootstrap-level.ts";
@@ -44,7 +44,7 @@ export async function importData(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  if (isFollowing(args)) return followData(args, env);
+  if (isLiveImport(args)) return runLiveImport(args, env);
   const own = ["skip-damaged", "skip-unsupported", "shard", "quiet", ...encryptionFlags];
   const { words, flags, config } = foundingArguments("import", args, env, own);
   if (flags.has("help")) {

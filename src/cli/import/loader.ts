@@ -8,9 +8,9 @@ import type { Progress } from "../progress.ts";
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { FollowError } from "./follow-error.ts";
-import { clearingCalls, FollowedFile } from "./followed-data.ts";
-import { scannedPosition } from "./followed-position.ts";
-import type { FollowedSource, Transfer } from "./followed-source.ts";
+import { clearingCalls, ImportedFile } from "./imported-data.ts";
+import { scannedPosition } from "./import-position.ts";
+import type { LiveSource, Transfer } from "./live-source.ts";
 import { shownAddress } from "./redis-address.ts";
 import { scannedRecords, scanWarning } from "./scanned-records.ts";
 import type { SourceLayout } from "./source-layout.ts";
@@ -47,11 +47,11 @@ export class Loader {
   }
 
   /** Loads the file of each server's transfer. False when a transfer was replaced meanwhile. */
-  async loadFiles(sources: readonly FollowedSource[], transfers: readonly Transfer[]): Promise<boolean> {
+  async loadFiles(sources: readonly LiveSource[], transfers: readonly Transfer[]): Promise<boolean> {
     await this.#clear();
     for (const [server, transfer] of transfers.entries()) {
       const spool = transfer.file!;
-      const file = new FollowedFile((key) => this.#layout.owns(server, key));
+      const file = new ImportedFile((key) => this.#layout.owns(server, key));
       while (sources[server]!.transfer === transfer && spool.unreadBytes > 0) {
         const calls = file.take(spool.read(chunkBytes));
         this.#settings.progress.show(spool.appendedBytes - spool.unreadBytes, spool.appendedBytes);
@@ -72,7 +72,7 @@ export class Loader {
     say(scanWarning(servers[0]!));
     await this.#clear();
     for (const [server, source] of servers.entries()) {
-      const file = new FollowedFile((key) => this.#layout.owns(server, key));
+      const file = new ImportedFile((key) => this.#layout.owns(server, key));
       for await (const records of scannedRecords(source, progress, say))
         await this.#store(file, file.takeRecords(records));
       this.#report(server, file);
@@ -90,7 +90,7 @@ export class Loader {
   }
 
   /** Stores nothing once something is left out that must not be; the rest is still read, so that the error names all of it. */
-  async #store(file: FollowedFile, calls: readonly InnerCall[]): Promise<void> {
+  async #store(file: ImportedFile, calls: readonly InnerCall[]): Promise<void> {
     if (!this.#settings.skipsUnsupported && file.leftOut !== "") return;
     let chunk: InnerCall[] = [];
     let sizeBytes = 0;
@@ -110,7 +110,7 @@ export class Loader {
     return this.#target.run(`load ${this.#name} ${++this.#writes}`, calls);
   }
 
-  #report(server: number, { leftOut, writtenBy, keyCount }: FollowedFile): void {
+  #report(server: number, { leftOut, writtenBy, keyCount }: ImportedFile): void {
     const { say, skipsUnsupported } = this.#settings;
     if (leftOut !== "" && !skipsUnsupported)
       throw new FollowError(

@@ -7,7 +7,7 @@ import { pause } from "../pause.ts";
 import { compare } from "./comparison.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { FollowError } from "./follow-error.ts";
-import { placesIn, scannedPosition } from "./followed-position.ts";
+import { placesIn, scannedPosition } from "./import-position.ts";
 import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { missingCommands } from "./missing-commands.ts";

@@ -4,9 +4,9 @@
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { StartOverError } from "./follow-error.ts";
-import { FollowedCommands, type Rewrite } from "./followed-data.ts";
-import { type FollowedPlace, positionText } from "./followed-position.ts";
-import type { FollowedSource, Transfer } from "./followed-source.ts";
+import { ImportedCommands, type Rewrite } from "./imported-data.ts";
+import { type ImportPlace, positionText } from "./import-position.ts";
+import type { LiveSource, Transfer } from "./live-source.ts";
 import { chunkBytes } from "./loader.ts";
 import type { SourceLayout } from "./source-layout.ts";
 
@@ -14,17 +14,17 @@ export interface FeedOptions {
   readonly target: FedShards;
   readonly layout: SourceLayout;
   /** Of each server of the layout. */
-  readonly sources: readonly FollowedSource[];
+  readonly sources: readonly LiveSource[];
   readonly transfers: readonly Transfer[];
   /** Where each shard stands in each stream. */
-  readonly places: readonly (readonly FollowedPlace[])[];
+  readonly places: readonly (readonly ImportPlace[])[];
   readonly skipsUnsupported: boolean;
 }
 
 interface Stream {
-  readonly source: FollowedSource;
+  readonly source: LiveSource;
   readonly transfer: Transfer;
-  readonly commands: FollowedCommands;
+  readonly commands: ImportedCommands;
   readOffset: number;
 }
 
@@ -33,7 +33,7 @@ export class StreamFeed {
   readonly #target: FedShards;
   readonly #layoutName: string;
   readonly #streams: readonly Stream[];
-  readonly #places: FollowedPlace[][];
+  readonly #places: ImportPlace[][];
 
   constructor({ target, layout, sources, transfers, places, skipsUnsupported }: FeedOptions) {
     this.#target = target;
@@ -43,7 +43,7 @@ export class StreamFeed {
       const { startOffset, dbIndex } = transfer;
       const rewrite: Rewrite = (args) =>
         layout.isCluster ? commandsOfMaster(args, (key) => layout.owns(at, key)) : [args];
-      const commands = new FollowedCommands(startOffset, dbIndex, skipsUnsupported, rewrite);
+      const commands = new ImportedCommands(startOffset, dbIndex, skipsUnsupported, rewrite);
       return { source: sources[at]!, transfer, commands, readOffset: startOffset };
     });
   }

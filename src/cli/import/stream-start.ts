@@ -4,7 +4,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { RdbReader } from "../../rdb/rdb-reader.ts";
-import type { FollowedPlace } from "./followed-position.ts";
+import type { ImportPlace } from "./import-position.ts";
 import type { StreamPlace } from "./replica-conversation.ts";
 
 /** The replication ID of a stream whose offsets cannot be compared with the server's. */
@@ -29,7 +29,7 @@ export class StreamStart {
   }
 
   /** To be called when the file is complete. Throws RdbError for what is no RDB file. */
-  place(): FollowedPlace {
+  place(): ImportPlace {
     const reader = new RdbReader();
     reader.push(this.#head);
     const fields = new Map<string, string>();

@@ -27,7 +27,7 @@ import { readShard, writeShard } from "./shard-part.ts";
 import {
   readDefinitions,
   readDefinitionVersions,
-  readFollowing,
+  readLiveImport,
   readLimits,
   readRefusedScripts,
   readSettings,
@@ -35,7 +35,7 @@ import {
   readWaiters,
   writeDefinitions,
   writeDefinitionVersions,
-  writeFollowing,
+  writeLiveImport,
   writeLimits,
   writeRefusedScripts,
   writeSettings,
@@ -108,8 +108,8 @@ export const stateParts: readonly StatePart[] = [
     kind: "following",
     level: sharedSettingsLevel,
     isPresent: ({ following }) => following !== null,
-    write: writeFollowing,
-    read: readFollowing,
+    write: writeLiveImport,
+    read: readLiveImport,
   },
   {
     kind: "shard",

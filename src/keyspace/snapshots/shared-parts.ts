@@ -96,14 +96,14 @@ export function* readSettings(first: PartReader, { settings }: Keyspace): PartSt
 }
 
 /** Writes what there is only while the data follow another server's. */
-export function* writeFollowing({ following }: Keyspace, writer: PartWriter): Generator<void, void, void> {
+export function* writeLiveImport({ following }: Keyspace, writer: PartWriter): Generator<void, void, void> {
   writer.text(following?.importer ?? "");
   writer.text(following?.position ?? "");
   yield;
 }
 
-/** Reads what `writeFollowing` wrote into a keyspace that follows nobody. */
-export function* readFollowing(first: PartReader, keyspace: Keyspace): PartSteps<void> {
+/** Reads what `writeLiveImport` wrote into a keyspace that follows nobody. */
+export function* readLiveImport(first: PartReader, keyspace: Keyspace): PartSteps<void> {
   const reader = yield* more(first);
   keyspace.following = { importer: reader.text(), position: reader.text() };
 }

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import { FollowedCommands, FollowedFile } from "../../../src/cli/import/followed-data.ts";
+import { ImportedCommands, ImportedFile } from "../../../src/cli/import/imported-data.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { rdbFile, string } from "../../rdb/rdb-bytes.ts";
 
 /** What lines become, as the bytes of a server that come in chunks. */
 function linesOf(lines: readonly string[], { chunkBytes = 1e9, skips = false } = {}) {
-  const commands = new FollowedCommands(100, 2, skips);
+  const commands = new ImportedCommands(100, 2, skips);
   const bytes = Buffer.concat(lines.map((line) => encodeRequest(line.split(" "))));
   const calls: string[] = [];
   let last = null;
@@ -18,7 +18,7 @@ function linesOf(lines: readonly string[], { chunkBytes = 1e9, skips = false } =
   return { calls, last, missing: [...commands.missing], sizeBytes: bytes.length };
 }
 
-describe("FollowedCommands", () => {
+describe("ImportedCommands", () => {
   test.each([1, 10, 1e9])("gives transactions whole, and the database of each, by %d bytes", (chunkBytes) => {
     const lines = ["SET a 1", "PING", "SELECT 0", "MULTI", "INCR a", "SELECT 3", "INCR a", "EXEC", "INCR b"];
     const { calls, last, sizeBytes } = linesOf(lines, { chunkBytes });
@@ -56,13 +56,13 @@ describe("FollowedCommands", () => {
   });
 });
 
-describe("FollowedFile", () => {
+describe("ImportedFile", () => {
   test("makes commands of all keys, also of those that seem to have expired", () => {
     const deadline = "\xfc\x07\x00\x00\x00\x00\x00\x00\x00";
     const library = "#!lua name=lib\nredis.register_function('f', function() return 1 end)";
     const records = `\xf5${string(library)}\xfe\x02\x00${string("a")}${string("v")}${deadline}\x00${string("b")}${string("w")}${deadline}\x02${string("c")}\x01${string("m")}`;
     const bytes = rdbFile(records);
-    const file = new FollowedFile();
+    const file = new ImportedFile();
     const calls = [...file.take(bytes.subarray(0, 30)), ...file.take(bytes.subarray(30))];
     file.finish();
     expect(calls).toMatchObject([
@@ -75,7 +75,7 @@ describe("FollowedFile", () => {
   });
 
   test("says what has no place in vlot, and when the file is cut", () => {
-    const file = new FollowedFile();
+    const file = new ImportedFile();
     file.take(rdbFile(`\xfe\x14\x00${string("a")}${string("v")}`).subarray(0, -4));
     expect(file.leftOut).toBe("1 key in database 20");
     expect(() => file.finish()).toThrow();

@@ -5,7 +5,7 @@ import { expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { sharedSettingsLevel } from "../../../src/base/version.ts";
-import { followArgs } from "../../../src/commands/raft/following.ts";
+import { followArgs } from "../../../src/commands/raft/live-import.ts";
 import { usedMemory } from "../../../src/keyspace/memory-limit.ts";
 import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";

@@ -8,11 +8,11 @@
 // Commands and the position `to` behind them are one entry of the log, so they agree whatever is interrupted. They run where the data
 // stand at `from` and nowhere else, so whoever has heard no answer can ask again. With BEGIN another importer takes over: what the
 // one before has under way does nothing when it comes. Between BEGIN and END nobody else may write, and no deadline ends a key
-// (keyspace/following.ts). Each of several shards follows by itself, and no slot migrates to or from it meanwhile.
+// (keyspace/live-import.ts). Each of several shards follows by itself, and no slot migrates to or from it meanwhile.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { appendCalls, callsIn, type InnerCall } from "../../engine/transactions/codec.ts";
-import type { Following } from "../../keyspace/following.ts";
+import type { LiveImport } from "../../keyspace/live-import.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -83,14 +83,14 @@ const followCommand: DataCommand = {
 };
 
 /** Commands of the server that is followed, and where it stood before and after them. */
-export interface FollowedCalls {
+export interface ImportedCalls {
   readonly from: string;
   readonly to: string;
   readonly calls: readonly InnerCall[];
 }
 
 /** The arguments that run `calls`. */
-export function followArgs(importerName: string, { from, to, calls }: FollowedCalls): string[] {
+export function followArgs(importerName: string, { from, to, calls }: ImportedCalls): string[] {
   const args = [followCommand.name, "RUN", importerName, from, to];
   appendCalls(args, calls);
   return args;
@@ -126,7 +126,7 @@ function isMigrating({ outgoingMigrations, incomingMigrations }: Shard): boolean
 }
 
 /** Runs all until one fails: it did not where it comes from, so that the data are others here, and have to come anew. */
-function runCalls(context: DataContext, calls: readonly InnerCall[] | null, reached: Following): void {
+function runCalls(context: DataContext, calls: readonly InnerCall[] | null, reached: LiveImport): void {
   const { reply, keyspace } = context;
   if (calls === null) return reply.error(errors.syntax);
   if (context.caller.noMemory) return reply.error(errors.outOfMemory);
@@ -154,4 +154,4 @@ function runCalls(context: DataContext, calls: readonly InnerCall[] | null, reac
   reply.bulk(reached.position);
 }
 
-export const followingCommands: readonly Command[] = [followCommand];
+export const liveImportCommands: readonly Command[] = [followCommand];

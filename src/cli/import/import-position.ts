@@ -1,4 +1,4 @@
-// Where the data of a cluster stand that follows a server, as its state has it (keyspace/following.ts). Each shard has its own position:
+// Where the data of a cluster stand that follows a server, as its state has it (keyspace/live-import.ts). Each shard has its own position:
 //
 //   load <process> <number>       keys are on their way: of no use to the next import
 //   scanned                       all keys were copied by SCAN: complete, but of no moment that could be continued
@@ -8,7 +8,7 @@
 import type { StreamPlace } from "./replica-conversation.ts";
 
 /** The data are those that the server had there. */
-export interface FollowedPlace extends StreamPlace {
+export interface ImportPlace extends StreamPlace {
   /** The database that its commands were about. */
   readonly dbIndex: number;
 }
@@ -16,13 +16,13 @@ export interface FollowedPlace extends StreamPlace {
 export const scannedPosition = "scanned";
 
 /** As the state has it. `layoutName` is "" for a server that is no cluster. */
-export function positionText(layoutName: string, places: readonly FollowedPlace[]): string {
+export function positionText(layoutName: string, places: readonly ImportPlace[]): string {
   const texts = places.map(({ id, offset, dbIndex }) => `${id} ${offset} ${dbIndex}`);
   return (layoutName === "" ? texts : [layoutName, ...texts]).join("|");
 }
 
 /** The place in each server's stream; null when the data are not those of any moment of a source with that layout. */
-export function placesIn(position: string, layoutName: string): FollowedPlace[] | null {
+export function placesIn(position: string, layoutName: string): ImportPlace[] | null {
   const texts = position.split("|");
   if ((texts.length === 1 ? "" : texts.shift()) !== layoutName) return null;
   const places = texts.flatMap((text) => placeIn(text) ?? []);
@@ -34,7 +34,7 @@ export function isComplete(position: string): boolean {
   return position === scannedPosition || placeIn(position.split("|").at(-1) ?? "") !== null;
 }
 
-function placeIn(text: string): FollowedPlace | null {
+function placeIn(text: string): ImportPlace | null {
   const [, id, offset, dbIndex] = /^([0-9a-f]{40}) (\d+) (\d+)$/.exec(text) ?? [];
   return id === undefined ? null : { id, offset: Number(offset), dbIndex: Number(dbIndex) };
 }

@@ -26,7 +26,7 @@ export const clearingCalls: readonly InnerCall[] = [
 ];
 
 /** An RDB file, or the records of a scan. What has expired stays, as commands may follow that prolong its life. */
-export class FollowedFile {
+export class ImportedFile {
   /** Where the keys of one chunk are until they have become commands. */
   readonly #keyspace = new Keyspace(databaseCount);
   readonly #import = new KeyspaceImport(this.#keyspace, { nowMs: 0 });
@@ -97,7 +97,7 @@ function creationOf({ key, value, expireAtMs }: KeyEntry): readonly string[] {
 }
 
 /** Commands up to a place at which an import can go on. */
-export interface FollowedBatch {
+export interface ImportedBatch {
   readonly calls: readonly InnerCall[];
   /** Of the bytes behind them. */
   readonly offset: number;
@@ -111,7 +111,7 @@ export interface FollowedBatch {
 export type Rewrite = (args: readonly string[]) => readonly (readonly string[])[];
 
 /** The commands that a server sends as they come: transactions whole, and only what changes something. */
-export class FollowedCommands {
+export class ImportedCommands {
   /** Commands that were left out, and how often. */
   readonly missing = new Map<string, number>();
   readonly #reader = new RdbReader();
@@ -149,7 +149,7 @@ export class FollowedCommands {
    * Takes the next bytes and gives all that is whole by now; null when that is nothing new. Throws RdbError for what is no command, and
    * FollowError for a command that has no place in vlot.
    */
-  take(chunk: Uint8Array): FollowedBatch | null {
+  take(chunk: Uint8Array): ImportedBatch | null {
     const before = this.#offset;
     this.#reader.push(chunk);
     for (let record = this.#reader.next(); record !== null; record = this.#reader.next()) {

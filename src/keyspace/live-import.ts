@@ -3,7 +3,7 @@
 // prolong it.
 
 /** How far the data have followed. Part of the state, so that data and position agree whatever is interrupted. */
-export interface Following {
+export interface LiveImport {
   /** Who may bring commands; changes with each connection of the import, so that nothing comes late from an earlier one. */
   readonly importer: string;
   /** Where the import stands, in its own words; "" when the data are not those of any moment, and must come anew. */

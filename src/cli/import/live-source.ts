@@ -4,7 +4,7 @@
 import type { Timer } from "../../base/clock.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { sourceNetwork } from "../encryption.ts";
-import type { FollowedPlace } from "./followed-position.ts";
+import type { ImportPlace } from "./import-position.ts";
 import type { RedisAddress } from "./redis-address.ts";
 import { followRedis, type SourceLink } from "./redis-source.ts";
 import { passingRefusal, RedisSourceError } from "./redis-source-error.ts";
@@ -38,13 +38,13 @@ export interface SourceListener {
   interrupted(reason: string | null): void;
 }
 
-export class FollowedSource {
+export class LiveSource {
   /** What came last; null before anything has. When the server could not continue, another takes its place and its spools are closed. */
   transfer: Transfer | null = null;
   /** It cannot be followed any longer. */
   error: unknown = null;
   readonly #source: RedisAddress;
-  readonly #from: FollowedPlace | null;
+  readonly #from: ImportPlace | null;
   readonly #listener: SourceListener;
   /** When what was received, while it is not all used. */
   #marks: { readonly offset: number; readonly atMs: number }[] = [];
@@ -56,7 +56,7 @@ export class FollowedSource {
   #isInterrupted = false;
 
   /** Connects at once; goes on at `from`, if the server still can. */
-  constructor(source: RedisAddress, from: FollowedPlace | null, listener: SourceListener) {
+  constructor(source: RedisAddress, from: ImportPlace | null, listener: SourceListener) {
     this.#source = source;
     this.#from = from;
     this.#listener = listener;
@@ -129,7 +129,7 @@ export class FollowedSource {
     this.#link = followRedis(download, reader, (error) => this.#ended(error));
   }
 
-  #replace({ id, offset, dbIndex }: FollowedPlace, file: Spool | null): void {
+  #replace({ id, offset, dbIndex }: ImportPlace, file: Spool | null): void {
     this.#closeTransfer();
     this.transfer = { id, startOffset: offset, dbIndex, file, commands: new Spool() };
     this.#usedOffset = offset;

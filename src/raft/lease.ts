@@ -29,13 +29,13 @@ import type { AppendEntries } from "./types.ts";
 /** One clock may go so much faster than another. */
 const rateRatioMax = 1.25;
 /** So many promises make an election timeout, when they are longest and when they are shortest. */
-const longPromisesPerTimeout = 10;
-const shortPromisesPerTimeout = 40;
+const longGrantsPerTimeout = 10;
+const shortGrantsPerTimeout = 40;
 const shorteningPart = 1 / 64;
 /** So much of a promise passes before the next one is asked for. */
 const renewalPart = 0.4;
 /** Longest promise, in milliseconds: whoever asks for more is not believed. */
-export const promiseMsMax = 10_000;
+export const grantMsMax = 10_000;
 
 /** What a leader knows of its lease, but for the promises themselves (`Progress.leaseEndMs`). */
 export class Lease {
@@ -44,7 +44,7 @@ export class Lease {
   /** When all were asked last. */
   askedMs = -Infinity;
   /** How long promises are that are asked for, in milliseconds. */
-  promiseMs = 0;
+  grantMs = 0;
   /** The latest end that was asked for in this term. */
   latestEndMs = 0;
   /** Promises for leases that end by then are given back. */
@@ -69,39 +69,39 @@ export function leaseEndOf({ lease, peers }: RaftState): number {
 }
 
 /** Somebody reads, so promises are wanted from now on; true when it is time to ask all voters for the next ones. */
-export function wantsPromises(state: RaftState): boolean {
+export function wantsGrants(state: RaftState): boolean {
   const { lease, nowMs } = state;
   if (state.memberships.selfIsOnlyVoter) return false;
   const isOn = nowMs < lease.wantedUntilMs;
-  const isDue = nowMs - lease.askedMs >= lease.promiseMs * renewalPart && nowMs >= lease.resumesMs;
+  const isDue = nowMs - lease.askedMs >= lease.grantMs * renewalPart && nowMs >= lease.resumesMs;
   if (isDue) {
     const hasLapsed = isOn && leaseEndOf(state) <= nowMs;
-    lease.promiseMs = nextPromiseMs(lease.promiseMs, hasLapsed, state.tuning);
+    lease.grantMs = nextGrantMs(lease.grantMs, hasLapsed, state.tuning);
     lease.askedMs = nowMs;
   }
-  lease.wantedUntilMs = nowMs + lease.promiseMs;
+  lease.wantedUntilMs = nowMs + lease.grantMs;
   return isDue;
 }
 
 /** `request`, which leaves now, with the question for a promise while that is wanted. */
-export function askingForPromise(state: RaftState, request: AppendEntries): AppendEntries {
+export function withGrantRequest(state: RaftState, request: AppendEntries): AppendEntries {
   const { lease, nowMs } = state;
   if (nowMs >= lease.wantedUntilMs || nowMs < lease.resumesMs) return request;
-  const promiseMs = Math.ceil(lease.promiseMs);
+  const promiseMs = Math.ceil(lease.grantMs);
   const leaseEndMs = Math.floor(nowMs + promiseMs / rateRatioMax);
   lease.latestEndMs = Math.max(lease.latestEndMs, leaseEndMs);
   return { ...request, promiseMs, leaseEndMs };
 }
 
 /** Gives back all promises so far, to let another take over; what TimeoutNow says of that. */
-export function releasePromises({ lease, nowMs, tuning }: RaftState): { readonly releasedMs?: number } {
+export function releaseGrants({ lease, nowMs, tuning }: RaftState): { readonly releasedMs?: number } {
   lease.releasedMs = lease.latestEndMs;
   lease.resumesMs = nowMs + tuning.electionTimeoutMs;
   return lease.releasedMs > 0 ? { releasedMs: lease.releasedMs } : {};
 }
 
-function nextPromiseMs(lastMs: number, hasLapsed: boolean, { electionTimeoutMs }: RaftTuning): number {
+function nextGrantMs(lastMs: number, hasLapsed: boolean, { electionTimeoutMs }: RaftTuning): number {
   const wantedMs = hasLapsed ? 2 * lastMs : lastMs * (1 - shorteningPart);
-  const longestMs = Math.min(promiseMsMax, electionTimeoutMs / longPromisesPerTimeout);
-  return Math.min(longestMs, Math.max(wantedMs, electionTimeoutMs / shortPromisesPerTimeout));
+  const longestMs = Math.min(grantMsMax, electionTimeoutMs / longGrantsPerTimeout);
+  return Math.min(longestMs, Math.max(wantedMs, electionTimeoutMs / shortGrantsPerTimeout));
 }

@@ -3,7 +3,7 @@
 // install-snapshot.ts.)
 
 import { isWellFormed } from "./membership.ts";
-import { promiseMsMax } from "./lease.ts";
+import { grantMsMax } from "./lease.ts";
 import type {
   AppendEntries,
   AppendEntriesResponse,
@@ -74,7 +74,7 @@ export function messageFault(message: Message, selfId: NodeId, currentTerm: Term
 function appendEntriesFault(request: AppendEntries): MessageFault | null {
   const { prevLogIndex, prevLogTerm, lastEntryIndex, entries, leaderCommit, round, term } = request;
   const { promiseMs = 0, leaseEndMs = 0 } = request;
-  if (!isCount(promiseMs) || promiseMs > promiseMsMax || !isCount(leaseEndMs)) return "bad-field";
+  if (!isCount(promiseMs) || promiseMs > grantMsMax || !isCount(leaseEndMs)) return "bad-field";
   if (!isCount(prevLogIndex) || !isCount(prevLogTerm) || !isCount(leaderCommit) || !isCount(round))
     return "bad-field";
   if (prevLogTerm > term || (prevLogIndex === 0) !== (prevLogTerm === 0)) return "bad-field";

@@ -22,7 +22,7 @@ import { assert } from "../base/assert.ts";
 import { acknowledgeStable, reportRoom, sendAcknowledgement } from "./append-entries.ts";
 import { startElection, tickElection } from "./election.ts";
 import { isNews } from "./install-snapshot.ts";
-import { leaseEndOf, wantsPromises } from "./lease.ts";
+import { leaseEndOf, wantsGrants } from "./lease.ts";
 import { changeMembership } from "./membership.ts";
 import type { ChangeRefusal, MembershipChange } from "./membership.ts";
 import { type MessageFault, termMax } from "./message-fault.ts";
@@ -169,7 +169,7 @@ export class Raft {
     if (!state.hasCommittedInTerm) return null;
     const isLeased = state.nowMs < leaseEndOf(state);
     // All of them, so that they are free again at the same time.
-    if (wantsPromises(state)) {
+    if (wantsGrants(state)) {
       if (isLeased) beat(state);
       else state.reads.asksAll = true;
     }

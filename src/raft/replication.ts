@@ -10,7 +10,7 @@
 import { assert } from "../base/assert.ts";
 import { changeMembership } from "./membership.ts";
 import { resendAfterHeartbeats } from "./options.ts";
-import { askingForPromise } from "./lease.ts";
+import { withGrantRequest } from "./lease.ts";
 import type { Progress } from "./progress.ts";
 import { appendMembership, becomeFollower } from "./roles.ts";
 import type { RaftState } from "./state.ts";
@@ -186,7 +186,7 @@ function sendAppendEntries(
     leaderCommit: state.commitIndex,
     round: state.reads.round,
   };
-  state.messages.push(askingForPromise(state, request));
+  state.messages.push(withGrantRequest(state, request));
   progress.sentRound(state.reads.round, state.nowMs);
   progress.commitSent = Math.min(state.commitIndex, Math.max(progress.matchIndex, lastEntryIndex));
 }

@@ -9,7 +9,7 @@ import type { RaftOptions, RaftTuning } from "./options.ts";
 import { Peers } from "./peers.ts";
 import { Lease } from "./lease.ts";
 import { RaftLog } from "./log.ts";
-import { VotePromise } from "./promise.ts";
+import { LeaseGrant } from "./lease-grant.ts";
 import { ReadRounds } from "./read-rounds.ts";
 import type {
   HardState,
@@ -46,7 +46,7 @@ export class RaftState {
   votedFor: NodeId;
   hardStateChanged = false;
   /** What this node has promised to leaders that read by lease. */
-  readonly promise: VotePromise;
+  readonly promise: LeaseGrant;
   readonly log: RaftLog;
   /** Derived from the log's membership entries. */
   readonly memberships: MembershipHistory;
@@ -125,7 +125,7 @@ export class RaftState {
     this.nowMs = options.nowMs;
     this.currentTerm = options.hardState.currentTerm;
     this.votedFor = options.hardState.votedFor;
-    this.promise = new VotePromise(options.hardState.promisedMs ?? 0, this.currentTerm, options.nowMs);
+    this.promise = new LeaseGrant(options.hardState.promisedMs ?? 0, this.currentTerm, options.nowMs);
     this.log = new RaftLog(options.log);
     this.memberships = new MembershipHistory(options.id, options.memberships);
     this.newestSnapshot = options.newestSnapshot;

@@ -5,7 +5,7 @@
 // anyway it stops nothing for that: it serves reads until it hears of the new term, and for ever if there is nobody. One that
 // cannot even serve, because a majority is full and lacks what stands before its first entry, steps aside for those.
 
-import { releasePromises } from "./lease.ts";
+import { releaseGrants } from "./lease.ts";
 import type { Progress } from "./progress.ts";
 import { becomeFollower } from "./roles.ts";
 import type { RaftState } from "./state.ts";
@@ -73,7 +73,7 @@ export function stepAsideInVain(state: RaftState): void {
 /** Sends TimeoutNow; this leader reads by lease no more for now. */
 export function tellToTakeOver(state: RaftState, id: NodeId): void {
   const { currentTerm: term } = state;
-  state.messages.push({ kind: "TimeoutNow", from: state.id, to: id, term, ...releasePromises(state) });
+  state.messages.push({ kind: "TimeoutNow", from: state.id, to: id, term, ...releaseGrants(state) });
 }
 
 /** The target did not get elected in time: this leader serves on. */

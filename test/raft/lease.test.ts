@@ -1,7 +1,7 @@
 // Reads by lease (dissertation §6.4.1): how long a leader answers by itself, and what the followers' promises withstand.
 
 import { describe, expect, test } from "bun:test";
-import { VotePromise } from "../../src/raft/promise.ts";
+import { LeaseGrant } from "../../src/raft/lease-grant.ts";
 import type { Message, NodeId, RequestVote } from "../../src/raft/types.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
@@ -198,9 +198,9 @@ describe("a follower's promise", () => {
   });
 });
 
-describe("VotePromise", () => {
+describe("LeaseGrant", () => {
   test("ends when a later leader is known, and not for what an earlier one gives back", () => {
-    const promise = new VotePromise(0, 1, 0);
+    const promise = new LeaseGrant(0, 1, 0);
     promise.give({ term: 3, promiseMs: 100, leaseEndMs: 80 }, 0);
     expect([promise.binds(3, 0), promise.binds(4, 0), promise.binds(4, 100)]).toEqual([false, true, false]);
     expect([promise.binds(4, 0, 79), promise.binds(4, 0, 80), promise.binds(5, 0, 1)]).toEqual([
@@ -215,7 +215,7 @@ describe("VotePromise", () => {
   });
 
   test("of an earlier life binds whatever is given back, and ends with a later leader", () => {
-    const promise = new VotePromise(100, 3, 1000);
+    const promise = new LeaseGrant(100, 3, 1000);
     expect([promise.binds(4, 1099, 1e9), promise.binds(4, 1100), promise.endMs]).toEqual([true, false, 1100]);
     promise.leaderElected(3);
     expect(promise.binds(4, 1099)).toBeTrue();
@@ -224,13 +224,13 @@ describe("VotePromise", () => {
   });
 
   test("tells when the disk has to know, and forgets there what is over", () => {
-    const promise = new VotePromise(100, 1, 0);
+    const promise = new LeaseGrant(100, 1, 0);
     const terms = { term: 1, leaseEndMs: 1 };
     expect(promise.give({ ...terms, promiseMs: 100 }, 0)).toBeFalse();
     expect(promise.give({ ...terms, promiseMs: 101 }, 0)).toBeTrue();
     expect(promise.toStore(0)).toBe(101);
     expect(promise.give({ ...terms, promiseMs: 101 }, 0)).toBeFalse();
-    const next = new VotePromise(101, 1, 0);
+    const next = new LeaseGrant(101, 1, 0);
     expect([next.toStore(100), next.toStore(101), next.give({ ...terms, promiseMs: 1 }, 102)]).toEqual([
       101,
       0,

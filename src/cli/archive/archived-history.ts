@@ -74,7 +74,7 @@ export class ArchivedHistory implements History {
   /** Passes the parts of the snapshot to `take`, and then verifies the whole. */
   *readSnapshot(snapshot: SnapshotObject, take: (part: Uint8Array) => void): Task<void> {
     const name = snapshotName(snapshot);
-    const promised = Number(Buffer.from(yield* this.#required(name, [])).toString());
+    const expected = Number(Buffer.from(yield* this.#required(name, [])).toString());
     const usualCount = Math.ceil(snapshot.sizeBytes / objectBytesMax);
     let checksum = 0;
     for (let offset = 0, number = 1; offset < snapshot.sizeBytes; number++) {
@@ -85,7 +85,7 @@ export class ArchivedHistory implements History {
       offset += part.length;
       take(part);
     }
-    if (checksum !== promised)
+    if (checksum !== expected)
       throw new ArchiveError("CORRUPT", `the parts of ${this.shard.urlOf(name)} do not match its checksum`);
   }
 

@@ -10,7 +10,7 @@
 //       32     8  secured index: all entries up to here were durable on this node and committed
 //       40    72  owner (owner.ts)
 //      112     8  claimed index: what this node had vouched for when it found its log damaged; 0 for a sound one
-//      120     4  milliseconds for which this node may have promised to vote for nobody (raft/promise.ts); 0 for none
+//      120     4  milliseconds for which this node may have promised to vote for nobody (raft/lease-grant.ts); 0 for none
 //      124     4  CRC-32 of all before
 //
 // A vote must survive both a torn write and one corrupt sector, at the cost of one sync. So the copies form two pairs, (0, 6144) and

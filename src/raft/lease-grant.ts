@@ -9,14 +9,14 @@
 import type { Term } from "./types.ts";
 
 /** What a leader asks for; both in milliseconds. */
-export interface PromiseTerms {
+export interface GrantRequest {
   readonly term: Term;
   readonly promiseMs: number;
   /** When the lease ends that the leader takes it for, by that one's clock. */
   readonly leaseEndMs: number;
 }
 
-export class VotePromise {
+export class LeaseGrant {
   /** Of the leader that has it. */
   #term: Term = 0;
   #endMs = -Infinity;
@@ -41,7 +41,7 @@ export class VotePromise {
   }
 
   /** The leader of the current term asks for a promise, and gets it. True when the disk has to know before the leader does. */
-  give({ term, promiseMs, leaseEndMs }: PromiseTerms, nowMs: number): boolean {
+  give({ term, promiseMs, leaseEndMs }: GrantRequest, nowMs: number): boolean {
     if (term > this.#term) this.#leaseEndMs = 0;
     this.#term = term;
     // What was sent earlier may come later.

@@ -7,7 +7,7 @@ import type { PeerHello } from "../engine/ports/client-port.ts";
 import type {
   ClusterNodeView,
   ClusterPort,
-  LentSnapshot,
+  ExportedSnapshot,
   SentElsewhere,
 } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
@@ -387,7 +387,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   lendSnapshot(
     format: SnapshotFormat,
-    done: (result: LentSnapshot | { readonly error: string }) => void,
+    done: (result: ExportedSnapshot | { readonly error: string }) => void,
   ): void {
     this.#present().lending.create(format, done);
   }

@@ -240,12 +240,12 @@ export class NodeLife {
         const path = this.#directory?.archive();
         logger.notice(`Files of the former member are in ${path}`);
         if (this.#left === null) events.left();
-        else this.#beginAnew(this.#left);
+        else this.#startOver(this.#left);
       });
     });
   }
 
-  #beginAnew(done: Done): void {
+  #startOver(done: Done): void {
     const { config, events } = this.#options;
     this.#forgetOptions();
     // It would keep the member, and all data with that.

@@ -99,7 +99,7 @@ export interface ProcessCalls {
   /** Whether the monotonic clock may miss time during which the machine is paused. */
   readonly mayClockStandStill: () => boolean;
   /** How long the main thread has run, and has waited for a CPU; null if unknown. */
-  readonly processorTime: () => { readonly usedMs: number; readonly waitedMs: number } | null;
+  readonly cpuTime: () => { readonly usedMs: number; readonly waitedMs: number } | null;
   /** Differs after a reboot. It may also change without one, which errs on the safe side. */
   readonly bootId: (wallMs: number) => string;
   /** The soft limit on open files; null without one, or if unknown. */

@@ -46,7 +46,7 @@ export const portable: Platform = {
 
   openBootClock: unknown,
   mayClockStandStill: () => true,
-  processorTime: unknown,
+  cpuTime: unknown,
   // The minute of the boot.
   bootId: (wallMs) => String(Math.round((wallMs / 1000 - uptime()) / 60)),
   openFilesMax: posix.openFilesMax,

@@ -21,7 +21,7 @@ export const systemClock: Clock = {
   get mayStandStill() {
     return platform.mayClockStandStill();
   },
-  processorTime: platform.processorTime,
+  processorTime: platform.cpuTime,
   after(delayMs: number, callback: () => void): Timer {
     if (delayMs > timerMsMax) return afterLong(delayMs, callback);
     const handle = setTimeout(callback, delayMs);

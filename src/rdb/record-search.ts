@@ -32,13 +32,13 @@ const opcodesFrom = 243;
  * The first record behind `damaged`, which cannot be read; null when there is none. `likely` is where the reader stood: mostly the
  * record's own end. O(bytes up to the next record).
  */
-export function findRecord(file: ReadableFile, damaged: ResumePoint, likely: number): ResumePoint | null {
-  const trial = new Trial(file, damaged);
+export function findRecord(file: ReadableFile, corrupt: ResumePoint, likely: number): ResumePoint | null {
+  const trial = new Trial(file, corrupt);
   const offset =
     // A length that is wrong by a little leads behind some keys; a long value is worth the risk.
-    (likely > damaged.offset + windowBytes ? trial.firstIn(likely, likely + 1) : null) ??
-    trial.firstIn(damaged.offset + 1, file.sizeBytes);
-  return offset === null ? null : { ...damaged, offset };
+    (likely > corrupt.offset + windowBytes ? trial.firstIn(likely, likely + 1) : null) ??
+    trial.firstIn(corrupt.offset + 1, file.sizeBytes);
+  return offset === null ? null : { ...corrupt, offset };
 }
 
 /** A quick look that spares most offsets the trial: a form or an opcode, and behind a form the length of a name. */
@@ -52,12 +52,12 @@ function mayBegin(window: Uint8Array, place: number): boolean {
 
 class Trial {
   readonly #file: ReadableFile;
-  readonly #damaged: ResumePoint;
+  readonly #corrupt: ResumePoint;
   readonly #piece = new Uint8Array(windowBytes);
 
-  constructor(file: ReadableFile, damaged: ResumePoint) {
+  constructor(file: ReadableFile, corrupt: ResumePoint) {
     this.#file = file;
-    this.#damaged = damaged;
+    this.#corrupt = corrupt;
   }
 
   /** The first record that begins in `[from, to)`, or another within it that is the better beginning; null without any. */
@@ -93,7 +93,7 @@ class Trial {
   /** The ends of the keys from `offset` on, whose first bytes are `first`; null unless there are enough, or the file's end. */
   #endsFrom(offset: number, first: Uint8Array): number[] | null {
     const file = this.#file;
-    const reader = new RdbReader({ ...this.#damaged, offset }, file.sizeBytes);
+    const reader = new RdbReader({ ...this.#corrupt, offset }, file.sizeBytes);
     const names = new Set<string>();
     const ends: number[] = [];
     const limit = Math.min(file.sizeBytes, offset + triedBytesMax);

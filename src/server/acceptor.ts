@@ -71,7 +71,7 @@ export class Acceptor {
       ...this.#options,
       security,
       handlers,
-      hasRoom: () => this.#placesTaken < this.clientCountMax + guestsFor(this.#options.clientsPossible),
+      hasCapacity: () => this.#placesTaken < this.clientCountMax + guestsFor(this.#options.clientsPossible),
       opened: (socket, encryption) => this.#accept(socket, new TlsClientSocket(socket, encryption)),
     });
   }

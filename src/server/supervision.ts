@@ -49,7 +49,7 @@ export interface SupervisionOptions {
 export class Supervision {
   readonly #options: SupervisionOptions;
   /** Has begun, and waits for nothing. */
-  #isAtRest = false;
+  #isIdle = false;
   #isReady = false;
   #told = "";
   #timeoutAtMs = 0;
@@ -65,7 +65,7 @@ export class Supervision {
 
   /** To be called when the node's place in the cluster may have changed. */
   changed(): void {
-    if (this.#isAtRest) this.#poll();
+    if (this.#isIdle) this.#poll();
   }
 
   /** To be called before the process ends. */
@@ -79,9 +79,9 @@ export class Supervision {
     const status = this.#options.status();
     const serves = isServing(status);
     const isTold = supervisor === "upstart" || this.#tell(status, serves);
-    this.#isAtRest = serves && isTold;
-    if (!this.#isAtRest) clock.after(pollIntervalMs, () => this.#poll());
-    if (this.#isReady || !this.#isAtRest) return;
+    this.#isIdle = serves && isTold;
+    if (!this.#isIdle) clock.after(pollIntervalMs, () => this.#poll());
+    if (this.#isReady || !this.#isIdle) return;
     this.#isReady = true;
     if (supervisor !== "host") logger.notice(`Notified ${supervisor} that the server is ready`);
     if (supervisor === "upstart") pause();

@@ -27,7 +27,7 @@ export interface EntranceOptions {
   /** What happens on a connection that has come in. */
   readonly handlers: SocketHandler<Client | null>;
   /** Whether there is room for one more. */
-  readonly hasRoom: () => boolean;
+  readonly hasCapacity: () => boolean;
   /** The handshake is done: the connection can be used. */
   readonly opened: (socket: ClientConnection, encryption: Encryption) => void;
 }
@@ -77,12 +77,12 @@ export class TlsEntrance {
 
   /** Begins with the handshake on a connection that has just been accepted, or of which `received` has come already. */
   accept(socket: ClientConnection, received: Uint8Array | null = null): void {
-    const { clock, security, hasRoom } = this.#options;
+    const { clock, security, hasCapacity } = this.#options;
     // Bun's types do not say it: who has gone has no address.
     const host: string | undefined = socket.remoteAddress;
     const upgrade = security.entrance;
     socket.data = null;
-    if (host === undefined || upgrade === null || !hasRoom()) {
+    if (host === undefined || upgrade === null || !hasCapacity()) {
       socket.terminate();
       return;
     }

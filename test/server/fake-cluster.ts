@@ -5,7 +5,7 @@ import type { PeerHello } from "../../src/engine/ports/client-port.ts";
 import type {
   ClusterNodeView,
   ClusterPort,
-  LentSnapshot,
+  ExportedSnapshot,
   SentElsewhere,
 } from "../../src/engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -129,7 +129,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
   /** Lends "snapshot" or "rdb", under that id. */
   lendSnapshot(
     format: "snapshot" | "rdb",
-    done: (result: LentSnapshot | { readonly error: string }) => void,
+    done: (result: ExportedSnapshot | { readonly error: string }) => void,
   ): void {
     const lent = { id: format, index: 42, sizeBytes: format.length, checksum: 99 };
     this.#take(`lend ${format}`, (error) => done(error === null ? lent : { error }));

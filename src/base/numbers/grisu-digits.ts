@@ -74,21 +74,21 @@ function grisuDigits(value: number): DecimalDigits {
   const bottom = product(lower, power).fraction + 1n;
   const wanted = product(normalized({ fraction, exponent }), power).fraction;
   const shift = -(upper.exponent + power.exponent + fractionBits);
-  const found = digitsBetween({ top, room: top - bottom, distance: top - wanted, shift });
+  const found = digitsBetween({ top, width: top - bottom, distance: top - wanted, shift });
   return { digits: found.digits, exponent: found.exponent - tenth };
 }
 
 interface Range {
   /** The digits end somewhere in the `room` below it. */
   readonly top: bigint;
-  readonly room: bigint;
+  readonly width: bigint;
   /** From the top to the number itself. */
   readonly distance: bigint;
   /** Bits behind the point. */
   readonly shift: number;
 }
 
-function digitsBetween({ top, room, distance, shift }: Range): DecimalDigits {
+function digitsBetween({ top, width, distance, shift }: Range): DecimalDigits {
   const one = 1n << BigInt(shift);
   const whole = (top >> BigInt(shift)).toString();
   // From the front, until the rest is within the room.
@@ -96,8 +96,8 @@ function digitsBetween({ top, room, distance, shift }: Range): DecimalDigits {
     const zeros = whole.length - count;
     const unit = one * 10n ** BigInt(zeros);
     const rest = top % unit;
-    if (rest <= room)
-      return { digits: nearest(whole.slice(0, count), { rest, unit, room, distance }), exponent: zeros };
+    if (rest <= width)
+      return { digits: nearest(whole.slice(0, count), { rest, unit, width, distance }), exponent: zeros };
   }
   let digits = whole === "0" ? "" : whole;
   let rest = top % one;
@@ -106,7 +106,7 @@ function digitsBetween({ top, room, distance, shift }: Range): DecimalDigits {
     const digit = rest >> BigInt(shift);
     if (digit > 0n || digits !== "") digits += digit.toString();
     rest %= one;
-    const scaled = BigInt.asUintN(fractionBits, room * scale);
+    const scaled = BigInt.asUintN(fractionBits, width * scale);
     if (rest >= scaled) continue;
     const end = { rest, unit: one, room: scaled, distance: BigInt.asUintN(fractionBits, distance * scale) };
     return { digits: nearest(digits, end), exponent: -places };
@@ -116,14 +116,14 @@ function digitsBetween({ top, room, distance, shift }: Range): DecimalDigits {
 /** Takes from the last digit as long as that brings the text nearer to the number. */
 function nearest(
   digits: string,
-  end: { readonly rest: bigint; readonly unit: bigint; readonly room: bigint; readonly distance: bigint },
+  end: { readonly rest: bigint; readonly unit: bigint; readonly width: bigint; readonly distance: bigint },
 ): string {
-  const { unit, room, distance } = end;
+  const { unit, width, distance } = end;
   let { rest } = end;
   let last = digits.charCodeAt(digits.length - 1);
   while (
     rest < distance &&
-    room - rest >= unit &&
+    width - rest >= unit &&
     (rest + unit < distance || distance - rest > rest + unit - distance)
   ) {
     last--;

@@ -148,7 +148,10 @@ class BackupCheck {
         "unchecked",
         `${name} is not a snapshot, an RDB file or a tar archive, or its first bytes are corrupt`,
       );
-    const { keyspace, leftOut } = importFile(path, { progress: this.#options.progress, skipsDamage: false });
+    const { keyspace, leftOut } = importFile(path, {
+      progress: this.#options.progress,
+      skipsCorruption: false,
+    });
     const sizeBytes = statSync(path).size;
     this.files.push({
       name,

@@ -22,7 +22,7 @@ import { type BackupFormat, backupFormatOf, gzipText } from "./backup-format.ts"
 import { fetchBackup } from "./fetch-backup.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { oneShardText, slotSources } from "./slot-sources.ts";
-import { unitedData } from "./united-data.ts";
+import { mergedData } from "./merged-data.ts";
 
 export type RestoredData = Omit<FoundingData, "slots">;
 
@@ -63,7 +63,7 @@ export async function openSource(options: SourceOptions): Promise<RestoreSource>
     files: () => Promise.resolve(isDirectory ? shards : [path]),
     data: () =>
       Promise.resolve(
-        isDirectory ? unitedData(shards, progress) : (isRdb ? dataOfRdb : dataOfSnapshot)(path, progress),
+        isDirectory ? mergedData(shards, progress) : (isRdb ? dataOfRdb : dataOfSnapshot)(path, progress),
       ),
     lostParts: () => null,
   };
@@ -92,7 +92,7 @@ async function historySource(options: SourceOptions): Promise<RestoreSource> {
     files: () => restore.files(),
     data: async () => {
       const result = await restore.read();
-      if (!("keyspace" in result)) return unitedData(result, progress);
+      if (!("keyspace" in result)) return mergedData(result, progress);
       makeStandalone(result.keyspace);
       return result;
     },
@@ -118,7 +118,7 @@ function makeStandalone(keyspace: Keyspace): void {
 
 /** Null when it is not a backup of vlot's but one of Redis', with more in it than vlot has a place for. */
 function dataOfRdb(path: string, progress: Progress): RestoredData | null {
-  const { findings, leftOut, keyspace, point } = importFile(path, { progress, skipsDamage: false });
+  const { findings, leftOut, keyspace, point } = importFile(path, { progress, skipsCorruption: false });
   for (const finding of findings) console.log(finding);
   if (leftOut === "") return { keyspace, point };
   console.error(`vlot restore: vlot does not support ${leftOut}. Nothing has been changed; see vlot import.`);

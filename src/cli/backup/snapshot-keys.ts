@@ -13,7 +13,7 @@ import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";
 import { chunksOf, definitionsOfFile, pinsOfFile, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
 import { slotSources } from "./slot-sources.ts";
-import { adoptRest } from "./united-data.ts";
+import { adoptRest } from "./merged-data.ts";
 
 export interface SnapshotKey extends Pick<StoredKey, "key" | "value" | "expireAtMs"> {
   readonly dbIndex: number;

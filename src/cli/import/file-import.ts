@@ -16,7 +16,7 @@ import { DataImport, type Imported } from "./rdb-import.ts";
 export interface FileImportOptions {
   readonly progress: Progress;
   /** Leaves out what is damaged, and lists it. */
-  readonly skipsDamage: boolean;
+  readonly skipsCorruption: boolean;
 }
 
 const pieceBytes = 64 * 1024;
@@ -43,7 +43,7 @@ export function importFile(path: string, options: FileImportOptions): Imported {
       file.close();
     }
   }
-  if (parts[0] === path) refuseLonelyPart(path, data, options.skipsDamage);
+  if (parts[0] === path) refuseLonelyPart(path, data, options.skipsCorruption);
   return data.finish(path);
 }
 
@@ -109,7 +109,7 @@ class PartImport {
 
   /** No command behind the damage can be trusted: what it changes may depend on what is missing. */
   #endCommands(error: RdbError): boolean {
-    const { data, file, isLast, skipsDamage } = this.#options;
+    const { data, file, isLast, skipsCorruption } = this.#options;
     const { recordOffset } = data.running.reader;
     const offset = data.history.endFile() ?? recordOffset;
     const rest = `${file.sizeBytes - offset} bytes from offset ${offset} on`;
@@ -119,16 +119,16 @@ class PartImport {
       );
       return true;
     }
-    if (!skipsDamage) throw error.in(file.path);
+    if (!skipsCorruption) throw error.in(file.path);
     data.losses.push(`${file.path}: ${rest} are left out (${error.finding})`);
     return false;
   }
 
   /** Where keys go on; null when none do. */
   #goOnBehind(error: RdbError): ResumePoint | null {
-    const { data, file, skipsDamage } = this.#options;
+    const { data, file, skipsCorruption } = this.#options;
     const { record, offset } = data.running.reader;
-    if (!skipsDamage || record === null) throw error.in(file.path);
+    if (!skipsCorruption || record === null) throw error.in(file.path);
     if (error.code === "WRONG_CHECKSUM") {
       data.losses.push(
         `${file.path}: checksum mismatch; the corrupt bytes cannot be located, so all data was imported as is`,

@@ -66,9 +66,9 @@ export async function importData(
   return withFailuresTold("import", async () => {
     const directory = openVacant(path, config);
     const progress = new Progress(flags.has("quiet"));
-    const skipsDamage = flags.has("skip-damaged");
+    const skipsCorruption = flags.has("skip-damaged");
     const imported =
-      server === null ? readFile(source, progress, skipsDamage) : await importServer(server, progress);
+      server === null ? readFile(source, progress, skipsCorruption) : await importServer(server, progress);
     for (const finding of imported.findings) console.log(finding);
     const { leftOut, losses } = imported;
     if (leftOut !== "" && !flags.has("skip-unsupported")) {
@@ -84,11 +84,11 @@ export async function importData(
   });
 }
 
-function readFile(path: string, progress: Progress, skipsDamage: boolean): Imported {
+function readFile(path: string, progress: Progress, skipsCorruption: boolean): Imported {
   try {
-    return importFile(resolve(path), { progress, skipsDamage });
+    return importFile(resolve(path), { progress, skipsCorruption });
   } catch (error) {
-    const hint = error instanceof RdbError && !skipsDamage ? advice[error.code] : undefined;
+    const hint = error instanceof RdbError && !skipsCorruption ? advice[error.code] : undefined;
     if (!(error instanceof RdbError) || hint === undefined) throw error;
     throw error.with(hint);
   }

@@ -16,7 +16,7 @@ const defaultTimeoutMs = 1000;
 /** Keys that others change all the time are given up after so many copies, and stay. */
 const copiesMax = 10;
 
-interface Wish {
+interface MigrateOptions {
   readonly host: string;
   readonly port: string;
   readonly keys: readonly string[];
@@ -41,7 +41,7 @@ function placeOfKeys(args: readonly string[]): number {
   return 0;
 }
 
-function wishOf(args: readonly string[]): Wish | string {
+function parseMigrateOptions(args: readonly string[]): MigrateOptions | string {
   const [, host = "", port = "", key = "", targetDb = "", timeout = ""] = args;
   let isCopy = false;
   let replaces = false;
@@ -75,13 +75,13 @@ function wishOf(args: readonly string[]): Wish | string {
 
 /** One MIGRATE under way. */
 class Migration {
-  readonly #options: Wish;
+  readonly #options: MigrateOptions;
   readonly #cluster: ClusterPort;
   readonly #dbIndex: number;
   readonly #later: LaterReply;
   #copiesMade = 0;
 
-  constructor({ cluster, client }: LocalContext, options: Wish) {
+  constructor({ cluster, client }: LocalContext, options: MigrateOptions) {
     this.#options = options;
     this.#cluster = cluster;
     this.#dbIndex = client.dbIndex;
@@ -225,7 +225,7 @@ const migrate: LocalCommand = {
   ],
   run(context, args) {
     const { cluster, reply } = context;
-    const options = wishOf(args);
+    const options = parseMigrateOptions(args);
     if (typeof options === "string") return reply.error(options);
     if (options.keys.length === 0) return reply.simple("NOKEY");
     const stateError = cluster.stateError();

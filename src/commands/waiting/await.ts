@@ -44,14 +44,14 @@ export const awaitCommand: DataCommand = {
     const isReady = keys.some((key, at) => {
       const entry = context.db.peek(key, true);
       if (entry?.type !== "stream" || type !== "stream") return entry !== undefined || group !== null;
-      return hasNews(entry.value as StreamValue, group, ids[at] ?? "");
+      return hasNewEntries(entry.value as StreamValue, group, ids[at] ?? "");
     });
     if (isReady || !context.mayWait) context.reply.integer(1);
     else context.waitFor({ type, keys, deadlineMs: Infinity, args, group });
   },
 };
 
-function hasNews(stream: StreamValue, group: string | null, seenId: string): boolean {
+function hasNewEntries(stream: StreamValue, group: string | null, seenId: string): boolean {
   const lastId = group === null ? parseId(seenId) : stream.groups.find({ name: group })?.lastId;
   if (lastId === undefined || lastId === null) return true;
   const from = idAfter(lastId);

@@ -102,7 +102,7 @@ export interface ClusterPort {
   /** Lends a snapshot that covers every write acknowledged before now, on a leader; see RAFT.SNAPSHOT. */
   lendSnapshot(
     format: "snapshot" | "rdb",
-    done: (result: LentSnapshot | { readonly error: string }) => void,
+    done: (result: ExportedSnapshot | { readonly error: string }) => void,
   ): void;
   /** Up to `count` bytes of it from `offset` on, "" at the end; null when it is not lent any more. */
   readSnapshot(id: string, offset: number, count: number): string | null;
@@ -187,7 +187,7 @@ export interface NewNode {
 }
 
 /** A snapshot that a client may read. */
-export interface LentSnapshot {
+export interface ExportedSnapshot {
   readonly id: string;
   /** The last entry of the log that it covers. */
   readonly index: number;

@@ -9,7 +9,7 @@ import type { ExecutionEvents } from "../execution-events.ts";
 import { lockRefusalOf, slotRefusalOf } from "../slots/refusals.ts";
 import type { CommandTable } from "../table.ts";
 import { denialOfWaiter } from "./denial.ts";
-import { isWokenBy, mayHaveNews } from "./news.ts";
+import { isWokenBy, mayBeServed } from "./wake-conditions.ts";
 
 /** Runs a blocked command again, as a logged command if `isShared` and else as a read. True if it still waits. */
 type Rerun = (call: Call, reply: Reply, isShared: boolean) => boolean;
@@ -64,7 +64,7 @@ export class BlockedCommands {
         const entry = this.keyspace.db(dbIndex).peek(key);
         if (entry === undefined && !waiters.someNeedKey) break;
         if (waiter.id > newestId || !isWokenBy(waiter.wait, createdAs, this.keyspace.level)) continue;
-        if (mayHaveNews(waiter, entry?.value)) this.#retry(waiter);
+        if (mayBeServed(waiter, entry?.value)) this.#retry(waiter);
       }
     }
   }

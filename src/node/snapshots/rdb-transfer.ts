@@ -5,7 +5,7 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { LentSnapshot } from "../../engine/ports/cluster-port.ts";
+import type { ExportedSnapshot } from "../../engine/ports/cluster-port.ts";
 import type { Connection, ConnectionHandlers } from "../../peer/connection.ts";
 import type { SnapshotLending } from "./snapshot-lending.ts";
 
@@ -21,7 +21,7 @@ export class RdbTransfer implements ConnectionHandlers {
   readonly #connection: Connection;
   readonly #lending: SnapshotLending;
   readonly #clock: Clock;
-  #snapshot: LentSnapshot | null = null;
+  #snapshot: ExportedSnapshot | null = null;
   /** Of the file, how much has been read. */
   #offset = 0;
   #unsent: Uint8Array = new Uint8Array(0);
@@ -52,7 +52,7 @@ export class RdbTransfer implements ConnectionHandlers {
     if (this.#snapshot !== null) this.#lending.giveBack(this.#snapshot.id);
   }
 
-  #start(result: LentSnapshot | { readonly error: string }): void {
+  #start(result: ExportedSnapshot | { readonly error: string }): void {
     if ("error" in result) {
       this.#unsent = bytesOf(`-${result.error}\r\n`);
     } else {

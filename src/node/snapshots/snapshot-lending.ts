@@ -11,7 +11,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { LentSnapshot } from "../../engine/ports/cluster-port.ts";
+import type { ExportedSnapshot } from "../../engine/ports/cluster-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -46,7 +46,7 @@ export interface SnapshotLendingOptions {
   readonly member: LendingMember;
 }
 
-type Done = (result: LentSnapshot | { readonly error: string }) => void;
+type Done = (result: ExportedSnapshot | { readonly error: string }) => void;
 
 interface Loan {
   readonly file: SnapshotFile;

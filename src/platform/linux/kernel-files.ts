@@ -29,7 +29,7 @@ export function isClockPausedWithMachine(): boolean {
 }
 
 /** See `ProcessCalls`. */
-export function processorTime(): { usedMs: number; waitedMs: number } | null {
+export function cpuTime(): { usedMs: number; waitedMs: number } | null {
   const text = textOf("/proc/self/schedstat");
   if (text === "") return null;
   const [usedNs = 0, waitedNs = 0] = text.split(" ").map(Number);

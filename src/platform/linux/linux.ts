@@ -61,7 +61,7 @@ export const linux: Platform = {
 
   openBootClock: () => openClock(sinceBoot),
   mayClockStandStill: lazily(kernel.isClockPausedWithMachine),
-  processorTime: kernel.processorTime,
+  cpuTime: kernel.cpuTime,
   bootId: (wallMs) => kernel.textOf("/proc/sys/kernel/random/boot_id") || portable.bootId(wallMs),
   openFilesMax: () => kernel.openFilesIn(kernel.textOf("/proc/self/limits")),
   memoryLimitBytes: memoryLimitReader(kernel.textOf),

@@ -60,7 +60,7 @@ export class LineOutput {
   }
 
   /** Whether there is room for more than a few characters, or a write would fail at once. True too when nobody can tell. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return platform.isWritable(this.#fd);
   }
 
@@ -78,7 +78,7 @@ export class LineOutput {
   finish(): boolean {
     try {
       while (this.#rest.length > 0) {
-        if (this.#isShared && !this.hasRoom) {
+        if (this.#isShared && !this.hasCapacity) {
           this.refusal = "EAGAIN";
           return false;
         }

@@ -105,7 +105,7 @@ export class LogFile {
   #hasCaughtUp(): boolean {
     if (!this.#output.finish()) return false;
     if (this.#unreported === 0) return true;
-    if (!this.#output.hasRoom) return false;
+    if (!this.#output.hasCapacity) return false;
     if (!this.#output.write(this.#options.lossLine(this.#unreported, this.#output.refusal))) return false;
     this.#unreported = 0;
     return true;

@@ -8,7 +8,7 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { ClusterPort, LentSnapshot } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort, ExportedSnapshot } from "../../engine/ports/cluster-port.ts";
 import type { RedisReplicaPort, SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import type { Config } from "../../config/config.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
@@ -51,7 +51,7 @@ export class ReplicaLink implements RedisReplicaPort {
   readonly #backlogBytes: () => number;
   /** Goes out before the rest of the file and the stream. */
   #unsent: Uint8Array = noBytes;
-  #file: LentSnapshot | null = null;
+  #file: ExportedSnapshot | null = null;
   #fileOffset = 0;
   /** The socket took less than it was offered. */
   #awaitsDrain = false;
@@ -173,7 +173,7 @@ export class ReplicaLink implements RedisReplicaPort {
     return this.port === 0 ? this.#client.address : `${this.host}:${this.port}`;
   }
 
-  #fileMade(stream: ReplicationStream, result: LentSnapshot | { readonly error: string }): void {
+  #fileMade(stream: ReplicationStream, result: ExportedSnapshot | { readonly error: string }): void {
     if ("error" in result) return this.refuse(result.error);
     this.#file = result;
     if (this.#isStopped) return this.#releaseFile();
@@ -223,7 +223,7 @@ export class ReplicaLink implements RedisReplicaPort {
     clock.endOfTurn(() => this.drained());
   }
 
-  #readFile({ id, sizeBytes }: LentSnapshot): void {
+  #readFile({ id, sizeBytes }: ExportedSnapshot): void {
     if (this.#fileOffset === sizeBytes) {
       this.#releaseFile();
       return this.#goOnline();

@@ -41,13 +41,13 @@ export class Backups {
   /** Has the leader make one. */
   async make(calls: NodeCalls, leader: Address): Promise<Outcome> {
     const reply = await calls.ask(leader, ["RAFT.SNAPSHOT", "CREATE"], { timeoutMs: createMsMax });
-    const lent = lentIn(reply);
-    if (lent === null) return { problem: problemIn(reply), path: "" };
+    const exported = exportedIn(reply);
+    if (exported === null) return { problem: problemIn(reply), path: "" };
     const day = new Date(this.#clock.wallMs()).toISOString().slice(0, 16).replace(/[T:]/g, "-");
     const path = `${backupFolder}${this.#makeToken()}`;
     const [oldest] = this.#waiting.keys();
     if (this.#waiting.size >= waitingMax && oldest !== undefined) this.#drop(oldest);
-    this.#waiting.set(path, { calls, leader, ...lent, name: `vlot-${day}.vlot` });
+    this.#waiting.set(path, { calls, leader, ...exported, name: `vlot-${day}.vlot` });
     this.#clock.after(fetchMsMax, () => this.#drop(path));
     return { problem: null, path };
   }
@@ -71,7 +71,7 @@ export class Backups {
   #drop(path: string): void {
     const backup = this.#waiting.get(path);
     this.#waiting.delete(path);
-    if (backup !== undefined) giveBack(backup);
+    if (backup !== undefined) releaseBackup(backup);
   }
 }
 
@@ -90,19 +90,19 @@ function contentOf(backup: Backup): ReadableStream<Uint8Array> {
       offset += reply.text.length;
       if (offset < sizeBytes) return;
       controller.close();
-      giveBack(backup);
+      releaseBackup(backup);
     },
-    cancel: () => giveBack(backup),
+    cancel: () => releaseBackup(backup),
   });
 }
 
-function giveBack({ calls, leader, id }: Backup): void {
+function releaseBackup({ calls, leader, id }: Backup): void {
   void calls.ask(leader, ["RAFT.SNAPSHOT", "CLOSE", id]);
 }
 
 type Reply = Awaited<ReturnType<NodeCalls["ask"]>>;
 
-function lentIn(reply: Reply): Pick<Backup, "id" | "sizeBytes"> | null {
+function exportedIn(reply: Reply): Pick<Backup, "id" | "sizeBytes"> | null {
   if (reply.kind !== "array") return null;
   const [id, , size]: readonly (ReplyValue | undefined)[] = reply.items;
   return id?.kind === "bulk" && size?.kind === "integer"

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { newestOwnSource } from "../../../src/cli/backup/rejoin-data.ts";
 import { backupShards } from "../../../src/cli/backup/shard-backups.ts";
-import { unitedData } from "../../../src/cli/backup/united-data.ts";
+import { mergedData } from "../../../src/cli/backup/merged-data.ts";
 import { Progress } from "../../../src/cli/progress.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { DefinitionVersions } from "../../../src/keyspace/definition-versions.ts";
@@ -102,7 +102,7 @@ test("backupShards() does not accept a slot's target together with its source fr
   );
 });
 
-test("unitedData() takes the newest version of each user, and no setting of a replaced shard", () => {
+test("mergedData() takes the newest version of each user, and no setting of a replaced shard", () => {
   const [replaced, first, second] = [half("old", 0), half("a", 0, 9), half("b", 8192)] as const;
   for (const keyspace of [replaced, first, second]) {
     keyspace.beginEntry(1000);
@@ -115,20 +115,20 @@ test("unitedData() takes the newest version of each user, and no setting of a re
   first.definitions.set("user", "changed", "new");
   first.definitions.delete("user", "deleted");
   second.beginEntry(3000);
-  const { definitions, settings } = unitedData([replaced, first, second].map(fileOf), progress).keyspace;
+  const { definitions, settings } = mergedData([replaced, first, second].map(fileOf), progress).keyspace;
   expect([[...definitions.entries("user")], [...settings]]).toEqual([
     [["changed", "new"]],
     [["maxmemory-policy", "allkeys-lru"]],
   ]);
 });
 
-test("unitedData() keeps the pinned databases, and no locks", () => {
+test("mergedData() keeps the pinned databases, and no locks", () => {
   const shards = [half("a", 0), half("b", 8192)];
   for (const keyspace of shards) {
     keyspace.pins = { epoch: 1, mask: 1 << 3 };
     keyspace.shard!.transactions.prepare("1-id", { home: "a", keys: ["k"], isWhole: false, texts: [] });
   }
-  const { pins, shard } = unitedData(shards.map(fileOf), progress).keyspace;
+  const { pins, shard } = mergedData(shards.map(fileOf), progress).keyspace;
   expect([pins.mask, shard]).toEqual([1 << 3, null]);
 });
 

@@ -31,8 +31,8 @@ function file(content: string | Buffer, name = "file"): string {
   return join(directory({ [name]: content }), name);
 }
 
-function read(path: string, skipsDamage = false): Imported {
-  return importFile(path, { progress: new Progress(true), skipsDamage });
+function read(path: string, skipsCorruption = false): Imported {
+  return importFile(path, { progress: new Progress(true), skipsCorruption: skipsCorruption });
 }
 
 function errorOf(path: string): RdbError {

@@ -20,7 +20,7 @@ interface StateBesideKeys {
 }
 
 /** Throws StorageError when a file is damaged, or one is missing. */
-export function unitedData(files: readonly string[], progress: Progress): Omit<FoundingData, "slots"> {
+export function mergedData(files: readonly string[], progress: Progress): Omit<FoundingData, "slots"> {
   const sources = slotSources(files.map(shardOfFile));
   if (typeof sources === "string")
     throw new StorageError(

@@ -8,7 +8,7 @@ import { type Value, valueType } from "../../values/value.ts";
 import type { Wait, Waiter } from "../../keyspace/waiters.ts";
 
 /** `value` is what one of the keys holds now, undefined when it is gone. O(log groups). */
-export function mayHaveNews({ wait: { type, group }, claim }: Waiter, value: Value | undefined): boolean {
+export function mayBeServed({ wait: { type, group }, claim }: Waiter, value: Value | undefined): boolean {
   // A consumer is told that its group is gone.
   if (value === undefined || valueType(value) !== type) return group !== null;
   if (group === null || !(value instanceof StreamValue)) return true;

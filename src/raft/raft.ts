@@ -11,7 +11,7 @@
 //    progress.ts         one follower's window           read-rounds.ts      ReadIndex
 //    step.ts             all servers: terms              message-fault.ts    what a sound message is
 //    transfer.ts         leadership transfer             install-snapshot.ts InstallSnapshot, receiver
-//    lease.ts            reads without asking            promise.ts          what followers owe for that
+//    lease.ts            reads without asking            lease-grant.ts      what followers owe for that
 //    invariants.ts       what must hold whatever happens
 //
 // Contract of `ready()`: it hands its contents over. Before the next call of any kind into the core, the node has put the
@@ -55,7 +55,7 @@ export type ProposeRefusal =
   "not-leader" | "transferring" | "no-room" | "majority-full" | "too-much-uncommitted";
 /** `change-pending`: another change, or the first entry of this leader's term, has not committed yet; try again. */
 export type MembershipRefusal = "not-leader" | "transferring" | "no-room" | "change-pending" | ChangeRefusal;
-/** `promised`: not to hold elections, for a moment (promise.ts). */
+/** `promised`: not to hold elections, for a moment (lease-grant.ts). */
 export type CampaignRefusal = "not-voter" | "no-room" | "promised";
 
 /** `Ready` from the inside: the one object that is filled again and again. */

@@ -136,7 +136,7 @@ export class Entry {
 export interface HardState {
   readonly currentTerm: Term;
   readonly votedFor: NodeId;
-  /** So long, in milliseconds, a promise may bind the node once it has started again (promise.ts). Left out when none does. */
+  /** So long, in milliseconds, a promise may bind the node once it has started again (lease-grant.ts). Left out when none does. */
   readonly promisedMs?: number;
 }
 

@@ -91,7 +91,7 @@ interface Range {
 function digitsBetween({ top, width, distance, shift }: Range): DecimalDigits {
   const one = 1n << BigInt(shift);
   const whole = (top >> BigInt(shift)).toString();
-  // From the front, until the rest is within the room.
+  // From the front, until the rest is within the width.
   for (let count = 1; count <= whole.length; count++) {
     const zeros = whole.length - count;
     const unit = one * 10n ** BigInt(zeros);
@@ -108,7 +108,7 @@ function digitsBetween({ top, width, distance, shift }: Range): DecimalDigits {
     rest %= one;
     const scaled = BigInt.asUintN(fractionBits, width * scale);
     if (rest >= scaled) continue;
-    const end = { rest, unit: one, room: scaled, distance: BigInt.asUintN(fractionBits, distance * scale) };
+    const end = { rest, unit: one, width: scaled, distance: BigInt.asUintN(fractionBits, distance * scale) };
     return { digits: nearest(digits, end), exponent: -places };
   }
 }

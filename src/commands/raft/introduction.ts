@@ -121,14 +121,14 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
     bootstrapShardId === "" ||
     bootstrapShardId === shard?.id ||
     shard?.departed.has(bootstrapShardId) === true;
-  const founder = isUpToThis ? shardGossip : shard?.remoteShards.get(bootstrapShardId);
+  const bootstrapShard = isUpToThis ? shardGossip : shard?.remoteShards.get(bootstrapShardId);
   return {
     shardedClusterId,
     isFree: mayJoin(keyspace, ""),
     isNewcomer: shard?.isNewcomer === true,
     gossip: shardGossip,
     isAlone: shard === null || isAlone(shard),
-    bootstrapNodes: founder?.nodes ?? [],
+    bootstrapNodes: bootstrapShard?.nodes ?? [],
   };
 }
 
@@ -140,14 +140,14 @@ export function introductionIn(answer: ReplyValue | null): Introduction | null {
   );
   const gossip = gossipOf(rest);
   if (gossip === null) return null;
-  const [, , , , alone, founder = "", newcomer] = rest;
+  const [, , , , alone, bootstrapNodes = "", newcomer] = rest;
   return {
     shardedClusterId,
     isFree: isFree === "1",
     isNewcomer: newcomer === "1",
     gossip,
     isAlone: alone === undefined ? shardedClusterId === "" : alone === "1",
-    bootstrapNodes: alone === undefined ? gossip.nodes : (parseNodes(founder) ?? []),
+    bootstrapNodes: alone === undefined ? gossip.nodes : (parseNodes(bootstrapNodes) ?? []),
   };
 }
 

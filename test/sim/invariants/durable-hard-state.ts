@@ -41,7 +41,7 @@ export class DurableHardState {
   }
 
   /** The disk was damaged from outside a moment ago. */
-  recordCorruption(): void {
+  noteDamage(): void {
     const before = this.#last;
     if (before !== null && before.sequence > (this.#damaged?.sequence ?? -1)) this.#damaged = before;
     // What was found good may be so no more.

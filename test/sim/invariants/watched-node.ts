@@ -126,8 +126,8 @@ export class WatchedNode {
   }
 
   /** The disk was damaged from outside, or a damaged one is left alone. */
-  recordCorruption(): void {
-    this.hardState.recordCorruption();
+  noteDamage(): void {
+    this.hardState.noteDamage();
     this.#provenIndex = Math.max(this.hardState.securedIndex, this.durableLog.provenIndex());
   }
 
@@ -136,7 +136,7 @@ export class WatchedNode {
     this.#isAlive = false;
     this.hardStateAtEnd = this.hardState.stored;
     this.durableLog.checkAgain();
-    if (this.#provenIndex !== null) this.recordCorruption();
+    if (this.#provenIndex !== null) this.noteDamage();
     // The interrupted step may have committed one configuration and written the next, which the restarted node has in its log.
     const { raft } = this.member;
     if (raft.role === "leader" && raft.membership !== this.#membership) this.cluster.invariants.check(raft);

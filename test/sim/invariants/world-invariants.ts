@@ -170,7 +170,7 @@ export class WorldInvariants implements StepObserver {
       for (const node of nodes.values()) {
         if (node.name !== name) continue;
         damaged.add(node.id);
-        node.recordCorruption();
+        node.noteDamage();
       }
     }
   }

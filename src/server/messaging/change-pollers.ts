@@ -86,10 +86,10 @@ export class ChangePollers {
     const cursor = { bufferId: "", count: 0, revision: 0 };
     const reader: Reader = { shardId, state: "starting", cursor, address: "", failureCount: 0 };
     this.#readers.set(shardId, reader);
-    this.#options.clock.endOfTurn(() => this.#poll(reader));
+    this.#options.clock.endOfTurn(() => this.#request(reader));
   }
 
-  #poll(reader: Reader): void {
+  #request(reader: Reader): void {
     const { cluster, config, kind } = this.#options;
     const { shardId, cursor, failureCount } = reader;
     if (this.#readers.get(shardId) !== reader) return;
@@ -111,10 +111,10 @@ export class ChangePollers {
       if (!batch.isComplete && reader.cursor.bufferId !== "") this.#options.incomplete?.(reader.shardId);
       Object.assign(reader, { state: "hearing", cursor: batch.cursor, failureCount: 0 });
       if (batch.texts.length > 0) heard(batch.texts);
-      clock.endOfTurn(() => this.#poll(reader));
+      clock.endOfTurn(() => this.#request(reader));
     } else {
       reader.state = "failing";
-      clock.after(Math.min(retryMs.max, retryMs.step * reader.failureCount++), () => this.#poll(reader));
+      clock.after(Math.min(retryMs.max, retryMs.step * reader.failureCount++), () => this.#request(reader));
     }
     this.#update();
   }

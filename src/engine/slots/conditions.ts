@@ -1,5 +1,5 @@
-// Commands whose effect on one shard depends on what another one holds, but not on whole values. The shards answer probes when they lock
-// their keys, and the coordinator decides from those what each of them runs.
+// Commands whose effect on one shard depends on another shard's data, but not on whole values. The shards answer probes when they
+// lock their keys, and from the answers the coordinator decides what each shard runs.
 
 import type { InnerCall } from "../transactions/codec.ts";
 import { integerIn, integerReply, isErrorReply } from "./encoded-replies.ts";
@@ -10,9 +10,9 @@ import { firstErrorOrFirst, type Layout, type Split, type Step, stepsByShard } f
 export interface Verdict {
   /** Whether the steps that the shards have stored are run. */
   readonly runsSteps: boolean;
-  /** To be run after those. */
+  /** Steps to run after the stored ones. */
   readonly late: readonly Step[];
-  /** The reply from those of the steps that have run, and then of the late ones. */
+  /** Makes the reply from the replies of the stored steps that have run, followed by those of the late steps. */
   merge(replies: readonly string[]): string;
 }
 

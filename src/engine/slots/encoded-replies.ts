@@ -48,7 +48,7 @@ export function elementsIn(reply: string): readonly string[] {
   return elementsOf(bytesOf(reply))?.map(byteStringOf) ?? [];
 }
 
-/** What follows the first line. */
+/** The encoded reply without its first line. */
 export function bodyOf(reply: string): string {
   return reply.slice(reply.indexOf("\n") + 1);
 }

@@ -1,4 +1,4 @@
-// Which keys a command uses: to find their shards, to lock them, and to keep the command away from the locks of others.
+// Which keys a command uses: to find their shards, to lock them, and to check them against the locks of transactions.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Footprint } from "../../sharding/state/lock-set.ts";
@@ -22,7 +22,7 @@ export function readsByPattern({ command, args }: Invocation): boolean {
   return hasHiddenKeys(command) && args.some((arg, at) => at > 1 && arg.includes("*"));
 }
 
-/** Whether a command, which is no transaction, may use keys that it does not name. */
+/** Whether a command other than a transaction may use keys that it does not name. */
 export function usesAnyKey(call: Invocation): boolean {
   return call.command.usesAllKeys === true || isScript(call) || readsByPattern(call);
 }
@@ -45,7 +45,7 @@ export function isLocked({ shard }: Keyspace, commands: CommandTable, call: Invo
   return shard.transactions.locks.overlaps(footprintOf(commands, call));
 }
 
-/** A text that is the same for equal keys, and for no others. */
+/** A text that identifies a key with its database. */
 export function idOfKey({ dbIndex, key }: NamedKey): string {
   return `${dbIndex} ${key}`;
 }

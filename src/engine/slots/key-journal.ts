@@ -7,7 +7,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { isString } from "../../values/value.ts";
 import { streamSettingValues } from "../../values/stream/stream-settings.ts";
 
-/** One change. Without arguments it is that of the key's TTL, or with `isFieldExpiry` that of the hash field that expires first. */
+/** One change. Without arguments it is a change of the key's TTL, or with `isFieldExpiry` the expiry of the earliest hash field. */
 export interface JournalEntry {
   readonly args: readonly string[];
   readonly isFieldExpiry?: boolean;
@@ -19,15 +19,15 @@ interface Recorded {
   readonly head: string;
   readonly args: readonly string[];
   readonly bytes: number;
-  /** Of the key afterwards. */
+  /** The key's version after the change. */
   readonly version: number;
   readonly size: number;
   readonly dataBytes: number;
 }
 
-/** A journal that grows beyond this is given up. */
+/** A journal that grows beyond this size is dropped. */
 const journalBytesMax = 256 * 1024 * 1024;
-/** What an entry takes of memory beside the bytes of its arguments. */
+/** The memory of an entry in addition to the bytes of its arguments. */
 const entryBytes = 128;
 const argumentBytes = 32;
 
@@ -36,14 +36,14 @@ export class KeyJournal {
   readonly key: string;
   /** A change could not be recorded, so the key must be copied again. */
   isBroken = false;
-  /** Of the entries that have yet to be taken. */
+  /** The size of the entries that have yet to be taken. */
   bytes = 0;
   readonly #keyspace: Keyspace;
   readonly #rules: string;
   /** The entries that have yet to be taken: `#older` in reverse, then `#newer`. */
   #older: Recorded[] = [];
   #newer: Recorded[] = [];
-  /** That of the copy after the entries taken so far. */
+  /** The version of the target's copy after the entries taken so far. */
   #takenVersion: number;
 
   constructor(keyspace: Keyspace, dbIndex: number, { key, version }: KeyEntry) {
@@ -54,7 +54,7 @@ export class KeyJournal {
     this.#takenVersion = version;
   }
 
-  /** To be called after the change. Null for one that cannot be replayed. */
+  /** To be called after the change. `change` is null if it cannot be replayed. */
   record(change: JournalEntry | null): void {
     if (this.isBroken) return;
     const keyspace = this.#keyspace;
@@ -96,7 +96,7 @@ export class KeyJournal {
   }
 }
 
-/** The replicated state beside the key on which a command's effect depends. */
+/** The replicated state, apart from the key, on which a command's effect depends. */
 function rulesOf({ level, streamSettings }: Keyspace): string {
   return `${level} ${streamSettingValues(streamSettings).join(" ")}`;
 }

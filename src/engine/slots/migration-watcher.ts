@@ -19,7 +19,7 @@ export function runWatched(context: Execution, command: DataCommand, args: reado
   if (!isReplayable(command)) return command.run(context, args);
   const watchers = [...context.keyspace.watchers.values()].filter((each) => each instanceof MigrationWatcher);
   const random = command.drawsRandom === true ? context.random.state : null;
-  // A stream command may create a consumer, or note that it was seen, and leave the key's version as it is.
+  // A stream command may create a consumer, or record that it was seen, and leave the key's version as it is.
   const places = command.group === "stream" ? keysOf(command, args) : [];
   const stream = places.length === 1 ? args[places[0] ?? 0] : undefined;
   for (const watcher of watchers) watcher.commandBegins(context.dbIndex, stream);
@@ -54,7 +54,7 @@ export class MigrationWatcher implements ChangeSubscriber {
     this.#walk = new SlotWalk(slots);
   }
 
-  /** Of all stored keys of the slots as they are now; null until `walkOn` has passed them all. */
+  /** The digest of all stored keys in the slots; null until `walkOn` has passed all of them. */
   get digest(): string | null {
     return this.#place === null ? this.#digest.text : null;
   }

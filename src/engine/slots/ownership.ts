@@ -1,5 +1,5 @@
-// Whether a shard answers a call, by the slots of its keys. Whether a client may use several slots in one call is for its own node to decide.
-// Asked when a command is applied and when a read is answered, so the answer is that of a place in the log.
+// Whether a shard serves a call, by the slots of its keys. The client's own node decides whether the client may use several slots
+// in one call. The check runs when a write is applied or a read is answered, so its result holds for that index of the log.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -27,15 +27,15 @@ export interface SlottedCall {
   readonly command: DataCommand;
   readonly args: readonly string[];
   readonly dbIndex: number;
-  /** As it was found last; null for one that will be asked again. */
+  /** The cached result of `slotOfCall`; null until it is computed. Without this property nothing is cached. */
   slot?: CallSlot | null;
-  /** Kept by `slotsOfCall` when there are several. */
+  /** The cached result of `slotsOfCall` when there are several slots. */
   slots?: readonly number[] | null;
-  /** The pins by which these two were found. */
+  /** The pins for which `slot` and `slots` were computed. */
   slotPins?: Pins;
 }
 
-/** The slot of a call's keys, those of a transaction's commands and of what it watches included. */
+/** The slot of a call's keys, including a transaction's commands and watched keys. */
 export function slotOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
   if (call.slot != null && call.slotPins === pins) return call.slot;
   const slot = mayUsePins(call, pins) ? findSlotWithPins(commands, call, pins) : findSlot(commands, call);
@@ -124,7 +124,7 @@ function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallS
   return slot;
 }
 
-/** Whether a call that a cluster of one shard has carried out would be refused by one of several, wherever its keys are. */
+/** Whether a call that an unsharded cluster has executed would be refused by a sharded one, wherever its keys are. */
 export function needsOneShard(commands: CommandTable, call: Invocation): boolean {
   const { command, args } = call;
   return (
@@ -137,13 +137,13 @@ export function needsOneShard(commands: CommandTable, call: Invocation): boolean
 /** The state that tells who owns a slot, and where clients reach it. */
 export type SlotOwners = Pick<Keyspace, "pins" | "settings" | "shard">;
 
-/** How a client is told of other nodes. */
+/** How the addresses of other nodes are shown to a client. */
 export interface ClientView extends ClientLink {
-  /** It is to go to the host that it knows. */
+  /** Redirects leave out the host, so the client uses the host that it is connected to. */
   readonly hidesHost?: boolean;
 }
 
-/** The error reply to a call that this shard does not answer as things are; null when it does. */
+/** The error reply if this shard does not currently serve the call; otherwise null. */
 export function refusalByShard(
   keyspace: SlotOwners & Pick<Keyspace, "level" | "rules">,
   commands: CommandTable,
@@ -190,7 +190,7 @@ export function redirectionTo({ shard, settings }: SlotOwners, slot: number, vie
   return errorFor.moved(slot, view.hidesHost === true ? "" : host, port);
 }
 
-/** The error reply to a command within another that names a key which is not for this shard to touch; else null. */
+/** The error reply to an inner command that names a key which this shard does not serve; otherwise null. */
 export function refusalOfInnerCall({ level, pins, shard }: Keyspace, call: SlottedCall): string | null {
   const { command, args } = call;
   if (mayUsePins(call, pins)) {
@@ -207,7 +207,7 @@ export function refusalOfInnerCall({ level, pins, shard }: Keyspace, call: Slott
   return null;
 }
 
-/** The names of a call's keys, those of a transaction's commands and of what it watches included. */
+/** The names of a call's keys, including a transaction's commands and watched keys. */
 export function* keysTouched(
   commands: CommandTable,
   command: DataCommand,
@@ -215,7 +215,7 @@ export function* keysTouched(
 ): Generator<string, void, undefined> {
   if (command.ignoresSlots === true) return;
   for (const at of keysOf(command, args)) yield args[at] ?? "";
-  // Shard channels are where a key of their name would be.
+  // A shard channel belongs to the slot of a key with the same name.
   if (command.group === "pubsub" && command.keySpecs.length > 0) yield args[1] ?? "";
   const routing = command.routedBy?.(args);
   if (routing !== undefined) yield routing;

@@ -1,4 +1,5 @@
-// The circumstances under which the stored part of a cross-shard transaction runs, which are not those of the entry that runs it.
+// The context in which the stored part of a cross-shard transaction runs. It differs from the context of the entry that runs the
+// part.
 
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { FoundCall } from "./footprint.ts";
@@ -7,8 +8,8 @@ export interface PartScope {
   /** The transaction's time. */
   readonly atMs: number;
   readonly caller: Caller;
-  /** Decides which keys a command may use, in the place of the slots' owners; null where those decide. */
+  /** Decides which keys a command may use, instead of slot ownership; null if slot ownership decides. */
   readonly refusalOf: ((call: FoundCall) => string | null) | null;
-  /** The part is one SORT, and all keys that its patterns name are locked and here. */
+  /** The part is one SORT, and all keys that its patterns name are locked and present on this shard. */
   readonly hasPatternKeys: boolean;
 }

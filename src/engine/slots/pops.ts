@@ -15,7 +15,7 @@ export interface PopForm {
   readonly countAt: number;
 }
 
-/** The arguments of a pop with other keys; those of any other command as they are. */
+/** The arguments of a pop with its keys replaced by `keys`. The arguments of other commands are unchanged. */
 export function popArgsWith({ command, args }: Invocation, keys: readonly string[]): readonly string[] {
   const form = command.pop;
   const positions = keysOf(command, args);
@@ -25,7 +25,7 @@ export function popArgsWith({ command, args }: Invocation, keys: readonly string
   return changed;
 }
 
-/** But for its timeout. */
+/** Whether the arguments of a pop are valid, apart from its timeout. */
 export function isWellFormedPop({ type, countAt }: PopForm, args: readonly string[]): boolean {
   const ends = type === "list" ? /^(left|right)$/i : /^(min|max)$/i;
   return (
@@ -33,7 +33,7 @@ export function isWellFormedPop({ type, countAt }: PopForm, args: readonly strin
   );
 }
 
-/** The facts of such a command. */
+/** The sharding metadata of a pop command. */
 export function popFacts(
   type: PopForm["type"],
   countAt: number,

@@ -1,5 +1,5 @@
-// Why a shard refuses a command at its place in the log, or at its read index. Whose the slots are is decided there, and not where the
-// command came in. Each function returns the error reply, or null.
+// Why a shard refuses a command at its index in the log, or at its read index. Slot ownership is decided at that point, not when
+// the command arrives. Each function returns the error reply, or null.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -26,12 +26,12 @@ export function slotRefusalOf(
     : refusalByShard(keyspace, commands, call, context.reply?.link ?? ownLink);
 }
 
-/** A key is locked. The leader holds such a command back, so this is only for one that has got past it. */
+/** A key is locked. The leader holds such commands back, so this only catches a command that has passed that check. */
 export function lockRefusalOf({ commands, keyspace }: Refuser, call: Call): string | null {
   return isLocked(keyspace, commands, call) ? crossShardErrors.keysLocked : null;
 }
 
-/** A command within a transaction or script uses keys that are not for this shard, or this part of a cross-shard transaction. */
+/** A command in a transaction or script uses keys outside this shard, or outside this part of a cross-shard transaction. */
 export function innerRefusalOf(
   context: DataContext,
   { command, args }: Invocation,
@@ -46,7 +46,10 @@ export function innerRefusalOf(
   return (needsAll ? refusalOfAllKeys(keyspace, call) : null) ?? refusalOfInnerCall(keyspace, call);
 }
 
-/** A script runs on one shard. For a client to which the cluster is one server, a command on all keys would silently cover a part of them. */
+/**
+ * A script runs on one shard. For a client that sees the cluster as one server, a command on all keys would silently cover only
+ * some.
+ */
 function refusalOfAllKeys({ pins, shard }: Keyspace, { command, dbIndex }: FoundCall): string | null {
   if (shard === null || command.usesAllKeys !== true) return null;
   const hasAllKeys =

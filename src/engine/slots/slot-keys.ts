@@ -1,5 +1,6 @@
-// The keys of some slots, in steps: to copy them and to free them. A copy goes on under another leader where it was, so the steps go by the
-// order of creation, which replicas share. The index of keys by slot has an order of each process: what it finds is put in order first.
+// Lists the keys of some slots in steps, to copy or free them. A new leader resumes a copy where the old one stopped, so the steps
+// follow the order of creation, which is the same on all replicas. The index of keys by slot has a different order in each
+// process, so its results are sorted first.
 
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
@@ -8,7 +9,7 @@ import type { KeyHandle } from "../../keyspace/table/slot-index.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import { hasSlot, type SlotRange } from "../../sharding/state/slots.ts";
 
-/** Where a walk goes on. */
+/** The position at which a walk continues. */
 export interface WalkPlace {
   readonly dbIndex: number;
   /** 0 at the beginning of the database. */
@@ -18,28 +19,28 @@ export interface WalkPlace {
 export const walkStart: WalkPlace = { dbIndex: 0, cursor: 0 };
 
 export interface WalkStep {
-  /** Number of the database that all of them are in. */
+  /** The database of all keys in `found`. */
   readonly dbIndex: number;
-  /** Good for the command that runs. */
+  /** Valid only during the running command. */
   readonly found: readonly KeyEntry[];
   /** Null at the end. */
   readonly next: WalkPlace | null;
 }
 
-/** Slots in a row that are looked into in a step. */
+/** How many consecutive slots one step scans. */
 const slotsPerStep = 128;
 const foundPerStep = 1000;
-/** So many keys are kept in mind. Where there are more, each step looks at the next keys of all slots. */
+/** The most key handles that a walk keeps. With more keys than that, each step scans the next keys of all slots instead. */
 const knownMax = 50_000;
 const scannedPerStep = 2000;
 
 /**
- * A walk over the live keys of all databases that are in some slots. Keys that are there all the while come once each; the order is the
- * same on all replicas: by database, the newest first.
+ * A walk over the live keys of some slots in all databases. A key that exists throughout the walk is returned once. The order is
+ * the same on all replicas: by database, then the newest key first.
  */
 export class SlotWalk {
   readonly #slots: readonly SlotRange[];
-  /** Slots that have yet to be looked into, the last first; null once all keys are known, or too many. */
+  /** The slots that have yet to be scanned, in reverse order; null once all keys are known, or too many. */
   #unseen: SlotRange[] | null;
   /** By database; null when there are too many. */
   #known: KeyHandle[][] | null = [];
@@ -50,7 +51,7 @@ export class SlotWalk {
     this.#unseen = slots.toReversed();
   }
 
-  /** Finds some of the keys from `place` on, or none when it has yet to look for them. */
+  /** Returns some keys from `place` on, or none while the slots are still being scanned. */
   step(keyspace: Keyspace, place: WalkPlace): WalkStep {
     const { dbIndex, cursor } = place;
     if (this.#unseen !== null) {
@@ -72,7 +73,7 @@ export class SlotWalk {
     return { dbIndex, found, next: next < 0 ? null : { dbIndex: next, cursor: 0 } };
   }
 
-  /** Looks into some more slots. */
+  /** Collects the key handles of some more slots. */
   #scanStep({ databases }: Keyspace, unseen: SlotRange[]): void {
     const known = (this.#known ??= []);
     const range = unseen.pop();
@@ -107,14 +108,14 @@ export class SlotWalk {
   }
 }
 
-/** The names of a database's live keys in the slots, sorted. Not in steps: for slots that should be empty. */
+/** The sorted names of a database's live keys in the slots. It runs in one step, so it is for slots that should be empty. */
 export function namesInSlots(database: Database, slots: readonly SlotRange[]): string[] {
   const index = database.bySlot();
   const handles = database.size === 0 ? [] : slots.flatMap((range) => index.keyHandlesIn(range, Infinity));
   return handles.flatMap((handle) => index.entryOf(handle)?.key ?? []).sort();
 }
 
-/** The place of the first of the keys, newest first, that is no newer than `sequence`. */
+/** The index of the first key that is no newer than `sequence`; `keys` are sorted newest first. */
 function firstAtMost(keys: readonly KeyHandle[], sequence: number): number {
   let low = 0;
   let high = keys.length;

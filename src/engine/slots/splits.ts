@@ -16,7 +16,7 @@ export interface Layout {
   readonly pins: Pins;
   /** All shards that own slots. */
   readonly owners: readonly ShardId[];
-  /** The coordinator's own. */
+  /** The coordinator's shard. */
   readonly own: ShardId;
 }
 
@@ -29,7 +29,7 @@ export interface Step extends InnerCall {
 
 export interface Split {
   readonly steps: readonly Step[];
-  /** The command's reply from those of the steps. */
+  /** Makes the command's reply from the replies of the steps. */
   merge(replies: readonly string[]): string;
 }
 

@@ -1,4 +1,4 @@
-// Nested lists as a flat row of texts, for arguments and replies between shards: each list is its length followed by its items.
+// Nested lists as a flat list of texts, for arguments and replies between shards: each list is its length followed by its items.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";

@@ -18,7 +18,7 @@ export interface Accept {
   readonly digest: string;
   /** The source's clock. */
   readonly clockMs: number;
-  /** A shard gets the pins with its first slots at the latest. */
+  /** The source's pins, so that a shard has them no later than its first slots. */
   readonly pins: Pins;
   /** Null if the source has no change feed. */
   readonly feeds: MigratingFeeds | null;
@@ -35,7 +35,10 @@ export function encodeAccept({ pieceCount, digest, clockMs, pins, feeds }: Accep
   return [String(pieceCount), feedsMark + withPins, String(clockMs), ...texts];
 }
 
-/** Reads it as a shard at that feature level does. Null without a valid clock; an invalid count becomes -1, which no migration has. */
+/**
+ * Decodes the arguments as a shard at `level` does. Null without a valid clock; an invalid count becomes -1, which no migration
+ * has.
+ */
 export function decodeAccept(words: readonly string[], level: number): Accept | null {
   const [countText = "", marked = "", clockText = "", ...feedWords] = words;
   const clockMs = parseSafeInteger(clockText);

@@ -26,11 +26,11 @@ import { compiledLibrary } from "../../engine/scripts/programs.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { addAllLibraries } from "../../engine/effects/rewrites.ts";
 
-/** A user or a library, or that there is none any more, as one shard tells another. */
+/** A definition, or its deletion, as one shard sends it to another. */
 interface ToldDefinition extends DefinitionVersion {
   readonly kind: SharedKind;
   readonly name: string;
-  /** Null for what is gone. */
+  /** Null for a deleted definition. */
   readonly text: string | null;
 }
 
@@ -85,7 +85,10 @@ export const defineCommand: DataCommand = {
   },
 };
 
-/** What was there before counts as old, but where the sharded cluster began: a cluster that joins takes over what has the same name there. */
+/**
+ * The versions of the definitions that exist before `begin`. They count as old, except on the bootstrap shard, so a joining
+ * cluster adopts the bootstrap shard's definition of the same name.
+ */
 function firstVersions({ clockMs, definitions, pins, shard }: Keyspace): DefinitionVersions {
   const editions = new DefinitionVersions();
   if (shard === null) return editions;
@@ -104,12 +107,12 @@ function hear({ definitions }: Keyspace, editions: DefinitionVersions, told: Tol
   editions.take(kind, name, told);
 }
 
-/** A library for a newer build than this one. */
+/** Whether the definition is a library that needs a newer build. */
 function isUnreadable({ kind, text }: ToldDefinition, level: number): boolean {
   return kind === "library" && text !== null && typeof compiledLibrary(text, level) === "string";
 }
 
-/** The arguments behind `hear` for what has changed behind `revision`, as much as one entry takes; and how far that goes. */
+/** The arguments of `hear` for the changes after `revision`, as many as fit in one entry, and the revision that they reach. */
 export function changesAfter(
   { definitions, editions, pins }: Pick<Keyspace, "definitions" | "editions" | "pins">,
   revision: number,
@@ -130,7 +133,7 @@ export function changesAfter(
 
 const entryBytes = 1024 * 1024;
 
-/** The arguments behind `hear` for one definition; none if it has never existed. */
+/** The arguments of `hear` for one definition; none if it has never existed. */
 export function definitionWords(
   { definitions, editions }: Pick<Keyspace, "definitions" | "editions">,
   kind: SharedKind,
@@ -142,7 +145,7 @@ export function definitionWords(
   return [kind, name, String(version.atMs), version.shardId, text === undefined ? "0" : "1", text ?? ""];
 }
 
-/** The same for all changes, in one list. */
+/** The arguments of `hear` for all definitions, in one list. */
 export function allDefinitionWords(keyspace: Keyspace): readonly string[] {
   const parts: (readonly string[])[] = [];
   for (
@@ -162,7 +165,7 @@ export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): 
   adoptPins(keyspace, pins);
 }
 
-/** Whether the words of an entry tell anything new. */
+/** Whether an entry with these arguments would change anything. */
 export function hasNewDefinitions(keyspace: Keyspace, [, , ...rest]: readonly string[]): boolean {
   const { editions } = keyspace;
   const { pins, rows } = splitPins(rest);
@@ -185,7 +188,7 @@ function splitPins(words: readonly string[]): { readonly pins: Pins; readonly ro
   return pins === null ? { pins: noPins, rows: words } : { pins, rows: words.slice(2) };
 }
 
-/** Null when the words are others. */
+/** Parses the definitions of a `hear`; null if they are malformed. */
 function toldIn(words: readonly string[]): readonly ToldDefinition[] | null {
   const told: ToldDefinition[] = [];
   for (let at = 0; at < words.length; at += wordsEach) {

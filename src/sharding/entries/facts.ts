@@ -1,4 +1,4 @@
-// What the entries about shards have in common: commands that only nodes give, and that all nodes of a shard carry out together.
+// The metadata shared by the sharding entries: internal commands that only nodes send, and that all nodes of a shard apply.
 
 import { shardsLevel } from "../../base/version.ts";
 

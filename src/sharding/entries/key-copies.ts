@@ -1,13 +1,13 @@
-// Keys on their way from one shard to another: pieces of texts that the source makes of them, that the target keeps in its log, and that
-// become keys there once it has accepted the slots.
+// The keys of a slot migration in transit. The source encodes them as pieces (lists of texts), and the target keeps the pieces in
+// its log and turns them into keys once it has accepted the slots. A piece holds:
 //
-//   emptied  databases all of whose keys went, "0 3"
-//   gone     count of keys that there are no more, then database and name of each
-//   versions of those that there are, "12 15", in the order of the last part
-//   chunks   those keys as a snapshot has them (keyspace/snapshots/snapshot.ts)
+//   emptied  the databases that were flushed, "0 3"
+//   gone     the count of deleted keys, then the database and name of each
+//   versions of the existing keys, "12 15", in the order of the chunks
+//   chunks   the existing keys in snapshot format (keyspace/snapshots/snapshot.ts)
 //
-// Later pieces count. In the end the target has what the source had, which a digest of names and versions proves: each key is there, in
-// its last version, and no other.
+// A later piece overrides an earlier one. In the end a digest of names and versions proves that the target has exactly the
+// source's keys, each in its last version.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
@@ -26,17 +26,17 @@ import { copyOf, isString, type Value } from "../../values/value.ts";
 import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../state/change-record.ts";
 
-/** A piece holds so many keys at most, and is full with so many bytes: to write one into the log must hold up nobody. */
+/** The limits of a piece in keys and bytes, so that logging one does not delay other commands. */
 export const pieceKeysMax = 1000;
 const pieceBytesMax = 256 * 1024;
 
 export interface Piece {
   readonly texts: readonly string[];
-  /** How many changes it tells of. */
+  /** The number of changes in the piece. */
   readonly count: number;
 }
 
-/** The piece that tells of `changes`, of the first if they are many, whatever the keys hold now. */
+/** A piece with the current values of the changed keys. It covers only the first changes if not all fit. */
 export function pieceOf(keyspace: Keyspace, changes: readonly Omit<Change, "revision">[]): Piece {
   const piece = new PieceMaker(keyspace);
   for (const { dbIndex, key } of changes) {
@@ -50,7 +50,7 @@ export function pieceOf(keyspace: Keyspace, changes: readonly Omit<Change, "revi
   return piece.made();
 }
 
-/** The piece with the keys of one database, with the first if they are many. */
+/** A piece with keys of one database. It covers only the first keys if not all fit. */
 export function pieceWith(keyspace: Keyspace, dbIndex: number, keys: readonly KeyEntry[]): Piece {
   const piece = new PieceMaker(keyspace);
   for (const key of keys) {
@@ -83,7 +83,7 @@ export function copyOfKey(dbIndex: number, entry: KeyEntry): KeyCopy {
   return { chunks, release: () => frozen?.release() };
 }
 
-/** What the writer of chunks needs of a collection. */
+/** The members of a collection that the chunk writer needs, with the frozen contents. */
 function writtenAs(live: Collection, frozen: FrozenValue): Collection {
   const { type, encoding, size, isSpent, dataBytes } = live;
   return {
@@ -97,14 +97,14 @@ function writtenAs(live: Collection, frozen: FrozenValue): Collection {
   };
 }
 
-/** Most changes in a row are of one database. */
+/** Prefetches the next keys from one database, because consecutive changes are mostly in the same one. */
 function lookAhead(database: Database, changes: readonly Omit<Change, "revision">[], from: number): void {
   const names = changes.slice(from, from + lookAheadMax).map(({ key }) => key ?? "");
   database.lookAhead(names, names.length);
 }
 
 class PieceMaker {
-  /** How many changes it tells of. */
+  /** The number of changes in the piece. */
   count = 0;
   readonly #keyspace: Keyspace;
   readonly #copied: readonly CopiedKeys[];
@@ -163,7 +163,7 @@ class CopiedKeys implements KeySource {
     return this.#keys.length;
   }
 
-  /** Apart by spaces. */
+  /** Separated by spaces. */
   get versions(): string {
     return this.#keys.map(({ version }) => version).join(" ");
   }
@@ -223,11 +223,11 @@ class CopiedKey implements WrittenKey {
 
 interface ArrivedKey {
   readonly stored: StoredKey;
-  /** That which it has at its source. */
+  /** The key's version at the source. */
   readonly version: number;
 }
 
-/** What has arrived in pieces. */
+/** The keys that the target has decoded from the pieces so far. */
 export class ArrivedKeys {
   /** By database, then by name. */
   readonly #databases = Array.from({ length: databaseCount }, () => new Map<string, ArrivedKey>());
@@ -238,7 +238,7 @@ export class ArrivedKeys {
     return this.#digest.text;
   }
 
-  /** Takes the pieces that have come since the last call. Throws a SnapshotFormatError when one is none that `pieceOf` has made. */
+  /** Decodes the pieces that were added since the last call. Throws a SnapshotFormatError for a malformed piece. */
   follow(pieces: readonly (readonly string[])[]): void {
     for (; this.#pieceCount < pieces.length; this.#pieceCount++) {
       const staged = pieces[this.#pieceCount] ?? [];
@@ -247,7 +247,7 @@ export class ArrivedKeys {
     }
   }
 
-  /** Makes them keys of `keyspace`, which has none of their names. Those whose deadline has come there are gone. */
+  /** Stores the keys in `keyspace`, which has none of their names. Keys that have expired by its clock are dropped. */
   moveTo(keyspace: Keyspace): void {
     for (const [dbIndex, copies] of this.#databases.entries()) {
       const database = keyspace.db(dbIndex);
@@ -278,15 +278,15 @@ export class ArrivedKeys {
   }
 }
 
-/** Who is told what a piece holds. */
+/** Receives the contents of a piece. */
 export interface PieceReceiver {
   emptied(dbIndex: number): void;
   gone(dbIndex: number, key: string): void;
-  /** `version` is the key's at its source. */
+  /** `version` is the key's version at the source. */
   put(dbIndex: number, stored: StoredKey, version: number): void;
 }
 
-/** Throws a SnapshotFormatError when the piece is none that `pieceOf` has made. */
+/** Throws a SnapshotFormatError for a malformed piece. */
 export function readPiece(piece: readonly string[], receiver: PieceReceiver): void {
   const [emptied = "", goneCount = "0", ...rest] = piece;
   const goneEnd = 2 * Number(goneCount);

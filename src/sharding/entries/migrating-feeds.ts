@@ -8,9 +8,9 @@ import { hasSlot, type SlotRange } from "../state/slots.ts";
 import { adoptDefinitions } from "./definition-entries.ts";
 
 export interface MigratingFeeds {
-  /** As gossip has them. So the target records the first write to its new slots, whether or not gossip has reached it. */
+  /** In the format of gossip. With them the target records the first write to its new slots, even if gossip has not reached it. */
   readonly definitions: readonly string[];
-  /** Of the keys that have expired or been evicted since FENCE. The target appends them. */
+  /** The events of keys that have expired or been evicted since FENCE. The target appends them. */
   readonly heldEvents: readonly KeyEvents[];
 }
 

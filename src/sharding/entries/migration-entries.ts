@@ -1,12 +1,12 @@
-// The entries of a move of slots, in the logs of its two shards (sharding/state/migration.ts has the states that they lead to).
+// The entries of a slot migration, in the logs of its two shards (sharding/state/migration.ts has the states that they lead to).
 //
 //   source   RAFT.MOVE begin { id target slots } … , all or none · fence id · release id · lift id · cancel id · end id     answer 1, or 0 when void
-//            RAFT.MOVE free id database key …        keys that are the target's now
-//            RAFT.MOVE copied id revision            the target knows all changes up to that one
+//            RAFT.MOVE free id database key …        deletes keys that now belong to the target
+//            RAFT.MOVE copied id revision            the target has all changes up to that revision
 //   target   RAFT.MOVE prepare id source slots epoch cluster [stepwise] · piece id count progress text … · accept id … (accept-codec.ts)
-//            RAFT.MOVE refuse id source slots epoch · forget id     answer how the move stands: stage, count of pieces, progress
+//            RAFT.MOVE refuse id source slots epoch · forget id     answer the status: stage, count of pieces, progress
 //
-// Each may come twice, late, or from a leader that leads no more: what does not fit the state any more is void.
+// An entry may arrive twice, late, or from a deposed leader. An entry that no longer fits the state is void.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
@@ -31,9 +31,9 @@ import { isPart } from "./piece-parts.ts";
 import { namesInSlots } from "../../engine/slots/slot-keys.ts";
 import { applyPiece } from "./staged-pieces.ts";
 
-/** Words of the source's log. */
+/** The subcommands in the source's log. */
 export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "end" | "free" | "copied";
-/** Words of the target's. */
+/** The subcommands in the target's log. */
 export type TargetWord = "prepare" | "piece" | "accept" | "refuse" | "forget";
 
 export const migrationEntryCommand: DataCommand = {
@@ -42,7 +42,7 @@ export const migrationEntryCommand: DataCommand = {
   effects: "from-handler",
   summary: "Internal: advances a slot migration by one step.",
   complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
-  // Keys must not arrive in a shard that is locked as a whole. The empty name conflicts with that lock, and with next to no other.
+  // Keys must not arrive in a shard that is locked as a whole. The empty name conflicts with that lock, and with almost no other.
   footprint: (args) => ({ keys: args[1] === "accept" ? [""] : [], isWhole: false }),
   run(context, args) {
     const { keyspace, reply } = context;
@@ -60,15 +60,15 @@ export const migrationEntryCommand: DataCommand = {
     if (!isTargetWord(word) || !targetEntries[word](context, shard, id, args.slice(3)))
       return reply.error(errors.syntax);
     const status = shard.statusOf(id);
-    // That it is not known says only after `refuse` and `forget` that it never will be.
+    // An unknown migration is permanently gone only after `refuse` or `forget`. After `prepare`, a retry may succeed.
     const isUnready = word === "prepare" && status.stage === "gone";
     reply.bulk(formatStatus(isUnready ? { ...status, stage: "unready" } : status));
   },
 };
 
-/** How an entry is applied, given what follows the move's id; false when it is void. */
+/** Applies an entry of the source; `rest` follows the migration's id. False if the entry is void. */
 type SourceEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;
-/** The same; false when it is no such entry. */
+/** Applies an entry of the target. False if the entry is malformed. */
 type TargetEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;
 
 const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
@@ -86,7 +86,7 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
   fence(context, shard, id) {
     if (!shard.fence(id)) return false;
     const slots = shard.outgoingMigrations.get(id)?.slots ?? [];
-    // Who waits for one of their keys asks anew, and is sent to the new owner then.
+    // Clients blocked on keys of these slots retry their commands, and are then redirected to the new owner.
     for (const waiter of context.keyspace.waiters.all())
       if (
         waiter.wait.keys.some((key) => hasSlot(slots, slotOfKey(context.keyspace.pins, waiter.dbIndex, key)))
@@ -154,7 +154,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       return true;
     }
     shard.stage(id, count, { progress, texts });
-    // Here and not with `accept`, which holds up everybody.
+    // Decode now, because decoding all pieces in `accept` would stall the node.
     if (incoming?.stage === "staging") arrivedKeys(incoming);
     return true;
   },
@@ -166,11 +166,11 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount) return true;
     const isReadable = keyspace.rules.takesPieceParts || !incoming.pieces.some(isPart);
     const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(incoming) : null);
-    // What is not as the source has it must never be served.
+    // Keys that differ from the source's must never be served.
     if (keys?.digest !== digest) shard.refuse(incoming);
     else {
       if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
-      // What was seen expired there is gone here.
+      // Advance the clock, so that a key that was seen expired at the source is expired here too.
       if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
       adoptPins(keyspace, pins);
       shard.accept(id);
@@ -203,15 +203,15 @@ function removeLeftKeys({ effects, keyspace }: DataContext, slots: readonly Slot
   }
 }
 
-/** Whether another shard may ask for an entry with that word. */
+/** Whether `word` is a subcommand of the target's log, which another shard may request. */
 export function isTargetWord(word: string): word is TargetWord {
   return Object.hasOwn(targetEntries, word);
 }
 
-/** What this node has made of the pieces so far. */
+/** The keys that this node has decoded from each migration's pieces so far. */
 const arrived = new WeakMap<IncomingMigration, ArrivedKeys>();
 
-/** The keys that have come with a move; null when the pieces are none. */
+/** The keys that a migration has delivered; null if a piece is malformed. */
 function arrivedKeys(incoming: IncomingMigration): ArrivedKeys | null {
   const keys = arrived.get(incoming) ?? new ArrivedKeys();
   arrived.set(incoming, keys);
@@ -224,12 +224,12 @@ function arrivedKeys(incoming: IncomingMigration): ArrivedKeys | null {
   }
 }
 
-/** How a move stands at its target, as that answers. */
+/** Encodes the target's answer. */
 function formatStatus({ stage, pieceCount, progress }: IncomingStatus): string {
   return `${stage} ${pieceCount} ${progress}`;
 }
 
-/** The status that the target has answered with; null for anything else. */
+/** Parses the target's answer; null if it is malformed. */
 export function parseStatus(text: string): IncomingStatus | null {
   const [, stage, count, progress = ""] =
     /^(staging|accepted|refused|unready|gone) (\d+) (.*)$/.exec(text) ?? [];

@@ -1,13 +1,16 @@
-// A piece of a slot migration (key-copies.ts) that is too long for one log entry, because one of its values is, goes in parts. The target
+// A piece of a slot migration (key-copies.ts) that is too long for one log entry, because one of its values is, is sent in parts. The target
 // stages each part like a piece, and joins them when it reads them.
 //
 //   "part"   "0"   ""   "checksum index count"   texts of the piece …
 //
 // A target below feature level 9 takes the fourth text for a corrupt chunk, and refuses the migration.
 
-/** A piece of more bytes is split: a command has at most 1,024 MB, framing included. Shorter ones go whole, which every version reads. */
+/**
+ * A larger piece is split, because a command has at most 1,024 MB including framing. Smaller pieces are sent whole, which every
+ * version can read.
+ */
 const wholeBytesMax = 1000 * 1024 * 1024;
-/** A part is full with so many bytes. */
+/** A part is full at this size. */
 const partBytes = 16 * 1024 * 1024;
 
 const head = ["part", "0", ""];
@@ -33,7 +36,7 @@ export function partsOfPiece(
   return parts.map((part, index) => head.concat(`${checksum} ${index} ${parts.length}`, part));
 }
 
-/** Whether what was staged is a part, and no whole piece. */
+/** Whether the staged texts are a part rather than a whole piece. */
 export function isPart(texts: readonly string[]): boolean {
   return texts[0] === head[0];
 }

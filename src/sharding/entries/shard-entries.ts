@@ -1,8 +1,8 @@
-// The entries by which a cluster becomes one of several shards, and by which shards hear of each other.
+// The entries that make a cluster a shard, and that record the gossip of other shards.
 //
-//   RAFT.SHARD found id [gossip]             this cluster is the first shard of a sharded cluster, and owns all slots
-//   RAFT.SHARD join id cluster [gossip]        it is a further one, and owns none: only a cluster without keys can be that
-//   RAFT.SHARD hear gossip                   what another shard says of itself: id, age, nodes, slots with epochs as `0-99:3,105:7`
+//   RAFT.SHARD found id [gossip]          this cluster is the first shard of a sharded cluster, and owns all slots
+//   RAFT.SHARD join id cluster [gossip]   this cluster is a further shard, and owns no slots; it must have no keys
+//   RAFT.SHARD hear gossip                another shard's id, log index, nodes, and slots with epochs as `0-99:3,105:7`
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -48,21 +48,21 @@ export const shardCommand: DataCommand = {
   },
 };
 
-/** As `retire`. Blocked commands are retried, and refused. */
+/** Applies `markReplaced`. Blocked commands are retried, and then refused. */
 export function stopReplacedShard(context: DataContext, shard: Shard): void {
   markReplaced(shard);
   context.keyspace.replicationStream = null;
   for (const waiter of context.keyspace.waiters.all()) context.end(waiter.id, null);
 }
 
-/** Whether the cluster can be a shard of that sharded cluster, or is one: it must have nothing that it would have to give up. */
+/** Whether the cluster is a shard of that sharded cluster, or can become one: for that it must have no keys, and be free to leave. */
 export function mayJoin({ shard, databases }: Keyspace, shardedClusterId: string): boolean {
   if (shard?.shardedClusterId === shardedClusterId) return true;
   const isFree = shard === null || (mayLeave(shard) && shard.shardedClusterId !== noShardedCluster);
   return isFree && databases.every(({ size }) => size === 0);
 }
 
-/** Makes of the data of one shard those of a cluster by itself, which owns all slots. For a copy: the shard goes on beside it. */
+/** Turns a copy of one shard's data into the data of an unsharded cluster. The shard itself continues to run. */
 export function leaveOthers(keyspace: Keyspace): void {
   const { shard } = keyspace;
   if (shard === null) return;
@@ -70,7 +70,7 @@ export function leaveOthers(keyspace: Keyspace): void {
   keyspace.shard = null;
 }
 
-/** Makes of the data those of `shard`: what is not in its slots goes. */
+/** Turns the data into the data of `shard`, and removes the keys outside its slots. */
 export function keepSlots(keyspace: Keyspace, shard: Shard): void {
   const editions = keyspace.shard === shard ? keyspace.editions : null;
   keyspace.shard = null;
@@ -87,7 +87,7 @@ export function keepSlots(keyspace: Keyspace, shard: Shard): void {
   keyspace.editions = editions;
 }
 
-/** What a shard says of itself, as arguments. */
+/** Encodes a shard's gossip as arguments. */
 export function gossipArgs({ id, asOf, nodes, slots }: ShardGossip): readonly string[] {
   const runs = slots.map((run) => `${formatSlots([run])}:${run.epoch}`);
   return [id, String(asOf), formatNodes(nodes), runs.join()];

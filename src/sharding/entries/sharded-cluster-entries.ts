@@ -1,14 +1,15 @@
-// The entries by which slots that are nobody's get an owner, and clusters that own different slots become one (sharding/state/sharded-cluster.ts).
+// The entries that give unassigned slots an owner, and merge clusters that own different slots
+// (sharding/state/sharded-cluster.ts).
 //
-//   RAFT.UNION claim id slots cluster            this shard takes slots that are nobody's; one that has not founded the sharded cluster does after `grant`
-//   RAFT.UNION grant id slots gossip             the founder gives them to another shard, and hears from it
-//   RAFT.UNION pledge id cluster                 this cluster belongs to another sharded cluster, if that has its slots for it; answers which they are
-//   RAFT.UNION enter id cluster slots gossip     it has, for exactly these slots
-//   RAFT.UNION withdraw id                       it has not, and never will
-//   RAFT.UNION leave id                          this shard, which owns nothing, belongs to no sharded cluster any more: its nodes begin anew
-//   RAFT.UNION part id shard                     another one has left
+//   RAFT.UNION claim id slots cluster          this shard takes unassigned slots; any but the bootstrap shard needs a `grant` first
+//   RAFT.UNION grant id slots gossip           the bootstrap shard assigns them to another shard, and records its gossip
+//   RAFT.UNION pledge id cluster               this cluster joins another sharded cluster, if that grants its slots; answers the slots
+//   RAFT.UNION enter id cluster slots gossip   exactly these slots were granted
+//   RAFT.UNION withdraw id                     the grant was refused permanently
+//   RAFT.UNION leave id                        this shard, which owns no slots, leaves its sharded cluster; its nodes start over
+//   RAFT.UNION part id shard                   another shard has left
 //
-// `id` is that of the cluster in whose log this is.
+// `id` is the id of the cluster whose log holds the entry.
 
 import { vacantSlotsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
@@ -34,7 +35,7 @@ import { gossipOf } from "./shard-entries.ts";
 
 export type ShardedClusterWord = "claim" | "grant" | "pledge" | "enter" | "withdraw" | "leave" | "part";
 
-/** Answers an entry, given what follows the cluster's id; false when it is none. */
+/** Applies an entry and replies; `rest` follows the cluster's id. False if the entry is malformed. */
 type ShardedClusterEntry = (shard: Shard, rest: readonly string[], reply: Reply) => boolean;
 
 const entries: Readonly<Record<ShardedClusterWord, ShardedClusterEntry>> = {
@@ -42,7 +43,7 @@ const entries: Readonly<Record<ShardedClusterWord, ShardedClusterEntry>> = {
     const slots = parseSlots(text);
     if (slots === null) return false;
     const busy = shard.shardedClusterId === shardedClusterId ? claim(shard, slots) : null;
-    // What another founder has granted says nothing here.
+    // A grant from another sharded cluster is not valid here.
     if (shard.shardedClusterId !== shardedClusterId) reply.error(shardErrors.otherShardedCluster);
     else if (busy === null) reply.ok();
     else reply.error(shardErrors.slotBusy(busy));
@@ -67,14 +68,14 @@ const entries: Readonly<Record<ShardedClusterWord, ShardedClusterEntry>> = {
   pledge(shard, [shardedClusterId = ""], reply) {
     if (shardedClusterId === "") return false;
     if (pledge(shard, shardedClusterId)) reply.bulk(ownSlots(shard));
-    // It was by itself a moment ago, or would not have been asked: whoever asks looks again.
+    // The shard was alone when the caller checked, so the caller checks again and retries.
     else reply.error(shardErrors.shardedClusterForming);
     return true;
   },
   enter(shard, [shardedClusterId, slots, ...rest], reply) {
     const gossip = gossipOf(rest);
     if (gossip === null) return false;
-    // What was granted to an earlier pledge says nothing of slots that have come since.
+    // A grant for an earlier pledge does not cover slots that the shard has taken since.
     if (shard.shardedClusterId === shardedClusterId && ownSlots(shard) === slots) {
       enter(shard, gossip);
       reply.ok();
@@ -119,7 +120,7 @@ export const shardedClusterCommand: DataCommand = {
     const { shardedClusterId } = shard;
     if (!entries[word](shard, rest, reply)) return reply.error(errors.syntax);
     if (shard.shardedClusterId !== shardedClusterId) keyspace.editions = null;
-    // A cluster by itself remains one when this has changed nothing.
+    // An unsharded cluster stays unsharded unless it has pledged.
     if (isPledged(shard)) keyspace.shard = shard;
   },
 };

@@ -1,7 +1,7 @@
-// The pieces of a stepwise slot migration, which the target applies to its staging (keyspace/staging.ts) as they come. A piece is a row of
-// sections, each its kind, the count of its texts, and those:
+// The pieces of a stepwise slot migration, which the target applies to its staging (keyspace/staging.ts) on arrival. A
+// piece is a list of sections. Each section has its kind, the count of its texts, and the texts:
 //
-//   keys      a piece of key-copies.ts: small keys, and keys that are gone
+//   keys      a piece of key-copies.ts: small keys, and deleted keys
 //   chunks    how many came before, 1 if these are the last, chunks of a snapshot with one large key
 //   replay    key, "database fromVersion toVersion size dataBytes expireAtMs", "level streamSettings…", then changes (key-journal.ts)
 //   emptied   database
@@ -51,7 +51,7 @@ export function applyPiece(context: DataContext, staging: Staging, piece: readon
 function applyKeys(keyspace: Keyspace, staging: Staging, texts: readonly string[]): void {
   try {
     readPiece(texts, {
-      // That has a section of its own.
+      // A flush has a section of its own.
       emptied: () => undefined,
       gone: (dbIndex, key) => {
         const database = keyspace.databases[dbIndex];
@@ -86,7 +86,7 @@ function applyReplay({ keyspace, commands }: DataContext, staging: Staging, text
   const before = large.find(key);
   const streamSettings = streamSettingsOf(settings);
   if (before === undefined || streamSettings === null) return;
-  // The key was alive for each of the calls, whatever its TTL is by now.
+  // The key was alive during each of the calls, even if it has expired since.
   large.clearExpiry(before);
   const { store } = staging;
   const own = { level: store.level, streamSettings: store.streamSettings };

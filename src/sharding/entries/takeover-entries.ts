@@ -3,7 +3,7 @@
 //   RAFT.TAKEOVER survey cluster                       changes nothing; answers what this shard knows, as `surveyWords`
 //   RAFT.TAKEOVER definitions cluster                  changes nothing; answers all users and functions, as RAFT.DEFINE hear takes them
 //   RAFT.TAKEOVER transactions cluster                 changes nothing; answers the open cross-shard transactions
-//   RAFT.TAKEOVER bar cluster lost successor nodes     that shard is lost; if it is this one, this one retires
+//   RAFT.TAKEOVER bar cluster lost successor nodes     that shard is lost; if it is this one, it stops serving
 //   RAFT.TAKEOVER replace cluster lost gossip …        the first gossip is its successor's, the others tell who owns the remaining slots
 //
 // `RAFT.TAKEOVER check cluster shard` is no entry: any node answers whether it knows that shard as lost (relay.ts).
@@ -62,12 +62,12 @@ export const takeoverCommand: DataCommand = {
   },
 };
 
-/** The entry that bars a shard. */
+/** The arguments of the entry that declares a shard lost. */
 export function declareLostArgs(shardedClusterId: ShardId, id: ShardId, lost: LostShard): readonly string[] {
   return [takeoverCommand.name, "bar", shardedClusterId, id, lost.successor, formatNodes(lost.nodes)];
 }
 
-/** Whether a call is a `bar` that the shard has already. */
+/** Whether a call is a `bar` that would change nothing on this shard. */
 export function isKnownLoss(shard: Shard, [, word, , id = "", successor = ""]: readonly string[]): boolean {
   return word === "bar" && (isReplaced(shard) || !isNewLoss(shard, id, successor));
 }
@@ -83,7 +83,7 @@ function surveyWords({ id, shardedClusterId, epochMax, shards, lost, fenced }: S
   ];
 }
 
-/** The survey that a shard has answered with; null for anything else. */
+/** Parses a shard's answer to `survey`; null if it is malformed. */
 export function surveyIn([
   id = "",
   shardedClusterId = "",

@@ -1,17 +1,17 @@
-// The keys of departing slots that have changed since their move began, each once, in the order of their last changes: what the new
-// owner still has to hear of. Keys that are gone are remembered here alone, so this is part of the state that replicas share.
+// The keys of outgoing slots that have changed since their migration began, which the target has yet to receive. Each key appears
+// once, in the order of the last changes. Deleted keys are recorded nowhere else, so this is replicated state.
 
-/** What has changed: a key, whatever became of it, or with null all keys of a database, which were removed at once. */
+/** A key that was changed or deleted. A null key means that the whole database was flushed. */
 export interface Change {
   readonly dbIndex: number;
   readonly key: string | null;
-  /** The keyspace's revision then. */
+  /** The keyspace's revision at the change. */
   readonly revision: number;
 }
 
-/** Noting a change is O(1), that of a database O(changes). */
+/** Recording a key's change is O(1); recording a flush is O(changes). */
 export class ChangeRecord {
-  /** By `database:key`, or `database` for all of its keys. A change anew goes to the end. */
+  /** Keyed by `database:key`, or by `database` for a flush. A key that changes again moves to the end. */
   readonly #revisions = new Map<string, number>();
 
   get size(): number {
@@ -22,14 +22,14 @@ export class ChangeRecord {
     this.#put(`${dbIndex}:${key}`, revision);
   }
 
-  /** All keys of a database are gone: what happened to them before matters no more. */
+  /** Records a flush of the database, which replaces the earlier changes of its keys. */
   recordEmptied(dbIndex: number, revision: number): void {
     const prefix = `${dbIndex}:`;
     for (const name of this.#revisions.keys()) if (name.startsWith(prefix)) this.#revisions.delete(name);
     this.#put(String(dbIndex), revision);
   }
 
-  /** The changes behind `revision`, oldest first. */
+  /** The changes after `revision`, oldest first. */
   *after(revision: number): Generator<Change, void, undefined> {
     for (const [name, at] of this.#revisions) {
       if (at <= revision) continue;
@@ -39,7 +39,7 @@ export class ChangeRecord {
     }
   }
 
-  /** The new owner knows all changes up to `revision`. */
+  /** Drops the changes up to `revision`, which the target has received. */
   forget(revision: number): void {
     for (const [name, at] of this.#revisions) {
       if (at > revision) return;

@@ -20,7 +20,7 @@ export interface ClientLink {
 
 export interface NodeAddress {
   readonly host: string;
-  /** The same as `tlsPort` on a node that has no other. */
+  /** Equal to `tlsPort` on a node that has no plain port. */
   readonly port: number;
   /** 0 for none. */
   readonly tlsPort: number;

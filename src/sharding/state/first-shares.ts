@@ -1,4 +1,5 @@
-// Which slots a shard begins with that has joined others: an even share of all, out of what these have more than that.
+// The initial slots of a shard that has just joined: an even share of all slots, taken from the shards that own more than their
+// share.
 
 import type { ShardId } from "./slot-table.ts";
 import { rangesOf, slotCount, type SlotRange } from "./slots.ts";
@@ -10,8 +11,8 @@ export interface SlotShare {
 }
 
 /**
- * For each of `newcomers`, which have none, as many slots as each of `shardCount` shards is to have, the last ones of those who have most. Who has
- * no more than that gives none. A slot that `ownerOf` knows nobody for stays out of it.
+ * Gives each of `newcomers` up to 1/`shardCount` of all slots, taking the highest slots of the shards that own the most. A shard
+ * that owns no more than its share gives none. Slots without a known owner are left out.
  */
 export function firstShares(
   ownerOf: (slot: number) => ShardId,
@@ -26,7 +27,7 @@ export function firstShares(
     owned.set(ownerOf(slot), slots);
   }
   owned.delete("");
-  // The last slots go first, so shards that begin together have them in their order.
+  // The highest slots are taken first, so in reverse order shards that join together get ascending ranges.
   return newcomers.toReversed().flatMap((target) => {
     const taken = new Map<ShardId, Set<number>>();
     for (let count = 0; count < shareSize; count++) {

@@ -1,10 +1,10 @@
-// The cross-shard transactions that were open when a shard was lost. Its successor takes over its prepared parts and its decisions from the
-// backup, so the ordinary protocol ends them all. This tells the operator beforehand how.
+// The cross-shard transactions that were open when a shard was lost. The successor takes over the lost shard's prepared parts and
+// decisions from the backup, so the ordinary protocol ends all of them. This module predicts the outcomes for the operator.
 
 import type { ShardId } from "./slot-table.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** What a surviving shard has open with another shard. */
+/** A transaction that a surviving shard has open with another shard. */
 export interface OpenTransaction {
   readonly id: string;
   /** `prepared`: it waits for `other`, the home. `committed`: it is the home, and `other` may not have finished. */
@@ -19,7 +19,7 @@ export interface OpenTransaction {
  */
 export type Fate = "committed" | "partial" | "aborted";
 
-/** Three words for each, which `openTransactionsIn` reads. */
+/** Encodes each open transaction as three words, which `openTransactionsIn` reads. */
 export function openTransactionWords({ decisions, prepared }: Transactions): readonly string[] {
   return [
     ...[...prepared].flatMap(([id, { home }]) => [id, "prepared", home]),
@@ -38,7 +38,10 @@ export function openTransactionsIn(words: readonly string[]): readonly OpenTrans
   }));
 }
 
-/** By id. `restored` is the lost shard's state in the backup, and `open` what the survivors have open with that shard. */
+/**
+ * The outcome of each transaction, by id. `restored` is the lost shard's state in the backup, and `open` lists the transactions
+ * that the survivors have open with that shard.
+ */
 export function fatesOf(restored: Transactions, open: readonly OpenTransaction[]): ReadonlyMap<string, Fate> {
   const fates = new Map<string, Fate>();
   for (const id of restored.prepared.keys()) fates.set(id, "aborted");
@@ -50,7 +53,7 @@ export function fatesOf(restored: Transactions, open: readonly OpenTransaction[]
   return fates;
 }
 
-/** Gives the successor of a shard, which has no transactions yet, those of that shard. */
+/** Copies the transactions of a lost shard to its successor, which has none yet. */
 export function inheritTransactions(
   successor: Transactions,
   { decisions, ended, prepared }: Transactions,

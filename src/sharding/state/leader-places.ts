@@ -1,5 +1,4 @@
-// On which machines the leaders of the shards are: each leader does most of its shard's work, so no machine is to have many while another has
-// few.
+// Balances the shards' leaders over the machines, because a leader does most of its shard's work.
 
 import { addressParts, type ShardNode } from "./remote-shard.ts";
 import type { ShardId } from "./slot-table.ts";
@@ -12,13 +11,13 @@ export interface LedShard {
 
 export interface Handover {
   readonly shard: ShardId;
-  /** Who is to lead it. */
+  /** The node that is to become leader. */
   readonly node: ShardNode;
 }
 
 /**
- * The handover that evens out most, of those that `isAllowed`; null when none does. Each one takes a leader from a machine that keeps at least
- * as many as the other then has, so one after the other they come to an end.
+ * The allowed leadership transfer that improves the balance most; null if none improves it. After a transfer, the old machine has
+ * at least as many leaders as the new one, so a series of transfers terminates.
  */
 export function nextHandover(
   shards: readonly LedShard[],

@@ -7,7 +7,7 @@ export interface Footprint {
   readonly isWhole: boolean;
 }
 
-/** The union of some footprints. All operations take time by the footprint's keys. */
+/** The union of some footprints. Every operation is O(keys of the footprint). */
 export class LockSet {
   readonly #counts = new Map<string, number>();
   #wholeCount = 0;

@@ -1,20 +1,20 @@
-// What the other shards remember of a shard that is lost for good (takeover.ts).
+// What the other shards remember of a shard that is permanently lost (takeover.ts).
 
 import type { ShardNode } from "./remote-shard.ts";
 import type { ShardId } from "./slot-table.ts";
 
-/** Stands where a list of nodes must have one, and none is known. */
+/** A placeholder for a list of nodes that must not be empty, when no node is known. */
 export const unknownNode: ShardNode = { id: 0, tlsPort: 0, address: "unknown:0" };
 
 /** A shard that an operator has declared lost. */
 export interface LostShard {
   /** The shard that has replaced it; "" until one has. */
   readonly successor: ShardId;
-  /** Where its nodes were last; at least one. */
+  /** The last known nodes; at least one. */
   readonly nodes: readonly ShardNode[];
 }
 
-/** The shard that stands for `id` now: the last of its successors, or itself. */
+/** The shard that now stands for `id`: the last in its chain of successors, or `id` itself if it has none. */
 export function heirOf(lost: ReadonlyMap<ShardId, LostShard>, id: ShardId): ShardId {
   let heir = id;
   for (let steps = 0; steps < lost.size; steps++) heir = lost.get(heir)?.successor || heir;

@@ -1,9 +1,9 @@
-// A move of slots from one shard to another, as each of the two has it in its log.
+// A slot migration, as the logs of its source and its target record it.
 //
 //   source:  copying ──FENCE──► fenced ──RELEASE──► released ──END──►        target:  staging ──ACCEPT──► accepted ──FORGET──►
 //               └──CANCEL──► cancelled ◄──LIFT──┘  └──END──►                             └──REFUSE──► refused ──FORGET──►
 //
-// Whatever the target's log says last is the decision. It forgets that only when the source has acted on it.
+// The target's log decides the outcome. The target forgets its decision only after the source has acted on it.
 
 import type { ChangeRecord } from "./change-record.ts";
 import type { ShardId } from "./slot-table.ts";
@@ -13,47 +13,47 @@ export type OutgoingStage = "copying" | "fenced" | "released" | "cancelled";
 export type IncomingStage = "staging" | "accepted" | "refused";
 
 interface Migration {
-  /** Given by the source; no other has it. */
+  /** Unique; chosen by the source. */
   readonly id: string;
   readonly slots: readonly SlotRange[];
-  /** Higher than any that these slots had before. With the target's ACCEPT they get the next one. */
+  /** Higher than any earlier epoch of these slots. The target's ACCEPT gives them `epoch + 1`. */
   readonly epoch: number;
-  /** When it began, and when its stage changed last, by the clock of the log; milliseconds since 1970. */
+  /** When the migration began and when its stage last changed, by the log's clock, in milliseconds since 1970. */
   readonly begunMs: number;
   changedMs: number;
-  /** How long the slots were answered for by nobody, once that is over; of this node alone. */
+  /** How long no shard served the slots; set when the fence ends. Not replicated. */
   pausedMs?: number;
 }
 
-/** A move as its source has it. */
+/** The source's state of a migration. */
 export interface OutgoingMigration extends Migration {
   readonly target: ShardId;
   stage: OutgoingStage;
-  /** Somebody wants it to end. Once the slots are fenced the target has to be asked, which may have accepted. */
+  /** Cancellation was requested. Once the slots are fenced the source must ask the target, which may have accepted already. */
   isGivenUp: boolean;
   readonly changes: ChangeRecord;
 }
 
-/** A move as its target has it. */
+/** The target's state of a migration. */
 export interface IncomingMigration extends Migration {
   readonly source: ShardId;
   stage: IncomingStage;
-  /** What has come so far, each piece as the texts of which the source has made it; none once the move is decided. */
+  /** The pieces received so far, each as the texts that the source encoded; empty once the migration is decided. */
   readonly pieces: (readonly string[])[];
-  /** In the source's words, from where on it has to go on behind these pieces; "" at the beginning. */
+  /** Where the source continues after these pieces (progress.ts); "" at the beginning. */
   progress: string;
 }
 
-/** A move that is over, as long as somebody may ask for it. */
+/** A finished migration, kept for status queries. */
 export interface PastMigration extends Omit<Migration, "epoch"> {
   readonly source: ShardId;
   readonly target: ShardId;
   readonly isDone: boolean;
 }
 
-/** What the target says of a move. */
+/** The status of a migration as its target reports it. */
 export interface IncomingStatus {
-  /** `unready`: the slots cannot come now. `gone`: decided, and forgotten since the source had acted on it. */
+  /** `unready`: the target cannot take the slots now. `gone`: decided, and forgotten because the source has acted on the decision. */
   readonly stage: IncomingStage | "unready" | "gone";
   readonly pieceCount: number;
   readonly progress: string;

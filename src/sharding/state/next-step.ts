@@ -1,26 +1,26 @@
-// What the leader of a move's source does next, by what its own log says and what the target's log has said last. It keeps nothing
-// in mind that matters: whoever leads next finds the same in both logs, and goes on from there.
+// The next step of the source's leader in a slot migration, derived from its own log and the target's last answer. The leader
+// keeps no essential state in memory: a new leader finds the same facts in both logs, and continues from there.
 
 import type { IncomingStatus, OutgoingMigration } from "./migration.ts";
 
-/** How far the source has got with its keys. */
+/** The source's progress in copying and freeing the keys. */
 export interface Work {
-  /** What is left to copy: `all` while the first copy of everything is under way, `little` when the rest takes one more piece. */
+  /** What is left to copy: `all` during the first pass over all keys, `little` when the rest fits in one piece. */
   readonly left: "all" | "much" | "little" | "nothing";
-  /** The target has not answered for long. */
+  /** The target has not answered for a long time. */
   readonly isTargetSilent: boolean;
   /** No key of the slots is left here. */
   readonly isFreed: boolean;
 }
 
 export type Step =
-  /** Something to say to the target, which answers how the move stands there. */
+  /** A request to the target, which answers with its status of the migration. */
   | { readonly kind: "tell"; readonly word: "prepare" | "piece" | "accept" | "refuse" | "forget" }
   /** An entry of the source's own log. */
   | { readonly kind: "log"; readonly word: "fence" | "release" | "lift" | "cancel" | "end" }
-  /** Frees some of the keys that are the target's now. */
+  /** Frees some of the keys that now belong to the target. */
   | { readonly kind: "free" }
-  /** The target has no room for the slots yet. */
+  /** The target cannot take the slots yet. */
   | { readonly kind: "wait" };
 
 const tell = (word: Extract<Step, { kind: "tell" }>["word"]): Step => ({ kind: "tell", word });
@@ -28,7 +28,7 @@ const log = (word: Extract<Step, { kind: "log" }>["word"]): Step => ({ kind: "lo
 
 type OutgoingState = Pick<OutgoingMigration, "stage" | "isGivenUp">;
 
-/** `told` is null while this leader has yet to hear from the target. */
+/** `told` is the target's last status; null until this leader has received one. */
 export function nextStep({ stage, isGivenUp }: OutgoingState, told: IncomingStatus | null, work: Work): Step {
   switch (stage) {
     case "copying":
@@ -37,11 +37,11 @@ export function nextStep({ stage, isGivenUp }: OutgoingState, told: IncomingStat
       if (told.stage !== "staging") return log("cancel");
       return work.left === "little" || work.left === "nothing" ? log("fence") : tell("piece");
     case "fenced":
-      // No time is long enough to lift the fence without the target's word: it may have accepted just now.
+      // No timeout may lift the fence without the target's answer: it may have accepted just now.
       if (told === null) return tell("prepare");
       if (told.stage === "accepted") return log("release");
       if (told.stage === "refused") return log("lift");
-      // Some other leader has done it all, and this one leads no more.
+      // A later leader has finished the migration, so this node is no longer the leader.
       if (told.stage !== "staging") return { kind: "wait" };
       if (isGivenUp) return tell("refuse");
       return work.left === "nothing" ? tell("accept") : tell("piece");
@@ -49,7 +49,7 @@ export function nextStep({ stage, isGivenUp }: OutgoingState, told: IncomingStat
       if (!work.isFreed) return { kind: "free" };
       return told?.stage === "gone" ? log("end") : tell("forget");
     case "cancelled":
-      // Nothing can be accepted any more: the target has refused, or nothing was ever fenced. If it is lost the slots may go elsewhere.
+      // The target can no longer accept: it has refused, or the slots were never fenced. So a silent target need not block them.
       if (told?.stage === "gone" || work.isTargetSilent) return log("end");
       return told?.stage === "refused" ? tell("forget") : tell("refuse");
   }

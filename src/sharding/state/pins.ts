@@ -4,7 +4,7 @@ import { keySlot } from "../../base/key-slot.ts";
 
 /** Replicated, and the same in all shards that own slots. A change makes a new object. */
 export interface Pins {
-  /** Counts the changes in the whole cluster, so the higher one is the newer. */
+  /** Counts the changes of the pins in the whole cluster, so the higher epoch is the newer. */
   readonly epoch: number;
   /** Bit n is set if database n is pinned. Bit 0 never is. */
   readonly mask: number;

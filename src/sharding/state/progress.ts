@@ -1,10 +1,10 @@
-// How far the copies of a move have come, as the source writes it beside each piece and the target keeps it: whichever of the source's
-// nodes leads can go on from there, as all have the same revisions and the same order of keys.
+// The progress of copying in a slot migration. The source sends it with each piece, and the target stores it. Any leader of the
+// source can continue from it, because all replicas have the same revisions and the same order of keys.
 //
 //   walk  revision database cursor    all keys once, newest first; what has changed since `revision` comes after that
-//   tail  revision                    the changes behind `revision`
+//   tail  revision                    the changes after `revision`
 //
-// In a stepwise migration, "stepwise" and the checksum of the last piece come first: by that a leader recognizes its own piece.
+// In a stepwise migration, "stepwise" and the checksum of the last piece come first: by the checksum a leader recognizes its own piece.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 
@@ -13,7 +13,7 @@ export type Progress =
       readonly kind: "walk";
       readonly revision: number;
       readonly dbIndex: number;
-      /** As that of SCAN; 0 at the beginning of the database. */
+      /** A SCAN cursor; 0 at the beginning of the database. */
       readonly cursor: number;
     }
   | { readonly kind: "tail"; readonly revision: number };
@@ -32,7 +32,7 @@ export function formatStepwise(checksum: number, progress: Progress): string {
   return `${stepwise} ${checksum} ${formatProgress(progress)}`;
 }
 
-/** The progress of a stepwise migration whose keys must all be copied again. The changes that are still owed stay so. */
+/** The progress of a stepwise migration that must copy all keys again. It keeps the revision, so unsent changes are still sent. */
 export function restartedProgress(text: string): string {
   const revision = parseProgress(text)?.revision;
   return revision === undefined
@@ -40,7 +40,7 @@ export function restartedProgress(text: string): string {
     : formatStepwise(-1, { kind: "walk", revision, dbIndex: 0, cursor: 0 });
 }
 
-/** Null for what is no progress, and for none. */
+/** Null for an empty or malformed text. */
 export function parseProgress(text: string): Progress | null {
   const [kind, ...words] = text.split(" ").slice(text.startsWith(stepwise) ? 2 : 0);
   const numbers = words.map((word) => parseSafeInteger(word) ?? -1);

@@ -17,26 +17,26 @@ export function isLevelSetting(name: string): boolean {
   return name.startsWith(prefix);
 }
 
-/** What a node knows of levels. */
+/** The state from which the shards' feature levels are known. */
 export interface KnownLevels {
   readonly level: number;
   readonly settings: ReadonlyMap<string, string>;
   readonly shard: Shard | null;
 }
 
-/** The level that a shard is known to have, 0 if none is known; this shard's own without an id. */
+/** The known feature level of shard `id`, or of this shard without an id; 0 if unknown. */
 export function levelOfShard({ level, settings, shard }: KnownLevels, id?: ShardId): number {
   return id === undefined || id === shard?.id ? level : Number(settings.get(levelSettingOf(id)) ?? 0);
 }
 
-/** The lowest of those levels. O(shards). */
+/** The lowest feature level of all shards. O(shards). */
 export function levelOfAllShards(known: KnownLevels): number {
   let lowest = known.level;
   for (const id of known.shard?.remoteShards.keys() ?? []) lowest = Math.min(lowest, levelOfShard(known, id));
   return lowest;
 }
 
-/** Whether another shard is known to store JSON documents. One that does not would halt on the entry that brings it one. */
+/** Whether another shard is known to support JSON documents. A shard that does not would halt on an entry that brings one. */
 export function takesDocuments(settings: ReadonlyMap<string, string>, id: ShardId): boolean {
   return rulesAt(Number(settings.get(levelSettingOf(id)))).hasDocuments;
 }

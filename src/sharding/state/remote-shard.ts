@@ -5,22 +5,22 @@ import type { SlotRange } from "./slots.ts";
 
 /** One node of a shard. */
 export interface ShardNode {
-  /** Within its shard. */
+  /** Unique within its shard. */
   readonly id: number;
   /** `host:port` */
   readonly address: string;
-  /** Where it serves clients by TLS; 0 for nowhere. */
+  /** The node's TLS port for clients; 0 for none. */
   readonly tlsPort: number;
 }
 
 export interface RemoteShard {
-  /** How old this is: index of the last entry in its log at that time. */
+  /** The index of the last entry in the shard's log when it sent this description. */
   readonly asOf: number;
   /** The leader first; at least one. */
   readonly nodes: readonly ShardNode[];
 }
 
-/** What a shard tells the others of itself. */
+/** The description of itself that a shard gossips to the other shards. */
 export interface ShardGossip extends RemoteShard {
   readonly id: ShardId;
   /** Its own slots. */
@@ -32,7 +32,7 @@ export function formatNodes(nodes: readonly ShardNode[]): string {
   return nodes.map(({ id, tlsPort, address }) => `${id}/${tlsPort}/${address}`).join();
 }
 
-/** Null for anything else, and for none. */
+/** Null for an empty or malformed text. */
 export function parseNodes(text: string): readonly ShardNode[] | null {
   const nodes: ShardNode[] = [];
   for (const part of text.split(",")) {
@@ -43,7 +43,7 @@ export function parseNodes(text: string): readonly ShardNode[] | null {
   return nodes;
 }
 
-/** Host and port of `host:port`; the brackets of an IPv6 address are no part of it. */
+/** Splits `host:port`, and removes the brackets of an IPv6 address. */
 export function addressParts(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(":");
   return {

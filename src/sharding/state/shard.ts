@@ -1,8 +1,8 @@
-// One of several shards, as its own log has it: which slots it owns, which are on their way to or from it, and what it has heard
-// of others. All replicas of the shard hold the same, and ask it before each command.
+// The replicated state of one shard: the slots that it owns, its outgoing and incoming slot migrations, and the gossip that it has
+// received from other shards. It is the same on all replicas of the shard, which consult it before each command.
 //
-// A slot is handed over in the log of the shard that gets it, and in no other place. Between FENCE here and the word of the other shard nobody
-// answers for it. Why that leaves each slot exactly one owner, whatever fails, is told in docs/safety.md.
+// Only the log of a migration's target transfers ownership of a slot. Between the source's FENCE and the target's decision, no
+// shard serves the slot. docs/safety.md shows that each slot has exactly one owner under any failure.
 
 import { assert } from "../../base/assert.ts";
 import { keySlot } from "../../base/key-slot.ts";
@@ -16,21 +16,21 @@ import { claim, isPledged } from "./sharded-cluster.ts";
 import type { LostShard } from "./lost-shard.ts";
 import { Transactions } from "./transactions.ts";
 
-/** Whether a shard answers for a slot: not while it is fenced, and not when it is another's. */
+/** Whether this shard serves a slot, has fenced it for a migration, or does not own it. */
 export type SlotStanding = "served" | "fenced" | "elsewhere";
 
-/** As much of a move as its source tells with each word. */
+/** The fields of a migration that its source sends with PREPARE and REFUSE. */
 type MigrationHeader = Pick<IncomingMigration, "id" | "slots" | "epoch" | "source">;
 
 const pastMigrationsMax = 1000;
 
 export class Shard {
   readonly id: ShardId;
-  /** Shards of one sharded cluster hand slots to each other: the id of that which has founded it. */
+  /** The id of the sharded cluster, which is the id of its bootstrap shard. Slots migrate only within a sharded cluster. */
   shardedClusterId: ShardId;
   readonly table: SlotTable;
   readonly remoteShards = new Map<ShardId, RemoteShard>();
-  /** Shards that have left the sharded cluster, and do not come back under that name: whatever is said of them is old. */
+  /** Shards that have left the sharded cluster. They never return under the same id, so any gossip about them is stale. */
   readonly departed = new Set<ShardId>();
   /** Shards that were declared lost (takeover.ts). They are never forgotten, because their nodes may come back at any time. */
   readonly lost = new Map<ShardId, LostShard>();
@@ -39,19 +39,19 @@ export class Shard {
   readonly transactions = new Transactions();
   /** For each shard, the position in its log of the last numbered message that was delivered here. */
   readonly lastMessages = new Map<ShardId, { readonly index: number; readonly ordinal: number }>();
-  /** How often another shard has dropped messages that it had yet to relay here. Of this node alone. */
+  /** How often another shard has dropped messages that it had yet to relay here. Not replicated. */
   messageGapCount = 0;
-  /** The newest last. Of this node alone, from its start on. */
+  /** Migrations that have finished since this node started, the newest last. Not replicated. */
   readonly past: PastMigration[] = [];
-  /** Moves that have begun after this time of the log are in `past` when they are over; of others it may have lost some. */
+  /** Every finished migration that began after this log time is in `past`; earlier ones may be missing. */
   pastSinceMs = 0;
-  /** Time of the entry at hand. */
+  /** The timestamp of the entry being applied. */
   nowMs = 0;
   /** Rises with each gossip message from other shards; local to this node. */
   revision = 0;
   /** Grows with each change of `outgoingMigrations`. It is not replicated. */
   outgoingRevision = 0;
-  /** The move that a slot leaves with, until it is cancelled or its keys are freed here. */
+  /** For each slot, its outgoing migration, from BEGIN until END. */
   readonly #outgoingBySlot = new Map<number, OutgoingMigration>();
 
   constructor(id: ShardId, shardedClusterId: ShardId) {
@@ -67,7 +67,7 @@ export class Shard {
     return shard;
   }
 
-  /** The same with some of the slots; the others are nobody's (sharded-cluster.ts). */
+  /** The first shard of a sharded cluster, which owns only `slots`; the other slots are unassigned (sharded-cluster.ts). */
   static bootstrap(id: ShardId, slots: readonly SlotRange[]): Shard {
     const shard = new Shard(id, id);
     claim(shard, slots);
@@ -87,31 +87,34 @@ export class Shard {
     this.lastMessages.set(this.id, { index, ordinal: last?.index === index ? last.ordinal + 1 : 1 });
   }
 
-  /** No other shard can have keys. */
+  /** Whether this shard owns all slots and none is fenced, so that no other shard can have keys. */
   get servesAllSlots(): boolean {
     if ([...this.outgoingMigrations.values()].some(({ stage }) => stage === "fenced")) return false;
     return this.table.runs().every(({ owner }) => owner === this.id);
   }
 
-  /** It has joined others and has no slots, never had any, and none are on their way to it. */
+  /** Whether the shard has joined a sharded cluster, has never had slots, and has no incoming migration. */
   get isNewcomer(): boolean {
     if (this.id === this.shardedClusterId || this.incomingMigrations.size > 0) return false;
     return this.table.runs().every(({ owner, settledEpoch }) => owner !== this.id && settledEpoch === 0);
   }
 
-  /** The move of the slot away from here that is not over yet. */
+  /** The slot's outgoing migration, if one has not ended yet. */
   outgoingMigrationOf(slot: number): OutgoingMigration | undefined {
     return this.#outgoingBySlot.get(slot);
   }
 
-  /** The leader of the slot's owner, another shard; undefined when nobody is known. */
+  /** The leader of the remote shard that owns the slot; undefined if none is known. */
   nodeFor(slot: number): ShardNode | undefined {
     return this.remoteShards.get(this.table.ownerOf(slot))?.nodes[0];
   }
 
   // ── The source's log ────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Begins to move `slots` to `target`; false when that cannot be. */
+  /**
+   * Begins to migrate `slots` to `target`. False if the id is in use, the target is unknown, or a slot is not owned or already
+   * migrating.
+   */
   begin(id: string, target: ShardId, slots: readonly SlotRange[]): boolean {
     if (this.outgoingMigrations.has(id) || !this.remoteShards.has(target)) return false;
     let epoch = 0;
@@ -133,7 +136,7 @@ export class Shard {
     this.past.pop();
   }
 
-  /** Nobody is answered for the slots from here on, until the target has decided. */
+  /** Stops serving the slots until the target has decided. */
   fence(id: string): boolean {
     return (
       !this.hasLocksIn(this.outgoingMigrations.get(id)?.slots ?? []) && this.#advance(id, "copying", "fenced")
@@ -146,7 +149,7 @@ export class Shard {
     return locks.isWhole || [...locks.keys].some((key) => hasSlot(slots, keySlot(key)));
   }
 
-  /** The target has accepted: the slots are its own. */
+  /** The target has accepted, and now owns the slots. */
   release(id: string): boolean {
     if (!this.#advance(id, "fenced", "released")) return false;
     const { slots, target, epoch } = this.outgoingMigrations.get(id) as OutgoingMigration;
@@ -154,12 +157,15 @@ export class Shard {
     return true;
   }
 
-  /** The target has refused, for good: the slots are served here again. */
+  /** The target has refused permanently, so this shard serves the slots again. */
   lift(id: string): boolean {
     return this.#advance(id, "fenced", "cancelled");
   }
 
-  /** Gives up a move, if the target has yet to accept it; false when it is over. */
+  /**
+   * Cancels a migration, or requests that if its slots are fenced. False if the migration is unknown, released or already
+   * cancelled.
+   */
   cancel(id: string): boolean {
     const outgoing = this.outgoingMigrations.get(id);
     if (outgoing === undefined || this.#advance(id, "copying", "cancelled")) return outgoing !== undefined;
@@ -168,7 +174,7 @@ export class Shard {
     return outgoing.stage === "fenced";
   }
 
-  /** The target has forgotten the move, and no key of the slots is left here. */
+  /** Ends a migration after the target has forgotten it and any released keys are freed. */
   end(id: string): boolean {
     const outgoing = this.outgoingMigrations.get(id);
     if (outgoing?.stage !== "released" && outgoing?.stage !== "cancelled") return false;
@@ -193,18 +199,18 @@ export class Shard {
 
   // ── The target's log ────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Makes room for slots that are to come; no effect on a move that is known. False when they cannot come, now or ever. */
+  /** Registers an incoming migration, unless it is known already. False if this shard cannot take the slots, now or ever. */
   prepare({ id, slots, epoch, source }: MigrationHeader): boolean {
     if (this.incomingMigrations.has(id)) return true;
     if (this.lost.has(source)) return false;
     for (const slot of slotsOf(slots)) {
       if (this.table.settledEpochOf(slot) >= epoch || this.table.isOwn(slot)) return false;
-      // Keys of an earlier stay may still be here.
+      // Keys from when this shard last owned the slot may not be freed yet.
       if (this.#outgoingBySlot.has(slot)) return false;
     }
     const others = this.#openIncomingOf(slots);
     if (others.some((other) => other.epoch >= epoch)) return false;
-    // A move begins only when the one before it is over, whatever this shard was told of that.
+    // A migration begins only after the previous one of its slots has ended, even if this shard was not told of that end.
     for (const older of others) {
       this.incomingMigrations.delete(older.id);
       for (const slot of slotsOf(older.slots)) this.table.settle(slot, older.epoch);
@@ -213,14 +219,14 @@ export class Shard {
     return true;
   }
 
-  /** Moves hither of some of these slots that are not decided. */
+  /** The undecided incoming migrations that include any of these slots. */
   #openIncomingOf(slots: readonly SlotRange[]): readonly IncomingMigration[] {
     return [...this.incomingMigrations.values()].filter(
       (incoming) => incoming.stage === "staging" && overlap(incoming.slots, slots),
     );
   }
 
-  /** Takes the piece that follows `pieceCount` others. One that comes late, or twice, is not taken. */
+  /** Stores the piece that follows `pieceCount` earlier pieces. A late or duplicate piece is ignored. */
   stage(id: string, pieceCount: number, piece: { progress: string; texts: readonly string[] }): void {
     const incoming = this.incomingMigrations.get(id);
     if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount) return;
@@ -228,7 +234,7 @@ export class Shard {
     incoming.progress = piece.progress;
   }
 
-  /** The one moment at which the slots become this shard's. The keys are the caller's affair; the move is `staging`. */
+  /** Makes this shard the owner of the slots. The migration must be `staging`, and the caller stores the keys. */
   accept(id: string): void {
     const incoming = this.incomingMigrations.get(id);
     assert(incoming?.stage === "staging", "a move that is not decided yet");
@@ -236,7 +242,7 @@ export class Shard {
     this.#settle(incoming, "accepted");
   }
 
-  /** Decides that the slots do not come with this move, unless it is decided already. It need not be known. */
+  /** Refuses the migration, unless it is decided already. It need not have been prepared. */
   refuse(migration: MigrationHeader): void {
     const known = this.incomingMigrations.get(migration.id);
     if (known !== undefined) {
@@ -299,13 +305,13 @@ export class Shard {
     return slots.some((run) => [...slotsOf([run])].some((slot) => this.#isNewOwner(slot, id, run.epoch)));
   }
 
-  /** Notes what another shard says of itself. Nothing that is said changes which slots are this shard's own. */
+  /** Records another shard's gossip. Gossip never changes which slots this shard owns. */
   hear(gossip: ShardGossip): void {
-    // Who has yet to enter a sharded cluster takes nobody's word but the founder's.
+    // A shard that has yet to enter its sharded cluster ignores gossip until the bootstrap shard has granted its slots.
     if (!isPledged(this)) this.meet(gossip);
   }
 
-  /** As `hear`, from whoever says that this shard belongs to the sharded cluster. */
+  /** As `hear`, but also for a pledged shard: the caller knows that this shard belongs to the sharded cluster. */
   meet(gossip: ShardGossip): void {
     if (!this.isNew(gossip)) return;
     const { id, asOf, nodes, slots } = gossip;
@@ -338,7 +344,7 @@ export class Shard {
       if (isSending(outgoing)) outgoing.changes.recordEmptied(dbIndex, revision);
   }
 
-  /** Takes up a move as it is; for `begin`, and for whoever restores a state. */
+  /** Adds an outgoing migration without checks; for `begin`, and for restoring a state. */
   addOutgoing(outgoing: OutgoingMigration): void {
     this.outgoingMigrations.set(outgoing.id, outgoing);
     this.outgoingRevision++;

@@ -1,16 +1,16 @@
-// How clusters that own different slots become one sharded cluster, and how a slot that is nobody's gets its first owner.
+// How clusters that own different slots merge into one sharded cluster, and how an unassigned slot gets its first owner.
 //
-// Who founds a sharded cluster has the right to every slot: some are its own, the others are nobody's until it hands them out, each once. So
-// only the founder's log can say that a slot is nobody's. A cluster with slots that wants to belong to another sharded cluster gives up its own:
+// The bootstrap shard of a sharded cluster controls every slot: it owns some, and assigns each of the others once. So only its log
+// can tell that a slot is unassigned. A cluster with slots joins another sharded cluster, and gives up its own, in three steps:
 //
-//   joiner    PLEDGE     it belongs to that sharded cluster from here on, with the slots that it has; it goes on serving them, and gets no others
-//   founder   GRANT      these slots are the joiner's: the one moment that decides, and void when one of them has an owner
-//   joiner    ENTER      it has heard of that; or WITHDRAW, when the founder has said that it cannot be
+//   joining shard     PLEDGE   it now belongs to that sharded cluster; it continues to serve its slots, and gets no others
+//   bootstrap shard   GRANT    assigns those slots to the joining shard. This decides, and is void if one of them has an owner
+//   joining shard     ENTER    it has learned of the grant; or WITHDRAW, if the bootstrap shard has refused
 //
-// A slot that has an owner always has one, so what GRANT refuses once it refuses for good: a late one does no harm.
+// An assigned slot never becomes unassigned, so a GRANT that is refused once is always refused, and a late one does no harm.
 //
-// A shard that owns nothing, awaits nothing and has nothing to hand out may LEAVE. No slot can come to it after that, so the others can forget it,
-// and its nodes begin anew under other names.
+// A shard without slots, migrations, open transactions or slots to assign may LEAVE. No slot can migrate to it after that, so the
+// other shards can forget it, and its nodes start over with new ids.
 
 import { assert } from "../../base/assert.ts";
 import type { ShardGossip } from "./remote-shard.ts";
@@ -19,35 +19,35 @@ import type { ShardId } from "./slot-table.ts";
 import { type SlotRange, slotsOf } from "./slots.ts";
 import { heirOf } from "./lost-shard.ts";
 
-/** That of a slot's first owner. */
+/** The epoch of a slot's first owner. */
 const firstEpoch = 1;
 
-/** In the place of a sharded cluster's id, for a shard that has left its own. It has nothing and gets nothing: its nodes begin anew. */
+/** The `shardedClusterId` of a shard that has left its sharded cluster. Such a shard has no slots, and never gets any. */
 export const noShardedCluster = "-";
 const departedMax = 1000;
 
-/** The shard that has founded the sharded cluster, or has replaced the one that did. */
+/** The shard that has bootstrapped the sharded cluster, or its successor. */
 export function bootstrapShardOf({ lost, shardedClusterId }: Shard): ShardId {
   return heirOf(lost, shardedClusterId);
 }
 
-/** It is the founder of the sharded cluster that it belongs to. */
+/** Whether the shard is the bootstrap shard of its sharded cluster. */
 export function isBootstrapShard(shard: Shard): boolean {
   return shard.id === bootstrapShardOf(shard);
 }
 
-/** It owns slots. */
+/** Whether the shard owns any slot. */
 export function ownsSlots({ id, table }: Shard): boolean {
   return table.runs().some(({ owner }) => owner === id);
 }
 
-/** Its founder has yet to say whether it may belong to the sharded cluster with its slots. Whoever has entered one knows somebody there. */
+/** Whether the shard waits for the bootstrap shard to grant its slots. A shard that has entered knows at least one other shard. */
 export function isPledged(shard: Shard): boolean {
   const knownCount = shard.remoteShards.size + shard.departed.size + shard.lost.size;
   return !isBootstrapShard(shard) && knownCount === 0 && ownsSlots(shard);
 }
 
-/** Nobody depends on its sharded cluster: no other shard has ever been in it. */
+/** Whether no other shard depends on this shard's sharded cluster. */
 export function isAlone(shard: Shard): boolean {
   return (
     isBootstrapShard(shard) &&
@@ -60,7 +60,7 @@ export function isAlone(shard: Shard): boolean {
   );
 }
 
-/** Others may yet ask it for slots that are nobody's. */
+/** Whether other shards may still ask this shard for unassigned slots. */
 export function isNeededByOthers(shard: Shard): boolean {
   return (
     isBootstrapShard(shard) &&
@@ -69,7 +69,10 @@ export function isNeededByOthers(shard: Shard): boolean {
   );
 }
 
-/** Takes slots that are nobody's, all or none; another shard than the founder takes what that has granted. The first that cannot be had, or null. */
+/**
+ * Takes unassigned slots, all or none. A shard other than the bootstrap shard takes only slots that were granted to it. Returns
+ * the first slot that cannot be taken, or null.
+ */
 export function claim(shard: Shard, slots: readonly SlotRange[]): number | null {
   for (const slot of slotsOf(slots))
     if (shard.table.ownerOf(slot) !== "" || shard.table.epochOf(slot) > 0 || isPledged(shard)) return slot;
@@ -77,7 +80,7 @@ export function claim(shard: Shard, slots: readonly SlotRange[]): number | null 
   return null;
 }
 
-/** Has the founder give slots that are nobody's to another shard, all or none. The first that has another owner, or null. */
+/** On the bootstrap shard: assigns slots to another shard, all or none. Returns the first slot with another owner, or null. */
 export function grant(shard: Shard, to: ShardId, slots: readonly SlotRange[]): number | null {
   for (const slot of slotsOf(slots)) {
     const owner = shard.table.ownerOf(slot);
@@ -88,7 +91,7 @@ export function grant(shard: Shard, to: ShardId, slots: readonly SlotRange[]): n
   return null;
 }
 
-/** False when others depend on the sharded cluster that it would leave. */
+/** Applies PLEDGE. False if other shards depend on the sharded cluster that this shard would leave. */
 export function pledge(shard: Shard, shardedClusterId: ShardId): boolean {
   if (isPledged(shard)) return shard.shardedClusterId === shardedClusterId;
   if (!isAlone(shard) || !ownsSlots(shard) || shardedClusterId === shard.id) return false;
@@ -97,31 +100,34 @@ export function pledge(shard: Shard, shardedClusterId: ShardId): boolean {
   return true;
 }
 
-/** The founder has granted the slots; `gossip` is that of any shard of the sharded cluster. */
+/** The bootstrap shard has granted the slots; `gossip` comes from any shard of the sharded cluster. */
 export function enter(shard: Shard, gossip: ShardGossip): void {
   if (isPledged(shard)) shard.meet(gossip);
 }
 
-/** The founder has refused, for good. */
+/** The bootstrap shard has refused permanently. */
 export function withdraw(shard: Shard): void {
   if (isPledged(shard)) shard.shardedClusterId = shard.id;
 }
 
-/** Whether it owns nothing, awaits nothing, and nobody needs it. */
+/** Whether the shard has no slots, migrations or open transactions, and no other shard needs it. */
 export function mayLeave(shard: Shard): boolean {
   const isMoving = shard.outgoingMigrations.size + shard.incomingMigrations.size > 0;
   return !isMoving && !shard.transactions.isOpen && !ownsSlots(shard) && !isNeededByOthers(shard);
 }
 
-/** From here on no slot can come to it. */
+/** Leaves the sharded cluster. No slot can migrate to the shard afterwards. */
 export function leave(shard: Shard): void {
   assert(mayLeave(shard), "a shard that nothing depends on");
   shard.shardedClusterId = noShardedCluster;
 }
 
-/** Another shard has left. False while it has slots as far as this one knows, or may get some from here: gossip about that is on its way. */
+/**
+ * Forgets a shard that has left. False while that shard is still recorded as an owner of slots, or slots are fenced for it: the
+ * gossip that settles this has yet to arrive.
+ */
 export function forget(shard: Shard, id: ShardId): boolean {
-  // Whoever is about to enter a sharded cluster knows nobody: that is how it is told from those who have.
+  // A pledged shard must record no other shard, because `isPledged` recognizes it by that.
   if (shard.departed.has(id) || isPledged(shard)) return true;
   const isAwaited = [...shard.outgoingMigrations.values()].some(
     ({ target, stage }) => target === id && stage === "fenced",
@@ -130,7 +136,7 @@ export function forget(shard: Shard, id: ShardId): boolean {
   shard.departed.add(id);
   shard.remoteShards.delete(id);
   shard.revision++;
-  // Word of the first has long reached everybody.
+  // All shards learned long ago that the oldest one has left.
   const [oldest] = shard.departed;
   if (shard.departed.size > departedMax && oldest !== undefined) shard.departed.delete(oldest);
   return true;

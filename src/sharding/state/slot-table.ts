@@ -1,34 +1,34 @@
-// What one shard knows of each slot: whose it is, since which epoch, and up to which epoch moves hither are settled.
+// What one shard knows of each slot: its owner, the owner's epoch, and the epoch up to which incoming migrations are decided.
 //
-// Epochs order all that ever happens to a slot, across shards: each attempt to move it takes the next one, and so does the new owner.
-// So whoever hears two shards name different owners believes the higher epoch.
+// Epochs order the history of a slot across shards: each attempt to migrate it takes the next epoch, and so does the new owner.
+// When two shards name different owners, the higher epoch wins.
 
 import { slotCount } from "./slots.ts";
 
-/** Name of a shard: that of its Raft group when it began. */
+/** The id of a shard: the id of its Raft group when the shard was created. */
 export type ShardId = string;
 
-/** Slots in a row of which the same is known. */
+/** Consecutive slots with the same owner and epochs. */
 export interface SlotRun {
   readonly first: number;
   readonly last: number;
-  /** "" while nobody is known. */
+  /** "" while no owner is known. */
   readonly owner: ShardId;
   readonly epoch: number;
-  /** Moves to this shard that began in this epoch or before are decided, whatever comes late. */
+  /** Incoming migrations with this epoch or a lower one are decided, and their late entries are ignored. */
   readonly settledEpoch: number;
 }
 
 const ownPlace = 1;
 
 export class SlotTable {
-  /** "", the shard itself, and others that have been owners, in the order of their first slot here. Few enough: each has many slots. */
+  /** "", this shard, and then every other shard that has been an owner, in the order in which they appeared. The list is short. */
   readonly #names: ShardId[];
-  /** Places there; the processor has them at hand. */
+  /** For each slot, an index into `#names`; compact, so that it stays in the CPU cache. */
   readonly #owners = new Uint16Array(slotCount);
   readonly #epochs = new Float64Array(slotCount);
   readonly #settledEpochs = new Float64Array(slotCount);
-  /** Moves with every change; of this node alone. */
+  /** Rises with every change. Not replicated. */
   revision = 0;
   #runs: readonly SlotRun[] = [];
   #runsRevision = -1;
@@ -37,7 +37,7 @@ export class SlotTable {
     this.#names = ["", own];
   }
 
-  /** Whether the slot is the shard's itself: every command asks. */
+  /** Whether this shard owns the slot. Called for every command. */
   isOwn(slot: number): boolean {
     return this.#owners[slot] === ownPlace;
   }
@@ -60,7 +60,7 @@ export class SlotTable {
     this.revision++;
   }
 
-  /** Takes over what is known of slots in a row. */
+  /** Sets the owner and the epochs of consecutive slots. */
   setRun({ first, last, owner, epoch, settledEpoch }: SlotRun): void {
     this.#owners.fill(this.#placeOf(owner), first, last + 1);
     this.#epochs.fill(epoch, first, last + 1);
@@ -68,13 +68,13 @@ export class SlotTable {
     this.revision++;
   }
 
-  /** No move to this shard that began in `epoch` or before can be decided any more. */
+  /** Marks the slot's incoming migrations up to `epoch` as decided. */
   settle(slot: number, epoch: number): void {
     this.#settledEpochs[slot] = Math.max(this.settledEpochOf(slot), epoch);
     this.revision++;
   }
 
-  /** The whole table in as few runs as there can be. */
+  /** The whole table as the fewest possible runs. */
   runs(): readonly SlotRun[] {
     if (this.#runsRevision !== this.revision) this.#runs = [...this.#findRuns()];
     this.#runsRevision = this.revision;

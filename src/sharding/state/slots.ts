@@ -1,4 +1,4 @@
-// Sets of slots as ascending ranges: what moves, tables and entries speak of.
+// Sets of slots as ascending ranges, the form in which migrations, slot tables and log entries have them.
 
 export const slotCount = 16_384;
 
@@ -13,7 +13,7 @@ export function formatSlots(ranges: readonly SlotRange[]): string {
   return ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join(",");
 }
 
-/** Ranges that ascend and do not touch; null for anything else, and for none. */
+/** Parses ranges that ascend and are not adjacent; null for an empty or malformed text. */
 export function parseSlots(text: string): readonly SlotRange[] | null {
   const ranges: SlotRange[] = [];
   let end = -2;
@@ -39,7 +39,7 @@ export function hasSlot(ranges: readonly SlotRange[], slot: number): boolean {
   return ranges.some(({ first, last }) => first <= slot && slot <= last);
 }
 
-/** Those of ascending slots. */
+/** The ranges of a list of ascending slots. */
 export function rangesIn(slots: readonly number[]): readonly SlotRange[] {
   const ranges: { first: number; last: number }[] = [];
   let range: { first: number; last: number } | undefined;
@@ -50,7 +50,7 @@ export function rangesIn(slots: readonly number[]): readonly SlotRange[] {
   return ranges;
 }
 
-/** Those for which `has` says so. */
+/** The ranges of the slots for which `has` returns true. */
 export function rangesOf(has: (slot: number) => boolean): readonly SlotRange[] {
   const ranges: SlotRange[] = [];
   let first = -1;

@@ -1,5 +1,5 @@
-// Which slots the successor of a lost shard takes over (takeover.ts). No single shard knows: gossip may be old, and a migration may have
-// stopped halfway. So the tables of all survivors and of the backup are laid side by side, and for each slot the highest epoch wins.
+// Which slots the successor of a lost shard takes over (takeover.ts). No single shard knows: gossip may be stale, and a migration may have
+// stopped halfway. So the tables of all survivors and of the backup are compared, and for each slot the highest epoch wins.
 
 import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
@@ -9,7 +9,7 @@ import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
 
 type Runs = ShardGossip["slots"];
 
-/** What a surviving shard knows, at one place in its log. */
+/** What a surviving shard knows at one index of its log. */
 export interface Survey {
   readonly id: ShardId;
   readonly shardedClusterId: ShardId;
@@ -54,18 +54,18 @@ export interface TakeoverFacts {
   /** The shards as the files of the backup have them. */
   readonly sources: readonly Shard[];
   readonly lost: ReadonlyMap<ShardId, LostShard>;
-  /** The one of them that is to be replaced now. */
+  /** The lost shard that is being replaced. */
   readonly replaced: ShardId;
 }
 
 /** Who owns a slot after the takeover. */
 export interface SlotFate {
-  /** "" for nobody; `replaced` stands for its successor. */
+  /** "" for no owner; `replaced` stands for its successor. */
   readonly owner: ShardId;
   readonly epoch: number;
-  /** The place among the sources of the newest one that owns it; -1 for none. */
+  /** The index in `sources` of the newest backup that owns the slot; -1 for none. */
   readonly source: number;
-  /** It was fenced for the lost shard, and stays with the survivor, whose keys are no older than the backup's. */
+  /** The slot was fenced for the lost shard, and stays with the survivor, whose keys are no older than the backup's. */
   readonly isKept: boolean;
 }
 
@@ -83,7 +83,7 @@ export function planTakeover(facts: TakeoverFacts): readonly SlotFate[] {
     for (const { id, slots } of survey.fenced) if (isReplaced(id)) holders.add(survey.id, slots);
   }
   const saved = sources.map(surveyOf);
-  // What a backup says of a survivor, the survivor knows better.
+  // Only the backups' claims about lost shards count: a survivor's own table is newer.
   for (const { id, slots } of saved.flatMap(({ shards }) => shards)) if (lost.has(id)) newest.add(id, slots);
   const newEpoch = Math.max(...[...surveys, ...saved].map(({ epochMax }) => epochMax)) + epochMargin;
   return Array.from({ length: slotCount }, (_, slot): SlotFate => {
@@ -109,7 +109,7 @@ export function slotsPlannedFor(fates: readonly SlotFate[], id: ShardId): Runs {
   return runs;
 }
 
-/** The place of the newest source that owns the slot, and its epoch there. Of two equal ones the first counts. */
+/** The index of the newest source that owns the slot, and the slot's epoch there. On a tie the first source wins. */
 function sourceOf(sources: readonly Shard[], slot: number): readonly [number, number] {
   let found: readonly [number, number] = [-1, 0];
   for (const [at, { table }] of sources.entries())

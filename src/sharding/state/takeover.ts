@@ -1,9 +1,10 @@
-// How a restored shard takes the place of one that is lost for good. Each word in capitals is an entry in the log of every surviving shard:
+// How a restored shard replaces a permanently lost one. Two entries go into the log of every surviving shard:
 //
-//   BAR       nothing passes between this shard and the lost one any more; slots that are fenced for it stay so
-//   REPLACE   who owns which slots from here on (takeover-plan.ts); the fenced slots are served here again, or given up
+//   BAR       declares the shard lost: nothing is exchanged with it any more, and slots that are fenced for it stay fenced
+//   REPLACE   sets the new owners of the slots (takeover-plan.ts); the fenced slots are served here again, or released
 //
-// The new shard starts only after all survivors have both. A shard that is told its own BAR retires. docs/safety.md has the argument.
+// The new shard starts only after all survivors have applied both. A shard that receives a BAR for itself stops serving.
+// docs/safety.md has the argument.
 
 import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
 import type { OutgoingMigration } from "./migration.ts";
@@ -13,13 +14,13 @@ import { noShardedCluster } from "./sharded-cluster.ts";
 import type { ShardId } from "./slot-table.ts";
 import { hasSlot, rangesIn, slotCount, slotsOf } from "./slots.ts";
 
-/** Whether `bar` would change anything. */
+/** Whether `declareLost` would change anything. */
 export function isNewLoss({ lost }: Shard, id: ShardId, successor: ShardId): boolean {
   const known = lost.get(id);
   return known === undefined || (known.successor === "" && successor !== "");
 }
 
-/** Ends all dealings with another shard, which is lost. */
+/** Records another shard as lost, and ends its migrations to this shard and the unfenced ones from this shard. */
 export function declareLost(shard: Shard, id: ShardId, lost: LostShard): void {
   if (!isNewLoss(shard, id, lost.successor)) return;
   shard.lost.set(id, lost);
@@ -27,7 +28,7 @@ export function declareLost(shard: Shard, id: ShardId, lost: LostShard): void {
   for (const incoming of [...shard.incomingMigrations.values()]) {
     if (incoming.source !== id) continue;
     shard.refuse(incoming);
-    // If the lost shard lives and heard of the refusal, it would serve the slots again.
+    // If the lost shard is alive and learned of the refusal, it would serve the slots again.
     shard.forget(incoming.id);
   }
   for (const outgoing of shard.outgoingMigrations.values())
@@ -37,8 +38,8 @@ export function declareLost(shard: Shard, id: ShardId, lost: LostShard): void {
 }
 
 /**
- * Puts `successor` in the place of the barred shard `id`; `owners` are all shards with the slots that they have from here on.
- * False when another shard has that place, or the successor is barred itself.
+ * Replaces the lost shard `id` by `successor`; `owners` are all shards with their new slots. False if `id` is not declared lost or
+ * has another successor, or if the successor is itself declared lost.
  */
 export function replace(
   shard: Shard,
@@ -81,7 +82,7 @@ export function isOverruled(shard: Shard, { id, slots }: ShardGossip): boolean {
   return false;
 }
 
-/** This shard has been replaced: from here on it owns nothing, knows nobody and gets nothing. Its keys stay. */
+/** Records that this shard has been replaced: it loses all slots, forgets all other shards, and gets no new slots. Its keys stay. */
 export function markReplaced(shard: Shard): void {
   for (const outgoing of [...shard.outgoingMigrations.values()]) drop(shard, outgoing);
   shard.incomingMigrations.clear();
@@ -93,7 +94,7 @@ export function markReplaced(shard: Shard): void {
   shard.revision++;
 }
 
-/** Whether `retire` has happened. */
+/** Whether `markReplaced` was applied to this shard. */
 export function isReplaced({ id, lost }: Shard): boolean {
   return lost.has(id);
 }

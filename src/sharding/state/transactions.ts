@@ -1,4 +1,4 @@
-// One shard's share of the cross-shard transactions, as its log has it (docs/safety.md has the protocol).
+// One shard's replicated state of cross-shard transactions (docs/safety.md has the protocol).
 //
 //   prepared    parts whose keys are locked. Only the decision of the transaction's home ends one.
 //   decisions   at the home: commits that some participant may not have finished
@@ -18,7 +18,7 @@ export interface PreparedPart extends Footprint {
   readonly texts: readonly string[];
 }
 
-/** For each participant but the home, how it is to finish. */
+/** For each participant except the home, the texts with which it is to finish. */
 export type Decision = ReadonlyMap<ShardId, readonly string[]>;
 
 /** An id begins with the time at which its transaction began, in milliseconds since 1970. */
@@ -34,20 +34,20 @@ export class Transactions {
   readonly ended = new Map<string, boolean>();
   /** How many parts were ever prepared here. Backups compare it (sharding/entries/cross-shard/quiesce.ts). */
   preparedCount = 0;
-  /** Of all prepared parts. */
+  /** The locks of all prepared parts. */
   readonly locks = new LockSet();
-  /** Rises whenever locks are taken or released; of this node alone. */
+  /** Rises whenever locks are taken or released. Not replicated. */
   revision = 0;
-  /** The replies of ended parts, for a coordinator that asks again; of this node alone. */
+  /** The replies of ended parts, for a coordinator that asks again. Not replicated. */
   readonly #replies = new Map<string, readonly string[]>();
   #repliesBytes = 0;
 
-  /** Another shard may still need this one. */
+  /** Whether a transaction is prepared or unfinished, so that another shard may still need this shard. */
   get isOpen(): boolean {
     return this.prepared.size + this.decisions.size > 0;
   }
 
-  /** The id is neither prepared nor ended, and the keys are not locked. */
+  /** Requires that the id is neither prepared nor ended, and that the keys are not locked. */
   prepare(id: string, part: PreparedPart): void {
     this.prepared.set(id, part);
     this.preparedCount++;

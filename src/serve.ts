@@ -150,7 +150,7 @@ class ServingProcess {
     try {
       this.#serving.server.listen();
       this.#openWebPort();
-      this.#serving.node.start();
+      this.#serving.node.life.start();
     } catch (error) {
       if (!(error instanceof ListenError || error instanceof StorageError || error instanceof DiskError))
         throw error;

@@ -113,7 +113,7 @@ export class ServingNode {
       unblock: (client, how, done) => router.unblock(client, how, done),
       pause: router.pause,
       acceptPeer: (connection, hello) => this.node.acceptPeer(connection, hello),
-      sendRdb: (connection) => this.node.sendRdb(connection),
+      sendRdb: (connection) => this.node.snapshots.sendRdb(connection),
       shutdown: this.shutdown,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
@@ -178,10 +178,10 @@ export class ServingNode {
       openRequests: () => this.node.openRequests,
       isLeading: () => this.node.leading,
       prepare: (done) =>
-        this.node.prepareShutdown(() => leaveIfAsked({ clock, config, logger, node: this.node }, done)),
+        this.node.life.prepareShutdown(() => leaveIfAsked({ clock, config, logger, node: this.node }, done)),
       end: () => {
         this.server.close();
-        this.node.stop();
+        this.node.life.stop();
         events.ended();
       },
     });

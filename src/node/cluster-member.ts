@@ -355,11 +355,6 @@ export class ClusterMember {
     );
   }
 
-  /** Requests here that wait for keys. */
-  get blockedRequests(): number {
-    return this.blocked.count;
-  }
-
   /** Something is wanted of this node: it looks at its clocks as often as it is configured to. Cheap. */
   wake(): void {
     this.ticks.wake();

@@ -1,124 +1,70 @@
 // A node as the rest of the server sees it: where requests go, and what commands ask of the cluster. How a node becomes and ceases to be
 // a member is in `node-life.ts`, the work of a member in `cluster-member.ts`, and Raft's rules are in `raft/`.
+// The parts of `ClusterPort` are implemented in `ports/`.
 
-import { assert } from "../base/assert.ts";
 import { viewFor } from "../commands/cluster/members.ts";
 import type { PeerHello } from "../engine/ports/client-port.ts";
-import type {
-  ClusterNodeView,
-  ClusterPort,
-  ExportedSnapshot,
-  SentElsewhere,
-} from "../engine/ports/cluster-port.ts";
+import type { ClusterNodeView, ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
 import type { HaltPort } from "../engine/ports/halt-port.ts";
-import { stateDigest } from "../keyspace/snapshots/snapshot.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
-import { refusals } from "../peer/hello.ts";
 import { type Member, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
-import type { Reply } from "../resp/reply.ts";
 import { addressFor, announcedIn, type ClientLink } from "../sharding/state/client-address.ts";
 import { noPins, type Pins } from "../sharding/state/pins.ts";
 import type { ShardGossip } from "../sharding/state/remote-shard.ts";
 import { Shard } from "../sharding/state/shard.ts";
-import type { SlotRange } from "../sharding/state/slots.ts";
-import type { ReplyValue } from "../resp/reply-parser.ts";
-import type { AddResult } from "./membership/administration.ts";
 import { clusterNodeViews } from "./membership/cluster-view.ts";
 import type { Coordinator } from "../sharding/coordination/cross-shard/coordinator.ts";
-import { ClusterMember } from "./cluster-member.ts";
+import type { ClusterMember } from "./cluster-member.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
-import { askLeader, callNode, replyOf } from "./requests/node-call.ts";
-import { noMajority } from "./membership/majority.ts";
 import type { MemberDisposition } from "./member-options.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
-import { type RemotePipeline, sendElsewhere } from "./requests/remote-call.ts";
-import { askAs, writeAs } from "./requests/own-call.ts";
-import { executeOn } from "./own-data.ts";
 import { gossipOfMember } from "../sharding/coordination/shard-gossip.ts";
 import type { RemoteShardProxy } from "../sharding/coordination/remote-shard-proxy.ts";
 import { isForOwnSlot, slotRefusal } from "../sharding/coordination/slot-admission.ts";
-import { RdbTransfer } from "./snapshots/rdb-transfer.ts";
 import { redirection } from "./requests/redirection.ts";
-import type { Done, Request, Requester } from "./requests/request.ts";
-import type { SnapshotFormat } from "./snapshots/snapshot-maker.ts";
+import type { Request, Requester } from "./requests/request.ts";
 import type { KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
-import type { Newcomer } from "../raft/types.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keyspaceStatusOf, raftStatusOf } from "./status-of.ts";
 import { NodeLife, type Prospect } from "./node-life.ts";
+import { NodeMembership } from "./ports/membership.ts";
+import { NodeSnapshots } from "./ports/snapshots.ts";
+import { NodeCalls } from "./ports/calls.ts";
+import { NodeDiagnostics } from "./ports/diagnostics.ts";
 
 /** What becomes of a data command that comes in now; `refuse` while the node is no member. */
 export type Disposition = MemberDisposition | "refuse";
 
 export class ClusterNode implements ClusterPort, StatusSource {
+  readonly life: NodeLife;
+  readonly membership: NodeMembership;
+  readonly snapshots: NodeSnapshots;
+  readonly calls: NodeCalls;
+  readonly diagnostics: NodeDiagnostics;
   readonly #options: ClusterNodeOptions;
-  readonly #life: NodeLife;
 
   constructor(options: ClusterNodeOptions) {
     this.#options = options;
-    this.#life = new NodeLife(options);
+    this.life = new NodeLife(options);
+    this.membership = new NodeMembership(this.life, options, () => this.leaderError());
+    this.snapshots = new NodeSnapshots(this.life, options.clock);
+    this.calls = new NodeCalls(this, this.life, options);
+    this.diagnostics = new NodeDiagnostics(this.life, options);
   }
 
   // ── Its life ────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  /** As `NodeLife.start`. */
-  start(): void {
-    this.#life.start();
-  }
-
-  /** As `NodeLife.prepareShutdown`. */
-  prepareShutdown(done: () => void): void {
-    this.#life.prepareShutdown(done);
-  }
-
-  /** Stops all work and closes all files; the process may end. */
-  stop(): void {
-    this.#life.stop();
-  }
-
-  get isLeaving(): boolean {
-    return this.#life.isLeaving;
-  }
-
-  init(
-    clusterId: string | undefined,
-    slots: readonly SlotRange[] | null = null,
-  ): { readonly clusterId: string } | { readonly error: string } {
-    return this.#life.init(clusterId, slots);
-  }
 
   /** Founds a cluster without slots, for what is to be there before it has any; false when this node belongs to one or is to join others. */
   foundWithoutSlots(): boolean {
     const { config } = this.#options;
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
-    return !isToJoin && !("error" in this.init(undefined, []));
+    return !isToJoin && !("error" in this.life.init(undefined, []));
   }
 
   get prospect(): Prospect | null {
-    return this.#life.prospect;
-  }
-
-  join(addresses: readonly Address[], replacedId: NodeId, done: Done): void {
-    this.#life.join(addresses, replacedId, done);
-  }
-
-  leave(done: Done): void {
-    const { nodeId } = this;
-    const remove = (removed: Done): void => {
-      if (this.leading) this.removeNode(nodeId, removed);
-      else this.askLeader(["RAFT.NODE", "REMOVE", String(nodeId)], removed);
-    };
-    this.#life.leave(remove, done);
-  }
-
-  bootstrapFields(): readonly string[] {
-    return this.#life.bootstrapFields();
-  }
-
-  promiseFounder(address: string, gaveWay: readonly string[]): boolean {
-    return this.#life.promiseFounder(address, gaveWay);
+    return this.life.prospect;
   }
 
   // ── Requests ────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -182,7 +128,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   /** The error reply to a data command while `disposition` is `redirect` or `refuse`. */
   refusal(call: SlottedCall, link: ClientLink): string {
-    const leader = this.#member?.whereToGo ?? this.#life.replacingLeader;
+    const leader = this.#member?.whereToGo ?? this.life.replacingLeader;
     if (leader === null) return this.#noClusterError() ?? errors.clusterDown;
     const elsewhere = this.shardRefusal(call, link);
     if (elsewhere !== null) return elsewhere;
@@ -262,11 +208,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   get state(): NodeState {
     const member = this.#member;
-    return member?.isReplaying === true && member.haltError === null ? "loading" : this.#life.state;
+    return member?.isReplaying === true && member.haltError === null ? "loading" : this.life.state;
   }
 
   get clusterId(): string {
-    return this.#life.clusterId;
+    return this.life.clusterId;
   }
 
   get nodeId(): NodeId {
@@ -275,7 +221,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   /** The member at work, for those who check it from outside; null before this node is one and after. */
   get member(): ClusterMember | null {
-    return this.#life.member;
+    return this.life.member;
   }
 
   get currentTerm(): number {
@@ -301,7 +247,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   #noClusterError(): string | null {
-    const { state } = this.#life;
+    const { state } = this.life;
     if (state === "uninitialized") return errors.noCluster;
     if (state === "replacing") return errors.replacing;
     return state === "joining" ? errors.noClusterJoining : null;
@@ -329,88 +275,8 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return views.map((view) => viewFor(link, view));
   }
 
-  levelError(level: number): string | null {
-    const needed = this.#present().level;
-    return level < needed ? refusals.level(level, needed) : null;
-  }
-
-  addNode(newcomer: Newcomer, done: (result: AddResult) => void): void {
-    const member = this.#present();
-    const error = this.leaderError();
-    if (error === null) return member.administration.addNode(newcomer, done);
-    done({ error: error === errors.clusterDown ? (noMajority(member) ?? error) : error });
-  }
-
-  moveNode(id: number, address: Address, done: (result: AddResult) => void): void {
-    const member = this.#present();
-    member.transport.tryAt(id, address);
-    const error = this.leaderError();
-    if (error === null) member.administration.moveNode(id, address, done);
-    else done({ error });
-  }
-
-  replaceNode(id: number, by: Newcomer, done: (result: AddResult) => void): void {
-    this.#present().administration.replaceNode(id, by, done);
-  }
-
-  removeNode(id: number, done: Done): void {
-    this.#present().administration.removeNode(id, done);
-  }
-
-  setVoting(id: number, mayVote: boolean, done: Done): void {
-    this.#present().administration.setVoting(id, mayVote, done);
-  }
-
-  transferLeadership(target: number, done: Done): void {
-    this.#present().administration.transferLeadership(target, done);
-  }
-
-  timeoutNow(): string | null {
-    return this.#present().administration.timeoutNow();
-  }
-
   get halts(): HaltPort | null {
     return this.#member === null ? null : this.#present().haltRecovery;
-  }
-
-  save(done: Done): void {
-    this.#present().compactor.request(done);
-  }
-
-  get isSaving(): boolean {
-    return (this.#member?.compactor.making ?? null) !== null;
-  }
-
-  get lastSaveSeconds(): number | null {
-    return this.#member?.compactor.last?.atSeconds ?? null;
-  }
-
-  lendSnapshot(
-    format: SnapshotFormat,
-    done: (result: ExportedSnapshot | { readonly error: string }) => void,
-  ): void {
-    this.#present().lending.create(format, done);
-  }
-
-  readSnapshot(id: string, offset: number, count: number): string | null {
-    return this.#member?.lending.read(id, offset, count) ?? null;
-  }
-
-  giveBackSnapshot(id: string): boolean {
-    return this.#member?.lending.giveBack(id) === true;
-  }
-
-  /** Sends all data on `connection` as an RDB file, and ends it; only a member is asked for them. */
-  sendRdb(connection: Connection): ConnectionHandlers {
-    return new RdbTransfer(connection, this.#present().lending, this.#options.clock);
-  }
-
-  usedNodeIds(): readonly number[] {
-    return this.#member?.raft.membership.usedIds ?? [];
-  }
-
-  executeLocally(args: readonly string[], reply: Reply): void {
-    executeOn(this.#member?.replica.stateMachine, args, reply, this.#options);
   }
 
   catchUp(done: (hasCaughtUp: boolean) => void): boolean {
@@ -430,51 +296,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member !== null && this.#member.rules.sharesSettings;
   }
 
-  write(args: readonly string[], done: Done): void {
-    writeAs(this, this.#options.commands, args, done);
-  }
-
-  ask(
-    call: { readonly args: readonly string[]; readonly dbIndex: number },
-    done: (answer: ReplyValue) => void,
-  ): void {
-    askAs(this, this.#options.commands, call, done);
-  }
-
-  sendElsewhere(sent: RemotePipeline, done: (result: SentElsewhere) => void): void {
-    sendElsewhere(this.#options, sent, done);
-  }
-
-  askOther(address: Address, args: readonly string[], done: (answer: ReplyValue | null) => void): void {
-    callNode(this.#options, { address, args }, (answer) => done(replyOf(answer)));
-  }
-
   get shardGossip(): ShardGossip | null {
     const member = this.#member;
     if (member === null) return null;
     return gossipOfMember(this.keyspace?.shard ?? Shard.first(this.clusterId), member);
-  }
-
-  askLeader(args: readonly string[], done: Done): void {
-    askLeader(this.#options, this.#present().leader, args, done);
-  }
-
-  digest(): { readonly appliedIndex: number; readonly digest: string } {
-    const replica = this.#member?.replica;
-    replica?.finishEntry();
-    const machine = replica?.stateMachine;
-    return {
-      appliedIndex: machine?.appliedIndex ?? 0,
-      digest: machine === undefined ? "" : stateDigest(machine.keyspace),
-    };
-  }
-
-  traceWrites(entries: number): void {
-    this.#member?.trace.keep(entries);
-  }
-
-  writeTrace(): readonly string[] {
-    return this.#member?.trace.report() ?? [];
   }
 
   peerError(hello: PeerHello): string | null {
@@ -493,7 +318,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   raftStatus(): RaftStatus {
     const { state, clusterId } = this;
-    const { leaders } = this.#life;
+    const { leaders } = this.life;
     return raftStatusOf({ state, clusterId, leaders }, this.#member, this.#options.clock.monotonicMs());
   }
 
@@ -514,13 +339,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   get #member(): ClusterMember | null {
-    return this.#life.member;
+    return this.life.member;
   }
 
   #present(): ClusterMember {
-    assert(this.#member !== null, "a member of a cluster");
-    // Whoever needs it has something for it to do.
-    this.#member.wake();
-    return this.#member;
+    return this.life.wakeMember();
   }
 }

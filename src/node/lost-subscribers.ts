@@ -6,11 +6,13 @@ import type { ClusterMember } from "./cluster-member.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
 
+type ClearingMember = Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">;
+
 export class LostSubscribers {
-  readonly #member: Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">;
+  readonly #member: ClearingMember;
   #isClearing = false;
 
-  constructor(member: Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">) {
+  constructor(member: ClearingMember) {
     this.#member = member;
   }
 

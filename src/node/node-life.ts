@@ -35,6 +35,7 @@ import type { ClusterNodeOptions } from "./node-options.ts";
 import type { Done } from "./requests/request.ts";
 import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
 import type { NodeState } from "./status.ts";
+import type { LifePort } from "../engine/ports/life-port.ts";
 
 /** How long JOIN waits for this node to vote before it answers all the same. */
 const joinSettleMs = 2000;
@@ -47,7 +48,7 @@ export interface Prospect {
 }
 
 /** From the start of the process to its end; a node is a member of one cluster at a time. */
-export class NodeLife {
+export class NodeLife implements LifePort {
   readonly leaders = new LeaderHistory();
   readonly #options: ClusterNodeOptions;
   /** Drawn at start: tells this process that it is talking to itself. */
@@ -76,6 +77,13 @@ export class NodeLife {
 
   /** The member at work; null before this node is one and after. */
   get member(): ClusterMember | null {
+    return this.#member;
+  }
+
+  /** The member, which must exist. It stops idling, because the caller has work for it. */
+  wakeMember(): ClusterMember {
+    assert(this.#member !== null, "a member of a cluster");
+    this.#member.wake();
     return this.#member;
   }
 
@@ -212,7 +220,7 @@ export class NodeLife {
     this.#options.events.changed();
   }
 
-  /** As `ClusterPort.leave`; `remove` has the others take this node out, if there are any. */
+  /** As `MembershipPort.leave`; `remove` has the others take this node out, if there are any. */
   leave(remove: (done: Done) => void, done: Done): void {
     const member = this.#member;
     if (member === null || this.isLeaving || this.#left !== null) return done(errors.leavingAlready);
@@ -288,10 +296,10 @@ export class NodeLife {
 
   // ── Becoming a member ───────────────────────────────────────────────────────────────────────────────────────────
 
-  /** As `ClusterPort.init`. */
+  /** As `LifePort.init`. */
   init(
     clusterId: string | undefined,
-    slots: readonly SlotRange[] | null,
+    slots: readonly SlotRange[] | null = null,
   ): { readonly clusterId: string } | { readonly error: string } {
     if (this.#state !== "uninitialized") return { error: errors.clusterAlreadyMember };
     if (!this.#options.config.get("voting")) return { error: errors.nonVotingFounder };

@@ -10,13 +10,19 @@ import type { ClusterMember } from "./cluster-member.ts";
 import { announcedOf, announcingOptions } from "./configured.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { prioritySettingOf } from "./membership/leader-priority.ts";
-import { ownClientOf, writeAs } from "./requests/own-call.ts";
+import { type LeadingMember, ownClientOf, writeAs } from "./requests/own-call.ts";
+
+type PublishingMember = Pick<
+  ClusterMember,
+  "followerReads" | "id" | "isLoading" | "isStopped" | "replica" | "rules" | "wake"
+> &
+  LeadingMember;
 
 export interface OwnSettingsOptions extends Pick<
   ClusterMemberOptions,
   "clock" | "commands" | "config" | "files"
 > {
-  readonly member: ClusterMember;
+  readonly member: PublishingMember;
 }
 
 /** After a write has failed. */

@@ -5,6 +5,8 @@ import { type NodeId, noNode, type Role, type Term } from "../raft/types.ts";
 import type { Logger } from "../base/logger.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
+type AnnouncingMember = Pick<ClusterMember, "lastLeaderId" | "raft" | "replica" | "transport" | "wake">;
+
 interface Announced {
   readonly role: Role | null;
   readonly leaderId: NodeId;
@@ -15,7 +17,7 @@ interface Announced {
 
 /** One for each member. */
 export class RoleAnnouncer {
-  readonly #member: ClusterMember;
+  readonly #member: AnnouncingMember;
   readonly #logger: Logger;
   #announced: Announced = {
     role: null,
@@ -25,7 +27,7 @@ export class RoleAnnouncer {
     isTermDurable: true,
   };
 
-  constructor(member: ClusterMember, logger: Logger) {
+  constructor(member: AnnouncingMember, logger: Logger) {
     this.#member = member;
     this.#logger = logger;
   }

@@ -20,14 +20,7 @@ import { Defragmentation } from "./replica/defragmentation.ts";
 /** The member whose work is looked at. */
 export type TickingMember = Pick<
   ClusterMember,
-  | "blockedRequests"
-  | "checkpoint"
-  | "compactor"
-  | "copyWaits"
-  | "disposition"
-  | "openRequests"
-  | "raft"
-  | "replica"
+  "blocked" | "checkpoint" | "compactor" | "copyWaits" | "disposition" | "openRequests" | "raft" | "replica"
 >;
 
 export interface TicksOptions {
@@ -182,7 +175,7 @@ export class Ticks {
     if (member.disposition === "wait" || raft.leaderId === noNode) return false;
     if (raft.lastIndex !== member.checkpoint.index || replica.sync.isUnderWay) return false;
     if (replica.isDiskFull || raft.fullness !== null || member.compactor.making !== null) return false;
-    if (member.openRequests + member.blockedRequests + member.copyWaits.count + keyspace.waiters.count > 0)
+    if (member.openRequests + member.blocked.count + member.copyWaits.count + keyspace.waiters.count > 0)
       return false;
     return nextDeadlineMs > clock.wallMs() + restMs;
   }

@@ -10,7 +10,7 @@ export interface LeavingOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly logger: Logger;
-  readonly node: Pick<ClusterPort, "leave" | "nodeId" | "slots">;
+  readonly node: Pick<ClusterPort, "membership" | "nodeId" | "slots">;
 }
 
 /** Members change one at a time, and several nodes may be leaving. */
@@ -41,7 +41,7 @@ export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, do
       problem = `fewer than ${votersMin} voters would be left`;
       return end(false);
     }
-    node.leave((error) => {
+    node.membership.leave((error) => {
       if (error === null) return end(true);
       problem = error;
       clock.after(retryMs, attempt);

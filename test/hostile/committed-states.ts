@@ -15,7 +15,7 @@ export class CommittedStates {
       const { commitIndex } = process.node.raftStatus().log;
       expect(commitIndex).toBeGreaterThanOrEqual(this.#committed.get(process) ?? 0);
       this.#committed.set(process, commitIndex);
-      const { appliedIndex, digest } = process.node.digest();
+      const { appliedIndex, digest } = process.node.diagnostics.digest();
       const digests = this.#digests.get(process) ?? new Map<number, string>();
       const known = digests.get(appliedIndex);
       if (known !== undefined) this.compared++;

@@ -30,5 +30,7 @@ test("redisraft #14: all data is there on the next leader, and the next", () => 
     expect(values).toEqual(keys);
     world.settle();
   }
-  expect(new Set(world.machines.map(({ process }) => process?.node.digest().digest)).size).toBe(1);
+  expect(new Set(world.machines.map(({ process }) => process?.node.diagnostics.digest().digest)).size).toBe(
+    1,
+  );
 });

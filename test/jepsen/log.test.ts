@@ -217,7 +217,7 @@ test("redisraft #53: a follower overwrites nothing at or below its commit index,
   const [follower = ""] = othersThan(world, leaderOf(world));
   const node = world.machine(follower).process!.node;
   const { commitIndex } = node.raftStatus().log;
-  const { digest } = node.digest();
+  const { digest } = node.diagnostics.digest();
   const impostor = new PeerImpostor(world, "evil");
   cutOff(world, follower);
   const term = node.currentTerm + 5;
@@ -230,7 +230,7 @@ test("redisraft #53: a follower overwrites nothing at or below its commit index,
     impostor.ownLink(follower, "bulk", 666).say(frameType.appendEntries, withEntry, [record]);
     world.run(2);
     expect(node.raftStatus().log.commitIndex).toBe(commitIndex);
-    expect(node.digest().digest).toBe(digest);
+    expect(node.diagnostics.digest().digest).toBe(digest);
   }
   impostor.closeAll();
   world.settle();

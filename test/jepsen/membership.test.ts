@@ -140,7 +140,7 @@ testHistories(
     for (const machine of world.running) {
       if (machine === victim) continue;
       expect(machine.process?.node.slots().map(({ host }) => host)).not.toContain(victim.name);
-      expect(machine.process?.node.usedNodeIds()).toContain(id);
+      expect(machine.process?.node.membership.usedNodeIds()).toContain(id);
     }
     return { removed: 1 };
   },

@@ -80,7 +80,7 @@ test("redisraft #52: a snapshot older than a node's state changes nothing, and i
   world.settle();
   const [name = ""] = othersThan(world, leader.name);
   const machine = world.machine(name);
-  const before = machine.process?.node.digest();
+  const before = machine.process?.node.diagnostics.digest();
   const impostor = new PeerImpostor(world, "evil");
   const made: string[] = [];
   meddle(machine, snapshotsPath, (file) => (made.push(file.path), file));
@@ -89,14 +89,18 @@ test("redisraft #52: a snapshot older than a node's state changes nothing, and i
   sendSnapshot(link, { term, id: snapshotIdOf(head.point, bytes), bytes });
   world.run(500);
   expect(made).toEqual([]);
-  expect(machine.process?.node.digest()).toEqual(before as { appliedIndex: number; digest: string });
+  expect(machine.process?.node.diagnostics.digest()).toEqual(
+    before as { appliedIndex: number; digest: string },
+  );
   // Nor does it when it goes by another name.
   const id = snapshotIdOf({ index: 10_000, term }, bytes);
   sendSnapshot(impostor.link(name, "bulk", leader.process?.node.nodeId ?? 0), { term, id, bytes });
   world.run(500);
   expect(made.length).toBeGreaterThan(0);
   expect(machine.disk.list(snapshotsPath)).toEqual([]);
-  expect(machine.process?.node.digest()).toEqual(before as { appliedIndex: number; digest: string });
+  expect(machine.process?.node.diagnostics.digest()).toEqual(
+    before as { appliedIndex: number; digest: string },
+  );
   impostor.closeAll();
   expectAgreement(world);
 });
@@ -151,7 +155,7 @@ test("redisraft #449, #519: the leader's snapshot comes in while a node loads it
   for (const { name } of world.running) compact(world, name);
   loader.start();
   world.runUntil("the leader's snapshot", () => receivedBy(loader) === 1);
-  const { appliedIndex } = loader.process!.node.digest();
+  const { appliedIndex } = loader.process!.node.diagnostics.digest();
   for (let ms = 0; ms < 3000; ms += 50) {
     world.run(50);
     expect(appliedBy(world, loader.name)).toBeGreaterThanOrEqual(appliedIndex);
@@ -179,8 +183,8 @@ test("redisraft #449, #519: the leader's snapshot comes in while a node makes it
   const answers = sendAll(world, name, "RAFT.DEBUG COMPACT");
   // It lasts only a few milliseconds.
   const { node } = world.machine(name).process!;
-  while (!node.isSaving && answers.length === 0) world.run(1);
-  expect([node.isSaving, receivedBy(world.machine(name))]).toEqual([true, 0]);
+  while (!node.snapshots.isSaving && answers.length === 0) world.run(1);
+  expect([node.snapshots.isSaving, receivedBy(world.machine(name))]).toEqual([true, 0]);
   world.runUntil("the leader's snapshot", () => receivedBy(world.machine(name)) === 1);
   world.runUntil("an answer", () => answers.length > 0);
   expect(answers).toEqual(["OK"]);
@@ -234,12 +238,14 @@ test("redisraft #487: nor does one end a node to which it is sent", () => {
   const impostor = new PeerImpostor(world, "evil");
   for (const other of othersThan(world, straggler.name)) world.network.cut(other, straggler.name);
   expect(straggler.start()).toBe(true);
-  const before = straggler.process?.node.digest();
+  const before = straggler.process?.node.diagnostics.digest();
   const link = impostor.link(straggler.name, "bulk", leader.process?.node.nodeId ?? 0);
   sendSnapshot(link, { term, id: snapshotIdOf(head.point, newer), bytes: newer });
   world.run(500);
   expect(straggler.isRunning).toBe(true);
-  expect(straggler.process?.node.digest()).toEqual(before as { appliedIndex: number; digest: string });
+  expect(straggler.process?.node.diagnostics.digest()).toEqual(
+    before as { appliedIndex: number; digest: string },
+  );
   expect(straggler.disk.list(snapshotsPath)).toEqual([]);
   impostor.closeAll();
   expectAgreement(world);

@@ -36,7 +36,7 @@ export function compact(world: VirtualWorld, name: string): void {
 /** Ends all faults; then every node has the same data. */
 export function expectAgreement(world: VirtualWorld): void {
   world.settle();
-  const states = world.running.map(({ process }) => process?.node.digest());
+  const states = world.running.map(({ process }) => process?.node.diagnostics.digest());
   for (const state of states) expect(state).toEqual(states[0]);
 }
 

@@ -69,7 +69,7 @@ test("redisraft #44: a snapshot made from a snapshot knows who belongs to the cl
           .map(({ host }) => host)
           .sort(),
       ).toEqual(members);
-      expect(node?.usedNodeIds()).toContain(id);
+      expect(node?.membership.usedNodeIds()).toContain(id);
     }
   }
 });

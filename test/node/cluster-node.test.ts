@@ -99,7 +99,7 @@ describe("ClusterNode", () => {
     const beforeMs = leftMs();
     world.run(300);
     expect(beforeMs - leftMs()).toBeWithin(300, 320);
-    const digests = ["n1", "n2"].map((name) => world.machine(name).process?.node.digest());
+    const digests = ["n1", "n2"].map((name) => world.machine(name).process?.node.diagnostics.digest());
     expect(digests[0]).toEqual(digests[1]!);
   });
 
@@ -224,7 +224,7 @@ function emptyNode(expectedNodes = 0): { node: ClusterNode; disk: MemoryDisk; fa
       failed: (error) => void failures.push(error.message),
     },
   });
-  node.start();
+  node.life.start();
   return { node, disk, failures };
 }
 
@@ -232,7 +232,7 @@ describe("a disk that refuses ends the node", () => {
   test("when it founds a cluster", () => {
     const { node, disk, failures } = emptyNode();
     disk.failNextSync();
-    node.init(undefined);
+    node.life.init(undefined);
     expect(failures.length).toBe(1);
     expect(failures[0]).toMatch(/^cannot sync .*: EIO$/);
   });
@@ -240,7 +240,7 @@ describe("a disk that refuses ends the node", () => {
   test("when it promises to join a founder", () => {
     const { node, disk, failures } = emptyNode(2);
     disk.failNextSync();
-    node.promiseFounder("n1:6379", []);
+    node.life.promiseFounder("n1:6379", []);
     expect(failures).toEqual(["cannot sync /data/promise.new: EIO"]);
   });
 });

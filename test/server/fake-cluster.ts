@@ -2,20 +2,23 @@
 
 import { sharedSettingsLevel } from "../../src/base/version.ts";
 import type { PeerHello } from "../../src/engine/ports/client-port.ts";
-import type {
-  ClusterNodeView,
-  ClusterPort,
-  ExportedSnapshot,
-  SentElsewhere,
-} from "../../src/engine/ports/cluster-port.ts";
+import type { ClusterNodeView, ClusterPort } from "../../src/engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";
 import { formatSlots, type SlotRange } from "../../src/sharding/state/slots.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { nothingAnnounced } from "../../src/sharding/state/client-address.ts";
+import type { ExportedSnapshot } from "../../src/engine/ports/snapshots-port.ts";
+import type { SentElsewhere } from "../../src/engine/ports/calls-port.ts";
 
 export class FakeCluster implements ClusterPort, StatusSource {
+  readonly life = this;
+  readonly membership = this;
+  readonly snapshots = this;
+  readonly calls = this;
+  readonly diagnostics = this;
+  readonly administration = this;
   clusterId = "0123456789abcdef0123456789abcdef";
   nodeId = 7;
   currentTerm = 3;

@@ -56,7 +56,7 @@ export class Serving {
       clientCount: () => this.server.clientCount,
       openRequests: () => 0,
       isLeading: () => cluster.leading,
-      prepare: (done) => cluster.transferLeadership(0, () => done()),
+      prepare: (done) => cluster.membership.administration.transferLeadership(0, () => done()),
       end: () => {
         this.server.close();
         this.ended.resolve();

@@ -43,11 +43,11 @@ const failover: LocalCommand = {
     if (option === "takeover")
       return refuse(context, "failover takeover", "a leader must be elected by a majority");
     if (option === "force") {
-      const failure = cluster.timeoutNow();
+      const failure = cluster.membership.administration.timeoutNow();
       return failure === null ? reply.ok() : reply.error(failure);
     }
     if (!members.some(({ leader }) => leader)) return reply.error(errors.failoverWithoutMaster);
-    cluster.askLeader(["RAFT.TRANSFER_LEADER", String(cluster.nodeId)], outcomeLater(client));
+    cluster.calls.askLeader(["RAFT.TRANSFER_LEADER", String(cluster.nodeId)], outcomeLater(client));
   },
 };
 

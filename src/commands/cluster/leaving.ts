@@ -61,14 +61,14 @@ const forget: LocalCommand = {
     if (member.myself) return reply.error(errors.forgetMyself);
     if (member === master) return reply.error(errors.forgetMaster);
     const done = outcomeLater(client);
-    if (cluster.leading) cluster.removeNode(member.id, done);
-    else cluster.askLeader(["RAFT.NODE", "REMOVE", String(member.id)], done);
+    if (cluster.leading) cluster.membership.administration.removeNode(member.id, done);
+    else cluster.calls.askLeader(["RAFT.NODE", "REMOVE", String(member.id)], done);
   },
 };
 
 function isGone({ cluster }: LocalContext, name: string): boolean {
   const wanted = name.toLowerCase();
-  const past = cluster.usedNodeIds().find((id) => nodeName(cluster, id).toLowerCase() === wanted);
+  const past = cluster.membership.usedNodeIds().find((id) => nodeName(cluster, id).toLowerCase() === wanted);
   return past !== undefined && !cluster.slots().some(({ id }) => id === past);
 }
 
@@ -90,12 +90,12 @@ function forgetStranger(cluster: ClusterPort, { shardId, shard, nodeId }: Strang
   if (master === undefined || nodeId === undefined) return done(null);
   const address = addressParts(master.address);
   if (nodeId !== master.id)
-    return cluster.askOther(address, ["RAFT.NODE", "REMOVE", String(nodeId)], (answer) => {
+    return cluster.calls.askOther(address, ["RAFT.NODE", "REMOVE", String(nodeId)], (answer) => {
       if (answer === null) done(errors.timeoutNoReply);
       // It may have left a moment ago.
       else done(answer.kind === "error" && answer.text !== errors.nodeIdUnknown ? answer.text : null);
     });
-  cluster.askOther(
+  cluster.calls.askOther(
     address,
     ["RAFT.RELAY", shardId, shardedClusterCommand.name, "leave", shardId],
     (answer) => {
@@ -110,7 +110,7 @@ function forgetStranger(cluster: ClusterPort, { shardId, shard, nodeId }: Strang
 /** The others hear of it from this shard. */
 function recordOutgoing(cluster: ClusterPort, shardId: string, done: Done): void {
   const args = [shardedClusterCommand.name, "part", shardIdOf(cluster), shardId];
-  cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
+  cluster.calls.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
 }
 
 const replicate: LocalCommand = {
@@ -144,7 +144,9 @@ function replicateIn(context: LocalContext, target: RemoteShard, done: Done): vo
   const addresses = target.nodes.map(({ address }) => addressParts(address));
   const go = (error: string | null): void => {
     if (error !== null) return done(error);
-    cluster.leave((failure) => (failure === null ? cluster.join(addresses, 0, done) : done(failure)));
+    cluster.membership.leave((failure) =>
+      failure === null ? cluster.life.join(addresses, 0, done) : done(failure),
+    );
   };
   if (cluster.slots().length > 1) return go(null);
   const shard = cluster.keyspace?.shard ?? null;
@@ -155,7 +157,7 @@ function replicateIn(context: LocalContext, target: RemoteShard, done: Done): vo
 /** Has this shard, whose last node goes, take leave of all others: by one of them, which tells the rest. */
 function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
   const { id, remoteShards } = shard;
-  cluster.ask({ args: [shardedClusterCommand.name, "leave", id], dbIndex: 0 }, (answer) => {
+  cluster.calls.ask({ args: [shardedClusterCommand.name, "leave", id], dbIndex: 0 }, (answer) => {
     if (answer.kind === "error") return done(answer.text);
     tell([...remoteShards]);
   });
@@ -164,7 +166,7 @@ function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
     const [node] = remoteShard?.nodes ?? [];
     if (node === undefined) return done(null);
     const call = ["RAFT.RELAY", other, shardedClusterCommand.name, "part", other, id];
-    cluster.askOther(addressParts(node.address), call, (answer) => {
+    cluster.calls.askOther(addressParts(node.address), call, (answer) => {
       if (answer === null || answer.kind === "error") tell(rest);
       else done(null);
     });
@@ -193,18 +195,20 @@ const reset: LocalCommand = {
     const word = args[2]?.toLowerCase() ?? "soft";
     if (args.length > 3 || (word !== "soft" && word !== "hard")) return reply.error(errors.syntax);
     // redis-cli sends it to the node that it has had forgotten.
-    if (cluster.isLeaving || cluster.prospect !== null) return reply.ok();
+    if (cluster.life.isLeaving || cluster.prospect !== null) return reply.ok();
     const { keyspace } = cluster;
     const error = cluster.stateError() ?? (cluster.isLoading || keyspace === null ? errors.loading : null);
     if (error !== null || keyspace === null) return reply.error(error ?? errors.noCluster);
     const done = outcomeLater(client);
-    if (cluster.slots().length > 1) return cluster.leave(done);
+    if (cluster.slots().length > 1) return cluster.membership.leave(done);
     if (keyspace.databases.some(({ size }) => size > 0)) return done(shardErrors.resetWithKeys);
     const { shard } = keyspace;
     const isByItself = shard === null || isAlone(shard) || shard.shardedClusterId === noShardedCluster;
-    if (isByItself) return cluster.leave(done);
+    if (isByItself) return cluster.membership.leave(done);
     if (!mayLeave(shard)) return done(shardErrors.shardNeeded);
-    leaveOthers(cluster, shard, (failure) => (failure === null ? cluster.leave(done) : done(failure)));
+    leaveOthers(cluster, shard, (failure) =>
+      failure === null ? cluster.membership.leave(done) : done(failure),
+    );
   },
 };
 

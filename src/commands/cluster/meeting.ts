@@ -65,7 +65,7 @@ export function meetUntilDone(
     server.after(retryMs, () => meetUntilDone(context, address, done, retries - 1));
   };
   const ask = (call: readonly string[], then: (answer: ReplyValue | null) => void): void =>
-    cluster.askOther(address, ["RAFT.INTRODUCE", ...call], then);
+    cluster.calls.askOther(address, ["RAFT.INTRODUCE", ...call], then);
   ask([], (answer) => {
     const other = introductionIn(answer);
     if (other === null) {
@@ -81,15 +81,15 @@ export function meetUntilDone(
     }
     const own = introductionOf(cluster);
     if (own === null) {
-      const founded = cluster.prospect === null ? null : cluster.init(undefined, []);
+      const founded = cluster.prospect === null ? null : cluster.life.init(undefined, []);
       return again(founded !== null && "error" in founded ? founded.error : errors.loading);
     }
     const write = (call: readonly string[], then: (answer: ReplyValue | null) => void): void => {
       const args = introductionEntry(shardIdOf(cluster), call) ?? [];
-      cluster.ask({ args, dbIndex: 0 }, then);
+      cluster.calls.ask({ args, dbIndex: 0 }, then);
     };
     const askNode = (at: Address, call: readonly string[], then: (answer: ReplyValue | null) => void): void =>
-      cluster.askOther(at, ["RAFT.INTRODUCE", ...call], then);
+      cluster.calls.askOther(at, ["RAFT.INTRODUCE", ...call], then);
     unite({ asked: { ...own, write }, other: { ...other, write: ask }, askNode }, again);
   });
 }

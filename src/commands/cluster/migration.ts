@@ -123,7 +123,7 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
   const later = client.answerLater();
   const fail = (error: string): void => later.answer((out) => out.error(error));
   const address = addressParts(shard.remoteShards.get(source.id)?.nodes[0]?.address ?? "");
-  cluster.askOther(address, ["INFO", "keyspace", "raft_general"], (info) => {
+  cluster.calls.askOther(address, ["INFO", "keyspace", "raft_general"], (info) => {
     if (info?.kind !== "bulk") return fail(info?.kind === "error" ? info.text : errors.timeoutNoReply);
     const keyCount = [...info.text.matchAll(/:keys=(\d+)/g)].reduce(
       (sum, [, count]) => sum + Number(count),
@@ -133,7 +133,7 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
     const parts = partsWith(keyCount, slots, { shard, owner: source.id });
     const ids = moveIdsOf(task, parts.length);
     const moves = parts.flatMap((part, at) => [ids[at] ?? "", shard.id, formatSlots(part)]);
-    cluster.askOther(
+    cluster.calls.askOther(
       address,
       ["RAFT.RELAY", source.id, migrationEntryCommand.name, "begin", ...moves],
       (begun) => {
@@ -195,9 +195,11 @@ function cancel({ client, cluster }: LocalContext, tasks: readonly JobInView[]):
   for (const { source, args } of calls) {
     const node = shard?.remoteShards.get(source)?.nodes[0];
     if (node === undefined)
-      cluster.ask({ args, dbIndex: 0 }, (answer) => answered(answer.kind === "error" ? answer.text : null));
+      cluster.calls.ask({ args, dbIndex: 0 }, (answer) =>
+        answered(answer.kind === "error" ? answer.text : null),
+      );
     else
-      cluster.askOther(addressParts(node.address), ["RAFT.RELAY", source, ...args], (answer) => {
+      cluster.calls.askOther(addressParts(node.address), ["RAFT.RELAY", source, ...args], (answer) => {
         if (answer === null) answered(errors.timeoutNoReply);
         else answered(answer.kind === "error" ? answer.text : null);
       });

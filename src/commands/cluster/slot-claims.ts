@@ -65,7 +65,7 @@ function add(context: LocalContext, words: readonly string[]): void {
   const slots = slotsIn(words);
   if (typeof slots === "string") return reply.error(slots);
   if (cluster.prospect !== null) {
-    const founded = cluster.init(undefined, slots);
+    const founded = cluster.life.init(undefined, slots);
     if ("error" in founded) return reply.error(founded.error);
     return awaitService(context, outcomeLater(client));
   }
@@ -99,7 +99,7 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
   if (shard === null) return done(errors.noCluster);
   const args = [shardedClusterCommand.name, "claim", shard.id, formatSlots(slots), shard.shardedClusterId];
   const take = (): void =>
-    cluster.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
+    cluster.calls.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
   if (isBootstrapShard(shard)) return take();
   const founder = shard.remoteShards.get(bootstrapShardOf(shard))?.nodes[0];
   const { shardGossip } = cluster;
@@ -111,7 +111,7 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
     formatSlots(slots),
     ...gossipArgs({ ...shardGossip, slots: [] }),
   ];
-  cluster.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
+  cluster.calls.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
     if (answer === null) done(errors.timeoutNoReply);
     else if (answer.kind === "error") done(answer.text);
     else take();

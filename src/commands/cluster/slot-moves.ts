@@ -92,7 +92,7 @@ function begin(
     for (const [at, part] of parts.entries()) words.push(ids[at] ?? "", target ?? "", formatSlots(part));
   }
   const done = laterOf(client);
-  cluster.ask({ args: [migrationEntryCommand.name, "begin", ...words], dbIndex: 0 }, (answer) => {
+  cluster.calls.ask({ args: [migrationEntryCommand.name, "begin", ...words], dbIndex: 0 }, (answer) => {
     if (answer.kind === "error") done(answer.text);
     else
       done(answer.kind === "integer" && Number(answer.value) === 1 ? null : shardErrors.slotsNotServedHere);
@@ -226,7 +226,7 @@ const cancelSlotMigrations: LocalCommand = {
     let open = ids.length;
     let error: string | null = null;
     for (const id of ids) {
-      cluster.ask({ args: [migrationEntryCommand.name, "cancel", id], dbIndex: 0 }, (answer) => {
+      cluster.calls.ask({ args: [migrationEntryCommand.name, "cancel", id], dbIndex: 0 }, (answer) => {
         if (answer.kind === "error") error = answer.text;
         if (--open === 0) done(error);
       });
@@ -294,7 +294,7 @@ function beginAnywhere(context: LocalContext, job: Required<Job>, laterOf: typeo
   if (node === undefined) return reply.error(shardErrors.slotNotServed);
   const move = [job.id, shardWithNode(cluster, job.node) ?? "", formatSlots(job.slots)];
   const done = laterOf(client);
-  cluster.askOther(
+  cluster.calls.askOther(
     addressParts(node.address),
     ["RAFT.RELAY", owner, migrationEntryCommand.name, "begin", ...move],
     (answer) => {

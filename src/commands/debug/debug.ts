@@ -163,10 +163,12 @@ function answerSample({ reply }: LocalContext, args: readonly string[]): void {
 /** A snapshot is made from the last one and the log, as a node that starts reads them: it shows that they can be read. */
 function reload({ client, cluster, reply }: LocalContext, args: readonly string[]): void {
   if (args.length > 2) return reply.error(errors.reloadOptions);
-  const error = cluster.stateError() ?? (cluster.isSaving ? errors.saveInProgress : null);
+  const error = cluster.stateError() ?? (cluster.snapshots.isSaving ? errors.saveInProgress : null);
   if (error !== null) return reply.error(error);
   const later = client.answerLater();
-  cluster.save((failure) => later.answer((out) => (failure === null ? out.ok() : out.error(failure))));
+  cluster.snapshots.save((failure) =>
+    later.answer((out) => (failure === null ? out.ok() : out.error(failure))),
+  );
 }
 
 function setActiveExpire({ reply }: LocalContext, args: readonly string[]): void {

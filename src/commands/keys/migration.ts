@@ -8,9 +8,10 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, LocalCommand } from "../../engine/command.ts";
-import type { ClusterPort, SentElsewhere } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { changedSince, copiesArgs, copiesIn, handoverArgs, type KeyCopy } from "./handover.ts";
+import type { SentElsewhere } from "../../engine/ports/calls-port.ts";
 
 const defaultTimeoutMs = 1000;
 /** Keys that others change all the time are given up after so many copies, and stay. */
@@ -94,7 +95,7 @@ class Migration {
 
   #copy(keys: readonly string[]): void {
     this.#copiesMade++;
-    this.#cluster.ask({ args: copiesArgs(keys), dbIndex: this.#dbIndex }, (answer) => {
+    this.#cluster.calls.ask({ args: copiesArgs(keys), dbIndex: this.#dbIndex }, (answer) => {
       const copied = copiesIn(answer, keys);
       if (typeof copied === "string") return this.#fail(copied);
       if (copied.length > 0) return this.#send(copied);
@@ -115,7 +116,7 @@ class Migration {
       ...(mayReplace ? ["REPLACE"] : []),
     ]);
     const address = { host, port: Number(parseInteger(port) ?? 0) };
-    this.#cluster.sendElsewhere({ address, commands: [...opening, ...restoring], timeoutMs }, (sent) =>
+    this.#cluster.calls.sendElsewhere({ address, commands: [...opening, ...restoring], timeoutMs }, (sent) =>
       this.#sent(copied, opening.length, sent),
     );
   }
@@ -128,7 +129,7 @@ class Migration {
     const arrived = opening === undefined ? copied.filter((_, at) => isTaken(restored[at]?.kind)) : [];
     const failure = refusal ?? (problem === null ? null : errorFor.migrationInterrupted(problem));
     if (arrived.length === 0 || this.#options.isCopy) return this.#end(failure);
-    this.#cluster.ask({ args: handoverArgs(arrived), dbIndex: this.#dbIndex }, (answer) => {
+    this.#cluster.calls.ask({ args: handoverArgs(arrived), dbIndex: this.#dbIndex }, (answer) => {
       const changed = changedSince(answer, arrived);
       if (typeof changed === "string") return this.#fail(changed);
       if (failure !== null || changed.length === 0) return this.#end(failure);

@@ -35,11 +35,11 @@ const bootstrap: LocalCommand = {
   run({ reply, cluster }, args) {
     const word = args[1] as string;
     if (isWord(word, "state") && args.length === 2) {
-      const fields = cluster.bootstrapFields();
+      const fields = cluster.life.bootstrapFields();
       reply.array(fields.length);
       for (const field of fields) reply.bulk(field);
     } else if (isWord(word, "promise") && args.length >= 3) {
-      if (cluster.promiseFounder(args[2] as string, args.slice(3))) reply.ok();
+      if (cluster.life.promiseFounder(args[2] as string, args.slice(3))) reply.ok();
       else reply.error(errors.founderRefused);
     } else {
       reply.error(errorFor.wrongArity("raft.bootstrap"));

@@ -118,7 +118,7 @@ const debug: LocalCommand = {
     if (showsData && cluster.isLoading) {
       reply.error(errors.loading);
     } else if (isWord(word, "exec") && args.length > 2) {
-      cluster.executeLocally(args.slice(2), reply);
+      cluster.diagnostics.executeLocally(args.slice(2), reply);
     } else if (isWord(word, "commandspec") && args.length === 3) {
       const command = context.commands.find(args[2] as string);
       if (command === undefined) reply.error(errors.debugNoSuchCommand);
@@ -126,11 +126,11 @@ const debug: LocalCommand = {
     } else if (isWord(word, "compact") && args.length <= 3) {
       runCompact(context, args[2]);
     } else if (isWord(word, "used_node_ids") && args.length === 2) {
-      const ids = cluster.usedNodeIds();
+      const ids = cluster.membership.usedNodeIds();
       reply.array(ids.length);
       for (const id of ids) reply.integer(id);
     } else if (isWord(word, "digest") && args.length === 2) {
-      const { appliedIndex, digest } = cluster.digest();
+      const { appliedIndex, digest } = cluster.diagnostics.digest();
       reply.array(2);
       reply.integer(appliedIndex);
       reply.bulk(digest);
@@ -147,14 +147,14 @@ function runTrace({ reply, cluster }: LocalContext, entries: string | undefined)
   const error = cluster.stateError();
   if (error !== null) return reply.error(error);
   if (entries === undefined) {
-    const lines = cluster.writeTrace();
+    const lines = cluster.diagnostics.writeTrace();
     reply.array(lines.length);
     for (const line of lines) reply.bulk(line);
     return;
   }
   const count = parseSafeInteger(entries);
   if (count === null || count < 0 || count > tracedEntriesMax) return reply.error(errors.traceInvalid);
-  cluster.traceWrites(count);
+  cluster.diagnostics.traceWrites(count);
   reply.ok();
 }
 
@@ -165,11 +165,13 @@ function runCompact({ reply, client, cluster }: LocalContext, isAsync: string | 
   const asynchronous = isAsync === undefined ? 0 : parseSafeInteger(isAsync);
   if (asynchronous === null) return reply.error(errors.compactAsyncInvalid);
   if (asynchronous !== 0) {
-    cluster.save(() => undefined);
+    cluster.snapshots.save(() => undefined);
     return reply.ok();
   }
   const later = client.answerLater();
-  cluster.save((failure) => later.answer((out) => (failure === null ? out.ok() : out.error(failure))));
+  cluster.snapshots.save((failure) =>
+    later.answer((out) => (failure === null ? out.ok() : out.error(failure))),
+  );
 }
 
 const specBits = {

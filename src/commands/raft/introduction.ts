@@ -90,7 +90,7 @@ const introduce: LocalCommand = {
     if (!config.get("cluster-enabled")) return reply.error(errors.clusterDisabled);
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
     if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
-      const initialized = cluster.init(undefined, []);
+      const initialized = cluster.life.init(undefined, []);
       return "error" in initialized ? reply.error(initialized.error) : reply.ok();
     }
     const own = introductionOf(cluster);

@@ -5,12 +5,12 @@ import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../../engine/command.ts";
 import { isPrintableName } from "../connection.ts";
-import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { isWord, parseAddress, parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
+import type { AddResult } from "../../engine/ports/membership-port.ts";
 
 const clusterIdLength = 32;
 
@@ -58,7 +58,7 @@ function runInit(context: LocalContext, args: readonly string[]): void {
   if (clusterId !== undefined && (clusterId.length !== clusterIdLength || !isPrintableName(clusterId))) {
     return reply.error(errors.clusterIdLength);
   }
-  const result = context.cluster.init(clusterId);
+  const result = context.cluster.life.init(clusterId);
   if ("error" in result) reply.error(result.error);
   else reply.simple(`OK ${result.clusterId}`);
 }
@@ -76,7 +76,7 @@ function runJoin(context: LocalContext, args: readonly string[]): void {
     if (address === null) return reply.error(errors.nodeAddressInvalid);
     addresses.push(address);
   }
-  context.cluster.join(addresses, replacedId, outcomeLater(client));
+  context.cluster.life.join(addresses, replacedId, outcomeLater(client));
 }
 
 const node: LocalCommand = {
@@ -159,7 +159,7 @@ function runAdd(context: LocalContext, args: readonly string[]): void {
   if (address === null) return reply.error(errors.nodeAddressInvalid);
   const error = joinerError(context, args.slice(4));
   if (error !== null) return reply.error(error);
-  context.cluster.addNode({ id, ...address, ...roleIn(args) }, placeLater(context.client));
+  context.cluster.membership.addNode({ id, ...address, ...roleIn(args) }, placeLater(context.client));
 }
 
 /** A node with `voting no` asks by ADD-NONVOTING or REPLACE-NONVOTING, which older builds refuse. */
@@ -171,7 +171,7 @@ function runSetVoting({ client, cluster: port, reply }: LocalContext, args: read
   if (args.length !== 3) return reply.error(errorFor.wrongArity("raft.node"));
   const id = parseNodeId(args[2]!, 1);
   if (id === null) return reply.error(errors.nodeIdInvalid);
-  port.setVoting(id, isWord(args[1]!, "promote"), outcomeLater(client));
+  port.membership.administration.setVoting(id, isWord(args[1]!, "promote"), outcomeLater(client));
 }
 
 function runRemove(context: LocalContext, args: readonly string[]): void {
@@ -179,7 +179,7 @@ function runRemove(context: LocalContext, args: readonly string[]): void {
   if (args.length !== 3) return reply.error(errorFor.wrongArity("raft.node"));
   const id = parseNodeId(args[2] as string, 1);
   if (id === null) return reply.error(errors.nodeIdInvalid);
-  context.cluster.removeNode(id, outcomeLater(client));
+  context.cluster.membership.administration.removeNode(id, outcomeLater(client));
 }
 
 /** Why a node that asks for itself cannot be a member; `own` is what only nodes tell: their cluster, their feature level. */
@@ -187,7 +187,7 @@ function joinerError({ cluster: port }: LocalContext, own: readonly string[]): s
   if (own.length === 0) return null;
   // The builds of level 1 do not tell it.
   const level = parseNodeId(own[1] ?? "1", 1);
-  return level === null ? errors.invalidArgument : port.levelError(level);
+  return level === null ? errors.invalidArgument : port.membership.levelError(level);
 }
 
 /** A node that asks for itself names the cluster that it means, or "" when it knows none; a person need not. */
@@ -203,7 +203,11 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
   if (address === null) return reply.error(errors.nodeAddressInvalid);
   const error = joinerError(context, args.slice(5));
   if (error !== null) return reply.error(error);
-  port.replaceNode(id, { id: by, ...address, ...roleIn(args) }, placeLater(context.client));
+  port.membership.administration.replaceNode(
+    id,
+    { id: by, ...address, ...roleIn(args) },
+    placeLater(context.client),
+  );
 }
 
 /** As for REPLACE: a node that asks for itself names the cluster that it means. */
@@ -215,7 +219,7 @@ function runMove(context: LocalContext, args: readonly string[]): void {
   if (id === null) return reply.error(errors.nodeIdInvalid);
   const address = parseAddress(args[3] as string);
   if (address === null) return reply.error(errors.nodeAddressInvalid);
-  port.moveNode(id, address, placeLater(context.client));
+  port.membership.moveNode(id, address, placeLater(context.client));
 }
 
 const transferLeader: LocalCommand = {
@@ -233,7 +237,7 @@ const transferLeader: LocalCommand = {
     if (error !== null) return reply.error(error);
     const target = args[1] === undefined ? 0 : parseNodeId(args[1], 1);
     if (target === null) return reply.error(errors.transferTargetInvalid);
-    context.cluster.transferLeadership(target, outcomeLater(context.client));
+    context.cluster.membership.administration.transferLeadership(target, outcomeLater(context.client));
   },
 };
 
@@ -244,14 +248,14 @@ const timeoutNow: LocalCommand = {
   arity: 1,
   arguments: [],
   run({ reply, cluster: port }) {
-    const error = port.stateError() ?? port.timeoutNow();
+    const error = port.stateError() ?? port.membership.administration.timeoutNow();
     if (error === null) reply.ok();
     else reply.error(error);
   },
 };
 
 /** Lets the client wait; the function returned answers the id and the cluster's id, or the error. */
-function placeLater(client: ClientPort): Parameters<ClusterPort["addNode"]>[1] {
+function placeLater(client: ClientPort): (result: AddResult) => void {
   const later = client.answerLater();
   return (result) =>
     later.answer((out) => {

@@ -62,7 +62,7 @@ function runCreate({ reply, client, cluster }: LocalContext, format: string | un
   const error = cluster.stateError() ?? cluster.leaderError(client.encryption !== null);
   if (error !== null) return reply.error(error);
   const later = client.answerLater();
-  cluster.lendSnapshot(format === undefined ? "snapshot" : "rdb", (result) =>
+  cluster.snapshots.lendSnapshot(format === undefined ? "snapshot" : "rdb", (result) =>
     later.answer((out) => {
       if ("error" in result) return out.error(result.error);
       out.array(4);
@@ -80,13 +80,13 @@ function runRead({ reply, cluster }: LocalContext, args: readonly string[]): voi
   const count = parseSafeInteger(args[4] as string);
   if (offset === null || offset < 0) return reply.error(errors.offsetOutOfRange);
   if (count === null || count < 1 || count > countMax) return reply.error(errors.snapshotCount);
-  const piece = cluster.readSnapshot(args[2] as string, offset, count);
+  const piece = cluster.snapshots.readSnapshot(args[2] as string, offset, count);
   if (piece === null) reply.error(errors.snapshotNotLent);
   else reply.bulk(piece);
 }
 
 function runClose({ reply, cluster }: LocalContext, id: string): void {
-  if (cluster.giveBackSnapshot(id)) reply.ok();
+  if (cluster.snapshots.giveBackSnapshot(id)) reply.ok();
   else reply.error(errors.snapshotNotLent);
 }
 

@@ -135,8 +135,8 @@ const failover = aboutMaster(
   ({ cluster, client, reply }, watched) => {
     if (watched.replicas.length === 0) return reply.error(errors.failoverWithoutTarget);
     const done = outcomeLater(client);
-    if (cluster.leading) cluster.transferLeadership(0, done);
-    else cluster.askLeader(["RAFT.TRANSFER_LEADER"], done);
+    if (cluster.leading) cluster.membership.administration.transferLeadership(0, done);
+    else cluster.calls.askLeader(["RAFT.TRANSFER_LEADER"], done);
   },
 );
 

@@ -18,9 +18,11 @@ const save: LocalCommand = {
   run({ reply, client, cluster }) {
     const error = cluster.stateError();
     if (error !== null) return reply.error(error);
-    if (cluster.isSaving) return reply.error(errors.saveInProgress);
+    if (cluster.snapshots.isSaving) return reply.error(errors.saveInProgress);
     const later = client.answerLater();
-    cluster.save((failure) => later.answer((out) => (failure === null ? out.ok() : out.error(failure))));
+    cluster.snapshots.save((failure) =>
+      later.answer((out) => (failure === null ? out.ok() : out.error(failure))),
+    );
   },
 };
 
@@ -39,12 +41,12 @@ const backgroundSave: LocalCommand = {
     if (args.length > 2 || (args.length === 2 && !isScheduled)) return reply.error(errors.syntax);
     const error = cluster.stateError();
     if (error !== null) return reply.error(error);
-    if (cluster.isSaving) {
+    if (cluster.snapshots.isSaving) {
       if (!isScheduled) return reply.error(errors.saveInProgress);
-      cluster.save(() => undefined);
+      cluster.snapshots.save(() => undefined);
       return reply.simple("Background saving scheduled");
     }
-    cluster.save(() => undefined);
+    cluster.snapshots.save(() => undefined);
     reply.simple("Background saving started");
   },
 };
@@ -61,8 +63,8 @@ const rewriteLog: LocalCommand = {
   run({ reply, cluster }) {
     const error = cluster.stateError();
     if (error !== null) return reply.error(error);
-    const isScheduled = cluster.isSaving;
-    cluster.save(() => undefined);
+    const isScheduled = cluster.snapshots.isSaving;
+    cluster.snapshots.save(() => undefined);
     reply.simple(`Background append only file rewriting ${isScheduled ? "scheduled" : "started"}`);
   },
 };
@@ -80,7 +82,7 @@ const lastSave: LocalCommand = {
   tips: ["nondeterministic_output"],
   run({ reply, server, cluster }) {
     // As in Redis before its first save.
-    reply.integer(cluster.lastSaveSeconds ?? server.startedAtSeconds);
+    reply.integer(cluster.snapshots.lastSaveSeconds ?? server.startedAtSeconds);
   },
 };
 

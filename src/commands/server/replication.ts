@@ -135,7 +135,7 @@ function synchronize(context: LocalContext, request: SyncRequest): void {
 function sendFile({ client, cluster }: LocalContext): void {
   if (client.handshake.filter !== "functions") return client.sendRdb();
   const later = client.answerLater();
-  cluster.ask({ args: ["FUNCTION", "DUMP"], dbIndex: 0 }, (answer) =>
+  cluster.calls.ask({ args: ["FUNCTION", "DUMP"], dbIndex: 0 }, (answer) =>
     later.answer((reply) => {
       if (answer.kind !== "bulk")
         return reply.error(answer.kind === "error" ? answer.text : errors.snapshotFailed);

@@ -146,7 +146,7 @@ const failover: LocalCommand = {
     const targetId = failoverTarget(context, options);
     if (typeof targetId === "string") return reply.error(targetId);
     const later = client.answerLater();
-    cluster.transferLeadership(targetId, (error) =>
+    cluster.membership.administration.transferLeadership(targetId, (error) =>
       later.answer((out) => (error === null ? out.ok() : out.error(error))),
     );
   },

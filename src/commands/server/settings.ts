@@ -96,7 +96,7 @@ export function runSet(
   }
   // Among the commands of a transaction, which have their turns one after the other.
   const answer = outcomeLater(client);
-  cluster.write(settingsArgs(planned.shared), (error) => {
+  cluster.calls.write(settingsArgs(planned.shared), (error) => {
     if (error === null) planned.setOwn();
     answer(error);
   });
@@ -127,7 +127,7 @@ export function forwardedReset(name: string): Forwarded | null {
 /** The same where it is not forwarded. */
 export function runReset({ reply, client, cluster }: LocalContext, name: string): void {
   const row = sharedOption(name);
-  if (row !== undefined) return cluster.write(resetArgs(row), outcomeLater(client));
+  if (row !== undefined) return cluster.calls.write(resetArgs(row), outcomeLater(client));
   reply.error(
     findOption(name) === undefined ? errorFor.raftParameterUnknown(name) : errorFor.raftParameterOfNode(name),
   );

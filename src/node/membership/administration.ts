@@ -20,6 +20,7 @@ import type { Done } from "../requests/request.ts";
 import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { PendingChanges } from "./pending-changes.ts";
+import type { AddResult } from "../../engine/ports/membership-port.ts";
 
 /** The member that is administered. */
 export interface AdministeredMember extends Onlooker {
@@ -38,8 +39,6 @@ export interface AdministrationOptions {
   readonly log: Log;
   readonly clusterId: string;
 }
-
-export type AddResult = { readonly id: number; readonly clusterId: string } | { readonly error: string };
 
 /** A voter may have lost its files when it was silent for so many election timeouts and another node asks for its place. */
 const silentTimeouts = 2;

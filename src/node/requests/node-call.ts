@@ -44,7 +44,7 @@ export function replyOf(answer: RemoteAnswer): ReplyValue | null {
   return answer.kind === "reply" ? answer.value : null;
 }
 
-/** As `ClusterPort.askLeader`. `leader` is undefined while none is known. */
+/** As `CallsPort.askLeader`. `leader` is undefined while none is known. */
 export function askLeader(
   node: CallingNode,
   leader: Address | undefined,

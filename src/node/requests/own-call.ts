@@ -66,7 +66,7 @@ export function ownClientOf(member: LeadingMember): CommandTaker {
   };
 }
 
-/** As `ClusterPort.write`. */
+/** As `CallsPort.write`. */
 export function writeAs(
   node: CommandTaker,
   commands: CommandTable,
@@ -76,7 +76,7 @@ export function writeAs(
   askAs(node, commands, { args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
 }
 
-/** As `ClusterPort.ask`. */
+/** As `CallsPort.ask`. */
 export function askAs(
   node: CommandTaker,
   commands: CommandTable,

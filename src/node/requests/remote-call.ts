@@ -1,9 +1,9 @@
 // Calls that open a connection, send their commands and close it.
 
 import type { Address } from "../../config/option.ts";
-import type { SentElsewhere } from "../../engine/ports/cluster-port.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { type NoReply, type RemoteAnswer, RespClient, type RespClientOptions } from "./resp-client.ts";
+import type { SentElsewhere } from "../../engine/ports/calls-port.ts";
 
 export interface RemoteCall extends RespClientOptions {
   readonly args: readonly string[];

@@ -5,9 +5,9 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { ExportedSnapshot } from "../../engine/ports/cluster-port.ts";
 import type { Connection, ConnectionHandlers } from "../../peer/connection.ts";
 import type { SnapshotLending } from "./snapshot-lending.ts";
+import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
 
 const periodMs = 1000;
 /** A client that takes nothing for so long is given up. */

@@ -11,7 +11,6 @@
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { ExportedSnapshot } from "../../engine/ports/cluster-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -23,6 +22,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Compactor } from "./compactor.ts";
 import { type SnapshotFormat, storedStateIn } from "./snapshot-maker.ts";
 import type { SnapshotJob, SnapshotWorker } from "./snapshot-worker.ts";
+import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
 
 /** The member whose state is lent. */
 export interface LendingMember {

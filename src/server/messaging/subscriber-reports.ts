@@ -14,7 +14,7 @@ import { type SubscriberCounts, subscriptionKinds } from "../../keyspace/subscri
 
 export interface SubscriberReportsOptions {
   readonly clock: Clock;
-  readonly cluster: Pick<ClusterPort, "keyspace" | "nodeId" | "stateError" | "write">;
+  readonly cluster: Pick<ClusterPort, "calls" | "keyspace" | "nodeId" | "stateError">;
   readonly subscriptions: SubscriptionsPort;
 }
 
@@ -106,7 +106,7 @@ export class SubscriberReports {
     if (subscriptionKinds.every((kind) => this.#changed[kind].size === 0))
       this.#reported = this.#waiting.splice(0);
     this.#reportCount++;
-    cluster.write([subscribersCommand.name, String(cluster.nodeId), ...changes], (error) => {
+    cluster.calls.write([subscribersCommand.name, String(cluster.nodeId), ...changes], (error) => {
       if (error !== null) return this.#failed(changes);
       this.#hasFailed = false;
       this.#release(this.#reported);

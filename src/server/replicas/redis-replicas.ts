@@ -107,7 +107,7 @@ export class RedisReplicas implements StreamReaders {
     const startMs = clock.monotonicMs();
     this.#renewAtMs = Infinity;
     const id = Bun.SHA1.hash(`${runId} ${this.#renewalCount++}`, "hex");
-    cluster.write(renewalArgs(id, config.get("repl-backlog-ttl"), periodSeconds), (error) => {
+    cluster.calls.write(renewalArgs(id, config.get("repl-backlog-ttl"), periodSeconds), (error) => {
       const nowMs = clock.monotonicMs();
       if (error === null) this.#renewedAtMs = nowMs;
       this.#renewAtMs = error === null ? startMs + periodSeconds * 1000 : nowMs + retryMs;

@@ -8,7 +8,7 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { ClusterPort, ExportedSnapshot } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { RedisReplicaPort, SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import type { Config } from "../../config/config.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
@@ -19,6 +19,7 @@ import { encodeRequest } from "../../resp/request-encoder.ts";
 import type { Client } from "../client/client.ts";
 import { OutputLimit } from "../client/output-limit.ts";
 import type { Statistics } from "../metrics/statistics.ts";
+import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
 
 export interface ReplicaLinkOptions {
   readonly clock: Clock;
@@ -109,7 +110,7 @@ export class ReplicaLink implements RedisReplicaPort {
     logger.notice(`Redis replica ${this.#name} needs a full sync`);
     this.offset = stream.offset;
     if (this.#client.handshake.filter === "nothing") this.#sendEmptyFile(stream);
-    else cluster.lendSnapshot("rdb", (result) => this.#fileMade(stream, result));
+    else cluster.snapshots.lendSnapshot("rdb", (result) => this.#fileMade(stream, result));
   }
 
   /** Answers the request with an error, and ends the connection. */
@@ -159,7 +160,7 @@ export class ReplicaLink implements RedisReplicaPort {
     if (nowMs - this.#heardAtMs > timeoutMs && (mustSpeak || isNotReading))
       return this.close("it was silent for repl-timeout");
     // The node deletes a file that nobody reads for a minute, and a replica may pause for longer to flush its old data.
-    if (this.#file !== null) cluster.readSnapshot(this.#file.id, 0, 1);
+    if (this.#file !== null) cluster.snapshots.readSnapshot(this.#file.id, 0, 1);
     if (this.state === "wait_bgsave" && idleMs >= keepAliveMs) this.#unsent = bytesOf("\n");
     this.send();
   }
@@ -177,7 +178,7 @@ export class ReplicaLink implements RedisReplicaPort {
     if ("error" in result) return this.refuse(result.error);
     this.#file = result;
     if (this.#isStopped) return this.#releaseFile();
-    const head = this.#options.cluster.readSnapshot(result.id, 0, fileHeadBytes);
+    const head = this.#options.cluster.snapshots.readSnapshot(result.id, 0, fileHeadBytes);
     const position = head === null ? null : streamPositionIn(bytesOf(head));
     if (position === null || !canContinue(stream, position))
       return this.refuse("the replication stream ended during the full sync");
@@ -228,14 +229,14 @@ export class ReplicaLink implements RedisReplicaPort {
       this.#releaseFile();
       return this.#goOnline();
     }
-    const piece = this.#options.cluster.readSnapshot(id, this.#fileOffset, pieceBytes) ?? "";
+    const piece = this.#options.cluster.snapshots.readSnapshot(id, this.#fileOffset, pieceBytes) ?? "";
     if (piece === "") return this.close("the RDB file cannot be read any more");
     this.#unsent = bytesOf(piece);
     this.#fileOffset += piece.length;
   }
 
   #releaseFile(): void {
-    if (this.#file !== null) this.#options.cluster.giveBackSnapshot(this.#file.id);
+    if (this.#file !== null) this.#options.cluster.snapshots.giveBackSnapshot(this.#file.id);
     this.#file = null;
   }
 

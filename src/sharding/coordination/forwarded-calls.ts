@@ -13,9 +13,11 @@ import { Request, type Requester } from "../../node/requests/request.ts";
 import { callerOf } from "../../node/requests/write-admission.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "./shard-calls.ts";
+import type { LeadingMember } from "../../node/requests/own-call.ts";
 
 export interface ForwardedCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "executedFor"> {
-  readonly member: ShardMember;
+  readonly member: LeadingMember &
+    Pick<ShardMember, "followerReads" | "id" | "proxyOrigin" | "replica" | "sharding" | "wake">;
 }
 
 const noReply = `-${errors.timeoutNoReply}\r\n`;

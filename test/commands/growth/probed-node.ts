@@ -69,7 +69,7 @@ export class ProbedNode {
 
   /** Whether a call since the last `prepare` has gone through the log, or has started a snapshot. */
   get hasChanged() {
-    return this.#lastIndex !== this.#prepared.index || this.#process.node.isSaving;
+    return this.#lastIndex !== this.#prepared.index || this.#process.node.snapshots.isSaving;
   }
 
   get #lastIndex() {
@@ -103,7 +103,7 @@ export class ProbedNode {
   sendAsNode(args) {
     const reply = { bytes: 0, head: "" };
     this.#process.run(() =>
-      this.#process.node.ask({ args, dbIndex: 0 }, (answer) => {
+      this.#process.node.calls.ask({ args, dbIndex: 0 }, (answer) => {
         reply.bytes = bytesOf(answer);
         reply.head = answer.kind === "error" ? `-${answer.text}` : answer.kind;
       }),

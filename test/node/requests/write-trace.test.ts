@@ -11,7 +11,7 @@ function mediansIn(lines: readonly string[]): Map<string, number> {
 }
 
 function linesOf(world: VirtualWorld, machine: string): readonly string[] {
-  return world.machine(machine).process?.node.writeTrace() ?? [];
+  return world.machine(machine).process?.node.diagnostics.writeTrace() ?? [];
 }
 
 test("a trace tells of each stage when a write has got there, on the leader and on the followers", () => {

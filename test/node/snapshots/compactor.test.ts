@@ -40,7 +40,7 @@ function snapshotsOf({ disk }: VirtualMachine): string[] {
 }
 
 function digests(world: VirtualWorld): unknown[] {
-  return world.machines.map(({ process }) => process?.node.digest());
+  return world.machines.map(({ process }) => process?.node.diagnostics.digest());
 }
 
 describe("the log is compacted", () => {
@@ -119,8 +119,8 @@ describe("while the keys that it holds change, a snapshot", () => {
     client.send(["BGSAVE"], note);
     for (const args of changes) client.send(args, note);
     world.runUntil("all is answered", () => replies.length === changes.length + 1);
-    expect(only.process?.node.isSaving).toBe(true);
-    world.runUntil("the snapshot is done", () => only.process?.node.isSaving === false);
+    expect(only.process?.node.snapshots.isSaving).toBe(true);
+    world.runUntil("the snapshot is done", () => only.process?.node.snapshots.isSaving === false);
     return { world, madeBeside: snapshotWorker.tasks };
   }
 
@@ -153,9 +153,9 @@ test("what is made without haste is made anew at once when the log has grown too
   snapshotWorker.patience = 1e6;
   write(world, 100, 5);
   world.run(100);
-  expect([node.isSaving, node.raftStatus().snapshot.created]).toEqual([true, 0]);
+  expect([node.snapshots.isSaving, node.raftStatus().snapshot.created]).toEqual([true, 0]);
   write(world, 100, 5);
-  world.runUntil("the snapshot is done", () => !node.isSaving);
+  world.runUntil("the snapshot is done", () => !node.snapshots.isSaving);
   expect(node.raftStatus().snapshot.created).toBe(1);
   expect(snapshotsOf(world.machine("n1")).length).toBe(1);
   expect(node.member?.compactor.holdsWrites).toBe(false);
@@ -173,7 +173,7 @@ test("writes wait, and are not refused, while the log is far too long and the sn
   world.runUntil("writes are held", () => node.member?.compactor.holdsWrites === true);
   const before = node.raftStatus().log.currentIndex;
   client.send(["SET", "after", "1"], (reply) => replies.push(reply === null ? "lost" : textOf(reply)));
-  world.runUntil("the snapshot is done", () => !node.isSaving);
+  world.runUntil("the snapshot is done", () => !node.snapshots.isSaving);
   expect([replies.length, node.raftStatus().log.currentIndex]).toEqual([1, before]);
   world.runUntil("the next write is answered", () => replies.length === 2);
   expect(replies).toEqual(["OK", "OK"]);

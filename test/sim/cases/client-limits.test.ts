@@ -53,7 +53,9 @@ test.each(["n1", "n2"])(
     const before = lastIndex();
     world.run(1000);
     expect(lastIndex()).toBe(before);
-    expect(new Set(world.machines.map(({ process }) => process?.node.digest().digest)).size).toBe(1);
+    expect(new Set(world.machines.map(({ process }) => process?.node.diagnostics.digest().digest)).size).toBe(
+      1,
+    );
     // A restart ends the pause as CLIENT UNPAUSE does.
     if (node === "n1") admin.ask("CLIENT UNPAUSE");
     else {
@@ -121,7 +123,9 @@ test("a script that may write can call MEMORY USAGE from feature level 10 on", (
   const [, stored, size] = talk.ask(script, "GET size", "MEMORY USAGE h");
   expect(stored).toBe(size);
   world.settle();
-  expect(new Set(world.machines.map(({ process }) => process?.node.digest().digest)).size).toBe(1);
+  expect(new Set(world.machines.map(({ process }) => process?.node.diagnostics.digest().digest)).size).toBe(
+    1,
+  );
 });
 
 test("CONFIG GET * lists sharding and slot-config with and without the prefix", () => {

@@ -188,7 +188,9 @@ test("a blocked client that has lost its permission gets NOPERM, and the element
   admin.ask("ACL SETUSER default -blpop", "RPUSH other a");
   expect(next.ask()[0]).toStartWith("-NOPERM User default");
   world.settle();
-  expect(new Set(world.machines.map(({ process }) => process?.node.digest().digest)).size).toBe(1);
+  expect(new Set(world.machines.map(({ process }) => process?.node.diagnostics.digest().digest)).size).toBe(
+    1,
+  );
 });
 
 test("below feature level 10 a blocked client is served as older builds serve it", () => {

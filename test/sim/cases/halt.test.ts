@@ -249,7 +249,7 @@ test("a member that had applied a command which was skipped by force has itself 
   absent.start();
   world.runUntil("its replacement", () => ![0, idBefore].includes(absent.process.node.nodeId));
   world.settle();
-  expect(new Set(world.machines.map(({ process }) => process.node.digest().digest)).size).toBe(1);
+  expect(new Set(world.machines.map(({ process }) => process.node.diagnostics.digest().digest)).size).toBe(1);
   expect(absent.process.node.keyspace.db(0).size).toBe(0);
 });
 

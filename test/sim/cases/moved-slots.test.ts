@@ -71,7 +71,9 @@ test(
     const { id, shardedClusterId } = shardOf(source);
     // What the source has sent arrives, and no answer does.
     const prepare = ["raft.move", "prepare", "m1", id, "7", "2", shardedClusterId];
-    target!.process!.run(() => target!.process!.node.ask({ args: prepare, dbIndex: 0 }, () => undefined));
+    target!.process!.run(() =>
+      target!.process!.node.calls.ask({ args: prepare, dbIndex: 0 }, () => undefined),
+    );
     mover.move(one, two, [7]);
     whole.runUntil(
       "both have begun",

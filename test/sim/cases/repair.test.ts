@@ -25,7 +25,7 @@ function pick<Item>(items: readonly Item[], random: SeededRandom): Item {
 
 /** The node on `machine` is a new one, and the files of the one called `oldId` are kept. */
 function expectReplaced(world: VirtualWorld, machine: VirtualMachine, oldId: number): void {
-  const used = world.leader?.process?.node.usedNodeIds() ?? [];
+  const used = world.leader?.process?.node.membership.usedNodeIds() ?? [];
   const members = world.leader?.process?.node.slots().map(({ id }) => id) ?? [];
   assert(idOf(machine) !== oldId && members.includes(idOf(machine)), `${machine.name} is a member anew`);
   assert(used.includes(oldId) && !members.includes(oldId), `${oldId} is a member no more`);
@@ -219,7 +219,10 @@ test.each(sized({ quick: ["power cut"] as const, long: ["power cut", "killed"] a
       untilWhole(world);
       expectReplaced(world, victim, oldId);
       // Three that formed the cluster, and one more: whatever was asked again was the same.
-      expect([operation, world.leader?.process?.node.usedNodeIds().length]).toEqual([operation, 4]);
+      expect([operation, world.leader?.process?.node.membership.usedNodeIds().length]).toEqual([
+        operation,
+        4,
+      ]);
       expect(textOf(world.call(world.leader?.name ?? "", ["GET", "k"]))).toBe("v");
     }
     expect(struck).toBeGreaterThan(20);
@@ -249,7 +252,7 @@ test("with a full disk, wherever it runs out: the next start with space goes on,
     }
     untilWhole(world);
     expectReplaced(world, victim, oldId);
-    expect([freeBytes, world.leader?.process?.node.usedNodeIds().length]).toEqual([freeBytes, 4]);
+    expect([freeBytes, world.leader?.process?.node.membership.usedNodeIds().length]).toEqual([freeBytes, 4]);
   }
   // Before the note, before the new node's files, nowhere.
   expect([...endings].map((names) => names.replaceAll(/-\d+/g, "-"))).toEqual([

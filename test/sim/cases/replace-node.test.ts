@@ -68,7 +68,7 @@ describe("RAFT.NODE REPLACE", () => {
     expect(replace(world, n3, 77, "n3:6380")).toBe(`[77, ${clusterId}]`);
     expect(replace(world, n3, 78, "n3:6379")).toBe("-ERR node id has been removed from this cluster");
     expect(replace(world, 77, n3, "n3:6379")).toBe("-ERR node id has already been used in this cluster");
-    expect(world.machine("n1").process?.node.usedNodeIds()).toEqual([...ids, 77]);
+    expect(world.machine("n1").process?.node.membership.usedNodeIds()).toEqual([...ids, 77]);
     expect(textOf(world.call("n2", ["RAFT.NODE", "REPLACE", "1", "2", "h:1"]))).toMatch(/^-MOVED 0 n1:/);
   });
 

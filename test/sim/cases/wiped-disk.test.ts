@@ -102,7 +102,7 @@ describe("a node with a wiped disk never votes under its old id, and founds no s
     untilWhole(world);
     expect(idOf(wiped)).not.toBe(oldId);
     expect(listedAt(world, "n3")).toBe(idOf(wiped));
-    expect(world.leader?.process?.node.usedNodeIds()).toContain(oldId);
+    expect(world.leader?.process?.node.membership.usedNodeIds()).toContain(oldId);
   });
 
   test.each([

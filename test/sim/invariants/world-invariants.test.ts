@@ -145,7 +145,7 @@ describe("the invariants of a world notice", () => {
 
   test("8: a replica that has applied what no log says", () => {
     const { world, invariants } = formed();
-    world.machine("n3").process?.node.executeLocally(["SET", "key", "other"], noReply);
+    world.machine("n3").process?.node.diagnostics.executeLocally(["SET", "key", "other"], noReply);
     expect(broken(() => invariants.checkAtRest())).toBe(8);
     expect(brokenByWrite(world)).toBe(8);
   });

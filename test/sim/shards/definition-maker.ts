@@ -22,7 +22,7 @@ export class DefinitionMaker {
     const leader = this.#shards[this.#random.below(this.#shards.length)]?.leader?.process ?? null;
     const name = names[this.#random.below(names.length)] ?? "";
     const args = this.#change(name);
-    leader?.run(() => leader.node.ask({ args, dbIndex: 0 }, () => undefined));
+    leader?.run(() => leader.node.calls.ask({ args, dbIndex: 0 }, () => undefined));
   }
 
   #change(name: string): readonly string[] {

@@ -204,5 +204,5 @@ function idOf(world: VirtualWorld): string {
 /** Has the leader of `world` write an entry as by itself. */
 function ask(world: VirtualWorld, args: readonly string[], done: (answer: ReplyValue) => void): void {
   const leader = leaderOf(world);
-  leader?.run(() => leader.node.ask({ args, dbIndex: 0 }, done));
+  leader?.run(() => leader.node.calls.ask({ args, dbIndex: 0 }, done));
 }

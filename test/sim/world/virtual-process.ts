@@ -174,7 +174,7 @@ export class VirtualProcess implements Station {
   /** Opens the directory as a second process does that is started by mistake; gives why it cannot, null if it can. */
   startBeside(): DiskError | StorageError | null {
     try {
-      this.node.start();
+      this.node.life.start();
       return null;
     } catch (error) {
       if (error instanceof DiskError || error instanceof StorageError) return error;
@@ -286,7 +286,7 @@ export class VirtualProcess implements Station {
 
   #startNode(): void {
     try {
-      this.node.start();
+      this.node.life.start();
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
       this.#exitWith(error);

@@ -1,0 +1,48 @@
+// Changes of membership and leadership, as local commands request them.
+
+/** The id of the member and of its cluster, or the error reply. */
+export type AddResult = { readonly id: number; readonly clusterId: string } | { readonly error: string };
+
+export interface MembershipPort {
+  /** Only on a member of a cluster. */
+  readonly administration: AdministrationPort;
+  /**
+   * Has this node leave its cluster, which loses its data if there is no other node; `done` is told when it is one without cluster again,
+   * or why it stays.
+   */
+  leave(done: (error: string | null) => void): void;
+  /** Why a node whose build has feature level `level` cannot become a member; null when it can. */
+  levelError(level: number): string | null;
+  /** `id` 0 picks a random one. To be asked of any node; the error of one that does not lead says why. */
+  addNode(newcomer: NewNode, done: (result: AddResult) => void): void;
+  /**
+   * Lists member `id` at the address where it is reached now. To be asked of any node: one that does not lead answers with
+   * an error, but tries to reach `id` there from now on.
+   */
+  moveNode(
+    id: number,
+    address: { readonly host: string; readonly port: number },
+    done: (result: AddResult) => void,
+  ): void;
+  usedNodeIds(): readonly number[];
+}
+
+export interface AdministrationPort {
+  /** Makes a member a non-voting replica, or lets it vote as soon as it has caught up. */
+  setVoting(id: number, mayVote: boolean, done: (error: string | null) => void): void;
+  removeNode(id: number, done: (error: string | null) => void): void;
+  /** Node `id` goes and node `by` comes in its place, as a learner; `by` 0 picks a random id. */
+  replaceNode(id: number, by: NewNode, done: (result: AddResult) => void): void;
+  /** `target` 0 picks the most caught-up voter. */
+  transferLeadership(target: number, done: (error: string | null) => void): void;
+  timeoutNow(): string | null;
+}
+
+/** A node that is to become a member. */
+export interface NewNode {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  /** It is to be a non-voting replica. */
+  readonly staysLearner?: true;
+}

@@ -1,0 +1,29 @@
+// Snapshots of this node, as local commands request and export them.
+
+export interface SnapshotsPort {
+  /** Has a snapshot made of all that is applied here; `done` is told when it is in force. */
+  save(done: (error: string | null) => void): void;
+  /** A snapshot is being made. */
+  readonly isSaving: boolean;
+  /** When the last one was made, in seconds since 1970; null when this process has made none. */
+  readonly lastSaveSeconds: number | null;
+  /** Lends a snapshot that covers every write acknowledged before now, on a leader; see RAFT.SNAPSHOT. */
+  lendSnapshot(
+    format: "snapshot" | "rdb",
+    done: (result: ExportedSnapshot | { readonly error: string }) => void,
+  ): void;
+  /** Up to `count` bytes of it from `offset` on, "" at the end; null when it is not lent any more. */
+  readSnapshot(id: string, offset: number, count: number): string | null;
+  /** False when it was not lent. */
+  giveBackSnapshot(id: string): boolean;
+}
+
+/** A snapshot that a client may read. */
+export interface ExportedSnapshot {
+  readonly id: string;
+  /** The last entry of the log that it covers. */
+  readonly index: number;
+  readonly sizeBytes: number;
+  /** CRC-32 of all bytes. */
+  readonly checksum: number;
+}

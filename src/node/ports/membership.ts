@@ -1,0 +1,66 @@
+// Passes requests for changes of membership and leadership to the member's administration, after the checks that any node can make.
+
+import type { Address } from "../../config/option.ts";
+import type { AddResult, AdministrationPort, MembershipPort } from "../../engine/ports/membership-port.ts";
+import { refusals } from "../../peer/hello.ts";
+import type { Newcomer } from "../../raft/types.ts";
+import { errors } from "../../resp/errors.ts";
+import { noMajority } from "../membership/majority.ts";
+import type { NodeLife } from "../node-life.ts";
+import { askLeader, type CallingNode } from "../requests/node-call.ts";
+import type { Done } from "../requests/request.ts";
+import type { MemberSource } from "./member-source.ts";
+
+type Source = MemberSource<"administration" | "id" | "leader" | "level" | "members" | "raft" | "transport"> &
+  Pick<NodeLife, "leave">;
+
+/** Only `leave` and `usedNodeIds` may be called on a node without a cluster. */
+export class NodeMembership implements MembershipPort {
+  readonly #source: Source;
+  readonly #caller: CallingNode;
+  readonly #leaderError: () => string | null;
+
+  /** `leaderError` is as `ClusterPort.leaderError`. */
+  constructor(source: Source, caller: CallingNode, leaderError: () => string | null) {
+    this.#source = source;
+    this.#caller = caller;
+    this.#leaderError = leaderError;
+  }
+
+  leave(done: Done): void {
+    const remove = (removed: Done): void => {
+      const { administration, id, leader, raft } = this.#source.wakeMember();
+      if (raft.role === "leader") administration.removeNode(id, removed);
+      else askLeader(this.#caller, leader, ["RAFT.NODE", "REMOVE", String(id)], removed);
+    };
+    this.#source.leave(remove, done);
+  }
+
+  levelError(level: number): string | null {
+    const needed = this.#source.wakeMember().level;
+    return level < needed ? refusals.level(level, needed) : null;
+  }
+
+  addNode(newcomer: Newcomer, done: (result: AddResult) => void): void {
+    const member = this.#source.wakeMember();
+    const error = this.#leaderError();
+    if (error === null) return member.administration.addNode(newcomer, done);
+    done({ error: error === errors.clusterDown ? (noMajority(member) ?? error) : error });
+  }
+
+  moveNode(id: number, address: Address, done: (result: AddResult) => void): void {
+    const member = this.#source.wakeMember();
+    member.transport.tryAt(id, address);
+    const error = this.#leaderError();
+    if (error === null) member.administration.moveNode(id, address, done);
+    else done({ error });
+  }
+
+  get administration(): AdministrationPort {
+    return this.#source.wakeMember().administration;
+  }
+
+  usedNodeIds(): readonly number[] {
+    return this.#source.member?.raft.membership.usedIds ?? [];
+  }
+}

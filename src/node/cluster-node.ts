@@ -2,9 +2,8 @@
 // a member is in `node-life.ts`, the work of a member in `cluster-member.ts`, and Raft's rules are in `raft/`.
 // The parts of `ClusterPort` are implemented in `ports/`.
 
-import { viewFor } from "../commands/cluster/members.ts";
 import type { PeerHello } from "../engine/ports/client-port.ts";
-import type { ClusterNodeView, ClusterPort } from "../engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
 import type { HaltPort } from "../engine/ports/halt-port.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
@@ -33,6 +32,7 @@ import { NodeMembership } from "./ports/membership.ts";
 import { NodeSnapshots } from "./ports/snapshots.ts";
 import { NodeCalls } from "./ports/calls.ts";
 import { NodeDiagnostics } from "./ports/diagnostics.ts";
+import { type ClusterNodeView, viewFor } from "../sharding/state/views/node-view.ts";
 
 /** What becomes of a data command that comes in now; `refuse` while the node is no member. */
 export type Disposition = MemberDisposition | "refuse";

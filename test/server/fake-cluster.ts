@@ -2,7 +2,7 @@
 
 import { sharedSettingsLevel } from "../../src/base/version.ts";
 import type { PeerHello } from "../../src/engine/ports/client-port.ts";
-import type { ClusterNodeView, ClusterPort } from "../../src/engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../../src/engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";
@@ -11,6 +11,7 @@ import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { nothingAnnounced } from "../../src/sharding/state/client-address.ts";
 import type { ExportedSnapshot } from "../../src/engine/ports/snapshots-port.ts";
 import type { SentElsewhere } from "../../src/engine/ports/calls-port.ts";
+import type { ClusterNodeView } from "../../src/sharding/state/views/node-view.ts";
 
 export class FakeCluster implements ClusterPort, StatusSource {
   readonly life = this;

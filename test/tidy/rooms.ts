@@ -142,6 +142,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       "peer/sockets/tcp-option.ts",
       "sharding/state/client-address.ts",
       "sharding/state/pins.ts",
+      "sharding/state/slots.ts",
+      "sharding/state/views",
       "tls",
     ],
     // Only `bun:jsc` collects garbage without throwing away compiled code.
@@ -169,7 +171,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "node/status.ts",
       "node/requests/remote-call.ts",
       "engine/ports",
-      "commands/cluster/state.ts",
+      "sharding/state/views",
       "server/bound-addresses.ts",
       "server/client/access-control.ts",
       "server/client/admission.ts",

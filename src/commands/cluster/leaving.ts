@@ -11,7 +11,8 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
-import { memberNamed, nameIn, nodeIdArgument, nodeName, shardIdOf, steeringFacts } from "./members.ts";
+import { memberNamed, nodeIdArgument, steeringFacts } from "./members.ts";
+import { nameIn, nodeName, shardIdOf } from "../../sharding/state/views/node-view.ts";
 
 type Done = (error: string | null) => void;
 

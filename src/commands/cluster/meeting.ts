@@ -10,8 +10,9 @@ import type { LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { introductionEntry, introductionIn, introductionOf } from "../raft/introduction.ts";
-import { shardIdOf, steeringFacts } from "./members.ts";
+import { steeringFacts } from "./members.ts";
 import { type Done, unite } from "./merging.ts";
+import { shardIdOf } from "../../sharding/state/views/node-view.ts";
 
 const portMax = 65_535;
 /** How often, and how long, something is tried again that passes. */

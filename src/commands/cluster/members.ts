@@ -1,12 +1,9 @@
-// What the subcommands of CLUSTER share: their common facts, and the members under the names that cluster clients know.
+// What the subcommands of CLUSTER share: their common facts, and finding the members and shards that a reply needs.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { addressFor, type ClientLink } from "../../sharding/state/client-address.ts";
-
-export const slotCount = 16384;
-const nodeIdHexDigits = 8;
+import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-view.ts";
+import { shardsAround, type ShardView } from "../../sharding/state/views/shard-views.ts";
 
 /** What subcommands without arguments and flags of their own have in common. */
 export const clusterFacts = {
@@ -24,26 +21,6 @@ export const clusterFacts = {
 export const steeringFacts = { ...clusterFacts, flags: ["admin", "stale", "no_async_loading"] } as const;
 
 export const nodeIdArgument = [{ name: "node-id", type: "string" }] as const;
-
-/** A node's name of 40 hex digits: the cluster's id and the node's, as RedisRaft composes it. */
-export function nodeName(cluster: ClusterPort, id: number): string {
-  return nameIn(shardIdOf(cluster), id);
-}
-
-/** Of this node: that of its cluster, unless the cluster was founded anew with the data of a shard. */
-export function shardIdOf({ clusterId, keyspace }: ClusterPort): string {
-  return keyspace?.shard?.id ?? clusterId;
-}
-
-/** The same in the shard `shardId`. */
-export function nameIn(shardId: string, id: number): string {
-  return shardId + id.toString(16).padStart(nodeIdHexDigits, "0");
-}
-
-/** `view`, which has the node's own address, with the address for a client that is connected by `link`. */
-export function viewFor(link: ClientLink, view: ClusterNodeView): ClusterNodeView {
-  return { ...view, ...addressFor(link, view, view.announced) };
-}
 
 /** The members, the one to show as master first; empty after an error reply when there is no cluster yet. */
 export function membersOf(context: LocalContext): readonly ClusterNodeView[] {
@@ -71,4 +48,10 @@ export interface NamedMember {
   readonly members: readonly ClusterNodeView[];
   readonly master: ClusterNodeView;
   readonly member: ClusterNodeView;
+}
+
+/** All shards, this one first; empty after an error reply when there is no cluster yet. */
+export function shardsOf(context: LocalContext): readonly ShardView[] {
+  const members = membersOf(context);
+  return members.length === 0 ? [] : shardsAround(context.cluster, members, context.client.link);
 }

@@ -1,4 +1,4 @@
-// CLUSTER MIGRATION as in Redis 8.4: whoever is to get slots asks for them. What Redis calls a task is a job here (moves-in-view.ts).
+// CLUSTER MIGRATION as in Redis 8.4: whoever is to get slots asks for them. What Redis calls a task is a job here (sharding/state/views/migration-jobs.ts).
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -11,8 +11,14 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
-import { isOver, type JobInView, type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
-import { leaderName } from "./shard-views.ts";
+import {
+  isOver,
+  type JobInView,
+  type JobPhase,
+  jobsOf,
+  moveIdsOf,
+} from "../../sharding/state/views/migration-jobs.ts";
+import { leaderName } from "../../sharding/state/views/shard-views.ts";
 import { slotsIn } from "./slot-claims.ts";
 import { partsWith } from "./slot-moves.ts";
 

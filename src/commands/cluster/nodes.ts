@@ -2,10 +2,11 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { CommandFacts, LocalCommand } from "../../engine/command.ts";
-import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { clusterFacts, memberNamed, membersOf, nameIn, nodeIdArgument, nodeName } from "./members.ts";
-import { shardsOf, type ShardView } from "./shard-views.ts";
+import { clusterFacts, memberNamed, membersOf, nodeIdArgument, shardsOf } from "./members.ts";
+import type { ShardView } from "../../sharding/state/views/shard-views.ts";
+import { type ClusterNodeView, nameIn, nodeName } from "../../sharding/state/views/node-view.ts";
 
 const nodes: LocalCommand = {
   ...clusterFacts,

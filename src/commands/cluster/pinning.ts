@@ -14,6 +14,7 @@ import { type Conditional, unlessOneObjects } from "../../engine/slots/condition
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { clusterFacts } from "./members.ts";
+import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
 const changeFacts = {
   scope: "data",
@@ -99,7 +100,7 @@ function change(context: DataContext, indexText: string, isWanted: boolean): voi
   if (typeof dbIndex === "string") return reply.error(dbIndex);
   // Neither MULTI nor a script can call it, so within another command it is a committed part.
   const isPart = !context.mayWait;
-  if (!isPart && !isOnlyShard(keyspace)) return reply.error(crossShardErrors.pinsWhileShardsChange);
+  if (!isPart && !isOnlyShard(keyspace.shard)) return reply.error(crossShardErrors.pinsWhileShardsChange);
   if (isPinned(keyspace.pins, dbIndex) !== isWanted) keyspace.pins = toggled(keyspace.pins, dbIndex);
   // Blocked commands are routed again, even if gossip delivered the change before this part ran.
   for (const waiter of isPart ? keyspace.waiters.all() : [])
@@ -117,17 +118,10 @@ function pinnableIndex(text: string): number | string {
 
 function refusalOf(keyspace: Keyspace, dbIndex: number, isWanted: boolean): string | null {
   const { pins, shard } = keyspace;
-  if (shard === null || isPinned(pins, dbIndex) === isWanted || isOnlyShard(keyspace)) return null;
+  if (shard === null || isPinned(pins, dbIndex) === isWanted || isOnlyShard(keyspace.shard)) return null;
   // A cluster that owns the other slots could be merged with this one, and bring keys of the database.
   if (shard.table.runs().some(({ owner }) => owner === "")) return crossShardErrors.pinsWithUnownedSlots;
   // A migration has chosen its keys by the slots that they had when it began.
   if (shard.outgoingMigrations.size > 0) return crossShardErrors.pinsWhileShardsChange;
   return keyspace.db(dbIndex).size > 0 ? crossShardErrors.pinOfUsedDatabase(dbIndex) : null;
-}
-
-/** Whether the shard owns all slots, and knows no other. */
-export function isOnlyShard({ shard }: Keyspace): boolean {
-  if (shard === null) return true;
-  const ownsAll = shard.table.runs().every(({ owner }) => owner === shard.id);
-  return ownsAll && shard.remoteShards.size === 0 && shard.outgoingMigrations.size === 0;
 }

@@ -4,7 +4,8 @@ import { keySlot } from "../../base/key-slot.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../../engine/command.ts";
-import { clusterFacts, slotCount } from "./members.ts";
+import { clusterFacts } from "./members.ts";
+import { slotCount } from "../../sharding/state/slots.ts";
 
 const slotOfKey: LocalCommand = {
   ...clusterFacts,

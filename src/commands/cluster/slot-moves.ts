@@ -20,8 +20,8 @@ import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
-import { type JobPhase, jobsOf, moveIdsOf } from "./moves-in-view.ts";
-import { leaderName, shardWithNode } from "./shard-views.ts";
+import { type JobPhase, jobsOf, moveIdsOf } from "../../sharding/state/views/migration-jobs.ts";
+import { leaderName, shardWithNode } from "../../sharding/state/views/shard-views.ts";
 
 /** Slots in a row that are asked for with one target. */
 interface Job {

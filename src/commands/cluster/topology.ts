@@ -2,10 +2,10 @@
 // ever empty: a client that is shown no node drops all its connections or gives up.
 
 import type { LocalCommand } from "../../engine/command.ts";
-import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { clusterFacts, nameIn } from "./members.ts";
-import { shardsOf } from "./shard-views.ts";
+import { clusterFacts, shardsOf } from "./members.ts";
+import { type ClusterNodeView, nameIn } from "../../sharding/state/views/node-view.ts";
 
 const slots: LocalCommand = {
   ...clusterFacts,

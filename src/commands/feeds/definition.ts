@@ -11,7 +11,6 @@ import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
-import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { globCost } from "../costs/glob.ts";
@@ -19,6 +18,7 @@ import { type Conditional, unlessOneObjects } from "../../engine/slots/condition
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { denialOfChange } from "./permissions.ts";
+import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
 // Every write pays for each feed, on every replica. Changing these needs a feature level.
 const feedCountMax = 16;
@@ -135,7 +135,7 @@ function checkedOnAllShards({ command, args }: FoundCall, layout: Layout): Condi
 function refusalOfRun(context: DataContext, args: readonly string[]): string | null {
   // Neither MULTI nor a script can call it, so within another command it is a committed part, which has been checked.
   if (!context.mayWait) return null;
-  return isOnlyShard(context.keyspace) ? refusalOf(context, args) : feedErrors.shardsChange;
+  return isOnlyShard(context.keyspace.shard) ? refusalOf(context, args) : feedErrors.shardsChange;
 }
 
 function refusalOf(context: DataContext, args: readonly string[]): string | null {

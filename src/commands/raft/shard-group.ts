@@ -6,11 +6,12 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import type { LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { meetUntilDone } from "../cluster/meeting.ts";
-import { membersOf, nameIn } from "../cluster/members.ts";
+import { membersOf } from "../cluster/members.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import { isWord, parseAddress } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
+import { nameIn } from "../../sharding/state/views/node-view.ts";
 
 /** RedisRaft's numbers for how a range stands. */
 const stable = 1;

@@ -8,12 +8,12 @@ import { indexesOf } from "../../search/indexes.ts";
 import { limitQueryTime, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
-import { isOnlyShard } from "../cluster/pinning.ts";
 import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { checkQuery } from "./permissions.ts";
+import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
 export const indexArgument: ArgumentSpec = { name: "index", type: "string" };
 
@@ -82,7 +82,7 @@ export function answeringErrors(run: DataCommand["run"]): DataCommand["run"] {
  */
 export function findIndex(context: DataContext, call: readonly string[], unknown: string): SearchIndex {
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
-  if (context.isForScript && !isOnlyShard(context.keyspace))
+  if (context.isForScript && !isOnlyShard(context.keyspace.shard))
     throw new SearchError(searchErrors.scriptOnShards);
   const index = indexesOf(context.keyspace).find(call[1]!);
   if (index === undefined) throw new SearchError(unknown);

@@ -6,7 +6,6 @@ import { documentsLevel } from "../../base/version.ts";
 import { type SearchKind, searchKinds } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { isOnlyShard } from "../cluster/pinning.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { answerWith, type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
@@ -14,6 +13,7 @@ import { errorReply, isErrorReply } from "../../engine/slots/encoded-replies.ts"
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
+import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
 export interface Change {
   /** A null `text` deletes the definition. */
@@ -97,7 +97,8 @@ export const indexCheckCommand: DataCommand = {
 /** As in Redis, a flush of database 0 drops all indexes. Not if it empties only one of several shards: the definitions are those of all. */
 export function dropIndexesByFlush(context: DataContext): void {
   const { definitions } = context.keyspace;
-  if (definitions.count("index") === 0 || (context.part === null && !isOnlyShard(context.keyspace))) return;
+  if (definitions.count("index") === 0 || (context.part === null && !isOnlyShard(context.keyspace.shard)))
+    return;
   const texts = searchKinds.flatMap((kind) =>
     Array.from(definitions.entries(kind), ([name]) => ({ kind, name, text: null })),
   );

@@ -6,13 +6,12 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, CommandFacts, LocalCommand } from "../../engine/command.ts";
-import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { nodeName } from "../cluster/members.ts";
 import { helpSubcommand } from "../help.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { majorityOf, writeMaster, writeReplica, writeSentinel } from "./instances.ts";
 import { isDown, isNameOfMaster, masterName, type WatchedMaster, watchedMaster } from "./watched-master.ts";
+import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-view.ts";
 
 const facts = {
   group: "sentinel",

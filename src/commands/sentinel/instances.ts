@@ -2,10 +2,9 @@
 // it last sent or heard what: nodes do not ping each other, and no client goes by it.
 
 import { formatAddress } from "../../config/parse-value.ts";
-import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { nodeName } from "../cluster/members.ts";
 import { isDown, type WatchedMaster } from "./watched-master.ts";
+import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-view.ts";
 
 type Field = readonly [name: string, value: string | number];
 

@@ -2,8 +2,9 @@
 // master is the cluster's decision and not a Sentinel's, so every node can tell.
 
 import type { Config } from "../../config/config.ts";
-import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 /** What most configurations of Sentinel call their only master, as the example that comes with Redis does. */
 const usualName = "mymaster";

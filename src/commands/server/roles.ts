@@ -4,9 +4,9 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
-import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { memberOffset } from "../../engine/ports/redis-replicas.ts";
+import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 const facts = { group: "server", complexity: "O(1)", keySpecs: [], scope: "local" } as const;
 

@@ -1,7 +1,7 @@
 // The cluster as a local command sees it. The node implements this port.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { Announced, ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { ShardGossip } from "../../sharding/state/remote-shard.ts";
 import type { ClientPort, PeerHello } from "./client-port.ts";
 import type { HaltPort } from "./halt-port.ts";
@@ -11,6 +11,7 @@ import type { MembershipPort } from "./membership-port.ts";
 import type { SnapshotsPort } from "./snapshots-port.ts";
 import type { CallsPort } from "./calls-port.ts";
 import type { DiagnosticsPort } from "./diagnostics-port.ts";
+import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 /** The cluster as a command may see and steer it; implemented by the node. Error texts come without a dash. */
 export interface ClusterPort {
@@ -66,29 +67,4 @@ export interface ClusterPort {
    * cluster client that is shown no node at all gives up. The addresses are those for `link`, or without it the nodes' own.
    */
   slots(link?: ClientLink): readonly ClusterNodeView[];
-}
-
-/** One node of the cluster as CLUSTER SLOTS and its kin show it. */
-export interface ClusterNodeView {
-  readonly id: number;
-  readonly host: string;
-  /** For clients that come as the one who asks: by TLS or without. */
-  readonly port: number;
-  /** 0 when there is none, or none is known. */
-  readonly tlsPort: number;
-  /** Where other nodes reach it. */
-  readonly peerPort: number;
-  readonly announced: Announced;
-  readonly leader: boolean;
-  readonly myself: boolean;
-  readonly connected: boolean;
-  /** Votes, and may be elected; else it has yet to catch up, or is a non-voting replica. */
-  readonly voting: boolean;
-  /** It is a non-voting replica. */
-  readonly staysLearner: boolean;
-  /** How long the link to it has been there, and what waits to be sent on it. */
-  readonly connectedForMs: number;
-  readonly queuedBytes: number;
-  /** Last log index that this node knows to be on that node's disk; 0 when it cannot tell. */
-  readonly matchIndex: number;
 }

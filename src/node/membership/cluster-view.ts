@@ -1,7 +1,6 @@
 // The members as cluster clients are shown them.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Raft } from "../../raft/raft.ts";
@@ -10,6 +9,7 @@ import { announcedIn } from "../../sharding/state/client-address.ts";
 import { announcedOf, tlsPortOf } from "../configured.ts";
 import type { Onlooker } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";
+import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 /** A member, as far as clients are shown what it knows. */
 export interface ViewedMember extends Onlooker {

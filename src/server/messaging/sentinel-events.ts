@@ -7,8 +7,7 @@
 // All but the first tell of `<role> <its name> <host> <port> @ <master's name> <host> <port>`, of a master without what follows
 // the @. Every node says what it sees itself, and nothing of it goes through the log.
 
-import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
-import { nodeName, viewFor } from "../../commands/cluster/members.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import {
   isDown,
   masterName,
@@ -18,6 +17,7 @@ import {
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { type ClientLink, formatAnnounced } from "../../sharding/state/client-address.ts";
+import { type ClusterNodeView, nodeName, viewFor } from "../../sharding/state/views/node-view.ts";
 
 export interface SentinelEventsOptions {
   readonly config: Config;

@@ -1,12 +1,12 @@
 // The Replication section of INFO: Raft members and Redis replicas in the words of Redis' replication. Offsets are those of the
 // replication stream while there is one, and otherwise positions in the Raft log.
 
-import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import { memberOffset, type RedisReplicaPort } from "../../engine/ports/redis-replicas.ts";
 import type { Address } from "../../config/option.ts";
 import type { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";
 import type { PeerStatus, RaftStatus } from "../../node/status.ts";
 import type { Field } from "./info-section.ts";
+import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 /** What concerns Redis replicas. */
 export interface StreamFigures {

@@ -4,7 +4,6 @@
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { arch, release, totalmem, type as systemName } from "node:os";
 import { redisVersion, vlotVersion } from "../../base/version.ts";
-import type { ClusterNodeView } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { formatPercentile } from "../../config/parse-value.ts";
 import type { LoadingStatus } from "../../node/replica/data-loading.ts";
@@ -21,6 +20,7 @@ import type { MachineFigures } from "./machine.ts";
 import { memoryUsage } from "./memory-usage.ts";
 import type { Messaging } from "../messaging/messaging.ts";
 import type { Statistics } from "./statistics.ts";
+import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 /** Asked for at the start: once the file has been replaced, the system says so in its name. */
 const executable = process.execPath;

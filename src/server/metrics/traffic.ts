@@ -1,7 +1,6 @@
 // The sizes of requests and replies: the logs of large ones for COMMANDLOG, and the sums by slot for CLUSTER SLOT-STATS. While all three
 // are switched off, a command costs one look at `isOn`.
 
-import { slotCount } from "../../commands/cluster/members.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-ports.ts";
 import { slotOfCall } from "../../engine/slots/ownership.ts";
@@ -9,6 +8,7 @@ import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
 import type { Pins } from "../../sharding/state/pins.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
+import { slotCount } from "../../sharding/state/slots.ts";
 
 const optionNames = [
   "commandlog-request-larger-than",

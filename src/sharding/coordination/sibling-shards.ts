@@ -9,7 +9,6 @@
 
 import type { Logger } from "../../base/logger.ts";
 import type { Timer } from "../../base/clock.ts";
-import { nameIn } from "../../commands/cluster/members.ts";
 import { type Introduction, introductionIn } from "../../commands/raft/introduction.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -22,6 +21,7 @@ import type { ShardId } from "../state/slot-table.ts";
 import type { ShardEnvironment, Siblings } from "./member.ts";
 import { gossipOfMember, type ShardGossipOptions } from "./shard-gossip.ts";
 import type { ShardCalls } from "./shard-calls.ts";
+import { nameIn } from "../state/views/node-view.ts";
 
 export interface SiblingShardsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
   readonly logger: Logger;

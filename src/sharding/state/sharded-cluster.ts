@@ -141,3 +141,10 @@ export function forget(shard: Shard, id: ShardId): boolean {
   if (shard.departed.size > departedMax && oldest !== undefined) shard.departed.delete(oldest);
   return true;
 }
+
+/** Whether the shard owns all slots, and knows no other. */
+export function isOnlyShard(shard: Shard | null): boolean {
+  if (shard === null) return true;
+  const ownsAll = shard.table.runs().every(({ owner }) => owner === shard.id);
+  return ownsAll && shard.remoteShards.size === 0 && shard.outgoingMigrations.size === 0;
+}

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { jobsOf } from "../../../src/commands/cluster/moves-in-view.ts";
+import { jobsOf } from "../../../src/sharding/state/views/migration-jobs.ts";
 import { Shard } from "../../../src/sharding/state/shard.ts";
 
 /** A shard that knows of these moves of a job of three alone, which are over; when each began, and what it has lost of others. */

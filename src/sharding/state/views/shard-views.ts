@@ -1,12 +1,10 @@
-// The shards as cluster clients are shown them, whichever of their nodes is asked: this one as its members know it, the others by what
-// they have said of themselves.
+// The shards as cluster clients are shown them, on any node: its own shard from the membership, and remote shards from
+// their gossip.
 
-import { announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
-import { addressParts } from "../../sharding/state/remote-shard.ts";
-import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
-import type { ClusterNodeView, ClusterPort } from "../../engine/ports/cluster-port.ts";
-import type { LocalContext } from "../../engine/context.ts";
-import { membersOf, nameIn, viewFor } from "./members.ts";
+import { announcedIn, type ClientLink } from "../client-address.ts";
+import { addressParts } from "../remote-shard.ts";
+import { slotCount, type SlotRange } from "../slots.ts";
+import { type ClusterNodeView, nameIn, type ViewedCluster, viewFor } from "./node-view.ts";
 
 export interface ShardView {
   /** 32 characters, of which the names of its nodes are made. */
@@ -16,15 +14,9 @@ export interface ShardView {
   readonly slots: readonly SlotRange[];
 }
 
-/** All shards, this one first; empty after an error reply when there is no cluster yet. */
-export function shardsOf(context: LocalContext): readonly ShardView[] {
-  const members = membersOf(context);
-  return members.length === 0 ? [] : shardsAround(context.cluster, members, context.client.link);
-}
-
-/** The same, around the `members` of this shard. */
+/** All shards, this one first; `members` are its nodes. */
 export function shardsAround(
-  cluster: ClusterPort,
+  cluster: ViewedCluster,
   members: readonly ClusterNodeView[],
   link: ClientLink,
 ): readonly ShardView[] {
@@ -40,7 +32,7 @@ export function shardsAround(
       const { host, port } = addressParts(node.address);
       const announced = announcedIn(keyspace.settings, id, node.id);
       const own = { host, port, tlsPort: node.tlsPort, peerPort: port, announced };
-      return viewFor(link, { ...strangerView, ...own, id: node.id, leader: at === 0 });
+      return viewFor(link, { ...remoteNodeDefaults, ...own, id: node.id, leader: at === 0 });
     }),
     slots: slotsOf(id),
   }));
@@ -48,22 +40,22 @@ export function shardsAround(
 }
 
 /** Name of the node that leads a shard, as far as is known; "" for an unknown shard. */
-export function leaderName(cluster: ClusterPort, shardId: string): string {
+export function leaderName(cluster: ViewedCluster, shardId: string): string {
   const shards = shardsAround(cluster, cluster.slots(), {});
   const node = shards.find(({ id }) => id === shardId)?.nodes[0];
   return node === undefined ? "" : nameIn(shardId, node.id);
 }
 
 /** Id of the shard that has a node of this name; undefined when none has. */
-export function shardWithNode(cluster: ClusterPort, name: string): string | undefined {
+export function shardWithNode(cluster: ViewedCluster, name: string): string | undefined {
   const wanted = name.toLowerCase();
   const shards = shardsAround(cluster, cluster.slots(), {});
   return shards.find(({ id, nodes }) => nodes.some((node) => nameIn(id, node.id).toLowerCase() === wanted))
     ?.id;
 }
 
-/** Nobody here has links to nodes of other shards, or knows how they do. */
-const strangerView = {
+/** This node does not know the health of the nodes of other shards. */
+const remoteNodeDefaults = {
   myself: false,
   connected: true,
   voting: true,

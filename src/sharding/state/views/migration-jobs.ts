@@ -2,10 +2,10 @@
 // is one job, and several moves if there are many keys: each has the job's id with its number and their count behind it, so that
 // either shard can tell when the last has come.
 
-import type { IncomingMigration } from "../../sharding/state/migration.ts";
-import { parseProgress } from "../../sharding/state/progress.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import type { SlotRange } from "../../sharding/state/slots.ts";
+import type { IncomingMigration } from "../migration.ts";
+import { parseProgress } from "../progress.ts";
+import type { Shard } from "../shard.ts";
+import type { SlotRange } from "../slots.ts";
 
 /** How far a move has come; until it is done its two shards see different things. */
 type MovePhase =

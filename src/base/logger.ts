@@ -11,12 +11,3 @@ export interface Logger {
   notice(message: string): void;
   warning(message: string): void;
 }
-
-/** Swallows everything; for tests that do not look at the log. */
-export const silentLogger: Logger = {
-  showsDebug: false,
-  debug: () => undefined,
-  verbose: () => undefined,
-  notice: () => undefined,
-  warning: () => undefined,
-};

@@ -1,4 +1,4 @@
-// The texts for people that follow from the option table: `--help`, `--print-config`, and the tables in docs/configuration.md.
+// The texts for people that follow from the option table: `--help` and `--print-config`.
 
 import type { Config } from "./config.ts";
 import { intMax, longMax, optionGroups, type OptionRow, unsignedIntMax } from "./option.ts";
@@ -64,29 +64,8 @@ export function printedConfig(config: Config): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** The tables of all options for docs/configuration.md, in Markdown. */
-export function optionTable(): string {
-  const parts = optionGroups.map((group) => {
-    const rows = options
-      .filter((row) => row.group === group)
-      .map(
-        (row) =>
-          `| \`${row.name}\` | ${typeOf(row)} | ${row.default === "" ? "" : `\`${row.default}\``} | ${changeOf(row)} | ${row.help.replaceAll("|", "\\|")} |`,
-      );
-    const title = `## ${group.slice(0, 1).toUpperCase()}${group.slice(1)}`;
-    return [
-      title,
-      "",
-      "| option | value | default | can be changed | description |",
-      "| --- | --- | --- | --- | --- |",
-      ...rows,
-      "",
-    ].join("\n");
-  });
-  return parts.join("\n");
-}
-
-function placeholder(row: OptionRow): string {
+/** How the value of an option is shown in a usage line. */
+export function placeholder(row: OptionRow): string {
   switch (row.type) {
     case "boolean":
       return "yes|no";
@@ -123,39 +102,13 @@ function factsOf(row: OptionRow): string {
   return facts.join(", ");
 }
 
-function typeOf(row: OptionRow): string {
-  switch (row.type) {
-    case "integer":
-      return row.unit === undefined ? rangeOf(row) : `${row.unit}, ${rangeOf(row)}`;
-    case "memory":
-      return `bytes, ${rangeOf(row)}`;
-    case "enum":
-    case "boolean":
-      return placeholder(row).split("|").join(", ");
-    case "string":
-      return "text";
-    default:
-      return placeholder(row).replace(/[<>]/g, "");
-  }
-}
-
-function rangeOf(row: Extract<OptionRow, { type: "integer" | "memory" }>): string {
+/** The allowed values of a numeric option, in words. */
+export function rangeOf(row: Extract<OptionRow, { type: "integer" | "memory" }>): string {
   const format = (bound: number | bigint): string =>
     row.type === "memory" ? formatMemory(BigInt(bound)) : bound.toString();
   // The largest value of the machine's own integers is no limit to people.
   const limitless = [intMax, unsignedIntMax, longMax].includes(row.max);
   return limitless ? `${format(row.min)} or more` : `${format(row.min)} to ${format(row.max)}`;
-}
-
-function changeOf(row: OptionRow): string {
-  switch (row.when) {
-    case "start":
-      return "at start";
-    case "init":
-      return "at start, until INIT/JOIN";
-    case "runtime":
-      return row.scope === "cluster" ? "any time, on all nodes" : "any time";
-  }
 }
 
 function wrap(text: string, width: number, margin: number): string[] {

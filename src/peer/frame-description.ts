@@ -3,7 +3,7 @@
 
 import { unreachable } from "../base/assert.ts";
 import type { AppendEntriesResponse, Term } from "../raft/types.ts";
-import { FrameParser, frameType } from "./frame.ts";
+import { frameType } from "./frame.ts";
 import type { HeaderField } from "./header-codec.ts";
 import { decodeMessage } from "./message-codec.ts";
 import type { FramedMessage } from "./message-codec.ts";
@@ -17,17 +17,6 @@ export interface FrameParts {
   readonly fields: readonly HeaderField[];
   /** In pieces, as it is sent. */
   readonly body: readonly Uint8Array[];
-}
-
-const encodedBytesMax = 2 ** 31;
-
-/** Describes a frame from its bytes as they travel. */
-export function describeEncodedFrame(bytes: Uint8Array): string {
-  const parser = new FrameParser(encodedBytesMax);
-  parser.push(bytes);
-  const frame = parser.next();
-  if (frame === null) return `invalid frame: ${parser.error}`;
-  return describeFrame({ type: frame.type, fields: frame.fields, body: [frame.body] });
 }
 
 /**

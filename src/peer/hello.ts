@@ -14,7 +14,6 @@
 // which a node refuses; it knows no connections.
 
 import { byteStringOf, bytesOf } from "../base/byte-strings.ts";
-import { featureLevel } from "../base/version.ts";
 import { hostLengthMax, type Member, type NodeId } from "../raft/types.ts";
 
 /** The version that belongs to feature level `level`. */
@@ -26,9 +25,6 @@ export function peerVersionOf(level: number): number {
 export function levelOfVersion(version: number): number {
   return version - 1;
 }
-
-/** The newest version that this build speaks. */
-export const peerVersion = peerVersionOf(featureLevel);
 
 /**
  * Each pair of nodes has three links a side, so that nothing waits behind what it does not belong with: votes and

@@ -4,9 +4,9 @@
 import { expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { optionTable } from "../../src/config/help.ts";
 import { differencesTable } from "../differential/comparison/expected-differences.ts";
 import { readPages, root } from "./pages.ts";
+import { optionTable } from "./option-table.ts";
 
 const pages = readPages();
 const isUpdating = process.env["UPDATE_DOCS"] === "1";

@@ -3,11 +3,11 @@
 
 import { expect } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { peerVersion } from "../../src/peer/hello.ts";
 import { type Counts, testHistories } from "../sim/histories.ts";
 import { textOf } from "../sim/world/virtual-client.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
 import { sized } from "../support/long-tests.ts";
+import { peerVersion } from "../peer/peer-version.ts";
 
 const calls = 250;
 const together = 10;

@@ -4,10 +4,11 @@
 
 import { Frame, FrameParser, type FrameType, encodeFrame } from "../../src/peer/frame.ts";
 import type { HeaderField } from "../../src/peer/header-codec.ts";
-import { type Channel, channels, encodeHello, peerVersion } from "../../src/peer/hello.ts";
+import { type Channel, channels, encodeHello } from "../../src/peer/hello.ts";
 import { plainStation, type Station } from "../sim/world/virtual-network.ts";
 import type { EndHandlers, VirtualEnd } from "../sim/world/virtual-stream.ts";
 import type { VirtualWorld } from "../sim/world/virtual-world.ts";
+import { peerVersion } from "../peer/peer-version.ts";
 
 const frameBytesMax = 64 * 1024 * 1024;
 const connectTimeoutMs = 1000;

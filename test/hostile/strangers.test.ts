@@ -5,7 +5,7 @@
 
 import { SeededRandom } from "../../src/base/random.ts";
 import { encodeFrame, type FrameType, frameType } from "../../src/peer/frame.ts";
-import { channels, peerVersion } from "../../src/peer/hello.ts";
+import { channels } from "../../src/peer/hello.ts";
 import { encodeRequest } from "../../src/resp/request-encoder.ts";
 import { type Counts, testHistories } from "../sim/histories.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
@@ -13,6 +13,7 @@ import { CheckedLoad } from "../sim/workload/checked-load.ts";
 import type { ForgedFrame } from "./forgery.ts";
 import { LyingMember } from "./lying-member.ts";
 import { sized } from "../support/long-tests.ts";
+import { peerVersion } from "../peer/peer-version.ts";
 
 const attacks = sized({ quick: 50, long: 120 });
 const pauseMsMax = 25;

@@ -3,7 +3,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { NodeInvariants } from "../../src/raft/invariants.ts";
+import { NodeInvariants } from "../raft/invariants.ts";
 import { type MessageFault, termLeapMax, termMax } from "../../src/raft/message-fault.ts";
 import { Entry, type EntryKind, type Membership, type Message } from "../../src/raft/types.ts";
 import { testHistories } from "../sim/histories.ts";

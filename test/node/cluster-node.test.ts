@@ -1,7 +1,6 @@
 // What a node tells about itself and its cluster.
 
 import { describe, expect, test } from "bun:test";
-import { silentLogger } from "../../src/base/logger.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
 import { unheardCalls } from "../../src/engine/inner-calls.ts";
@@ -15,6 +14,7 @@ import { VirtualClock, VirtualTime } from "../sim/world/virtual-time.ts";
 import { commands } from "./recording-requester.ts";
 import { textOf } from "../sim/world/virtual-client.ts";
 import { VirtualWorld } from "../sim/world/virtual-world.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 function formed(seed: number): VirtualWorld {
   const world = new VirtualWorld({ seed, machines: 3 });

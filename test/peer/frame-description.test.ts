@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { describeEncodedFrame, describeFrame } from "../../src/peer/frame-description.ts";
+import { describeFrame } from "../../src/peer/frame-description.ts";
 import { encodeFrame, frameType } from "../../src/peer/frame.ts";
 import type { FrameType } from "../../src/peer/frame.ts";
 import type { HeaderField } from "../../src/peer/header-codec.ts";
@@ -9,6 +9,7 @@ import { encodeAnswer, encodeQuestion } from "../../src/peer/read-index-codec.ts
 import { encodeChunk, encodeProgress } from "../../src/peer/snapshots/snapshot-codec.ts";
 import { appendEntriesResponse, oneOfEachKind } from "./messages.ts";
 import { proxyRequest } from "./test-world.ts";
+import { describeEncodedFrame } from "./encoded-frame.ts";
 
 /** As it is told from the parts, and from the bytes: the same. */
 function described(

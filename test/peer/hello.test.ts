@@ -4,10 +4,10 @@ import {
   claimedAddress,
   claimedTlsPort,
   encodeHello,
-  peerVersion,
   readHelloAnswer,
 } from "../../src/peer/hello.ts";
 import type { Hello, HelloAnswer } from "../../src/peer/hello.ts";
+import { peerVersion } from "./peer-version.ts";
 
 const hello: Hello = { version: peerVersion, clusterId: "c".repeat(32), from: 5, to: 6, channel: "bulk" };
 

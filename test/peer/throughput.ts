@@ -8,7 +8,6 @@
 //   a snapshot in pieces of 64 kB              220-760 MB/s, at constant memory
 //   proxied SETs of 64 bytes, 200 under way    250,000-640,000 /s
 
-import { silentLogger } from "../../src/base/logger.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
@@ -20,6 +19,7 @@ import type { TransportListener } from "../../src/peer/transport.ts";
 import { defaultTransportOptions } from "../../src/peer/transport-options.ts";
 import { Acceptor, listen } from "./acceptor.ts";
 import { appendEntries, appendEntriesResponse, heartbeat } from "./messages.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 const nothing = (): void => undefined;
 const ignoring: TransportListener = {

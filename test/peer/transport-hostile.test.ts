@@ -2,12 +2,12 @@ import { beforeEach, describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import type { ConnectionHandlers } from "../../src/peer/connection.ts";
 import { encodeFrame, frameType } from "../../src/peer/frame.ts";
-import { peerVersion } from "../../src/peer/hello.ts";
 import type { Channel, Hello } from "../../src/peer/hello.ts";
 import { encodeMessage } from "../../src/peer/message-codec.ts";
 import { requestVote } from "./messages.ts";
 import { TestWorld, clusterId } from "./test-world.ts";
 import type { TestNode } from "./test-world.ts";
+import { peerVersion } from "./peer-version.ts";
 
 let world = new TestWorld();
 

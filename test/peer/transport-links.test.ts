@@ -1,11 +1,12 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { encodeFrame, frameType } from "../../src/peer/frame.ts";
-import { peerVersion, refusals } from "../../src/peer/hello.ts";
+import { refusals } from "../../src/peer/hello.ts";
 import type { Hello } from "../../src/peer/hello.ts";
 import { encodeMessage } from "../../src/peer/message-codec.ts";
 import { FakeEnd } from "./fake-network.ts";
 import { appendEntries, appendEntriesResponse, heartbeat } from "./messages.ts";
 import { TestWorld, clusterId, proxyRequest, quiet } from "./test-world.ts";
+import { peerVersion } from "./peer-version.ts";
 
 let world = new TestWorld();
 

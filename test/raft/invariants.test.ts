@@ -1,12 +1,7 @@
 // Each promise of Raft is broken on purpose, and exactly that one is reported.
 
 import { expect, test } from "bun:test";
-import {
-  ClusterInvariants,
-  type Inspected,
-  InvariantViolation,
-  NodeInvariants,
-} from "../../src/raft/invariants.ts";
+import { ClusterInvariants, type Inspected, InvariantViolation, NodeInvariants } from "./invariants.ts";
 import type { Membership, MembershipRecord, NodeId, Term } from "../../src/raft/types.ts";
 import { membershipOf } from "./memory-node.ts";
 

@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { ClusterInvariants, NodeInvariants } from "../../src/raft/invariants.ts";
+import { ClusterInvariants, NodeInvariants } from "./invariants.ts";
 import { changeMembership } from "../../src/raft/membership.ts";
 import { type Entry, hostLengthMax, type Membership, type Message, noNode } from "../../src/raft/types.ts";
 import { LocalCluster } from "./local-cluster.ts";

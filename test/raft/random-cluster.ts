@@ -5,7 +5,7 @@
 
 import { assert } from "../../src/base/assert.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { ClusterInvariants } from "../../src/raft/invariants.ts";
+import { ClusterInvariants } from "./invariants.ts";
 import type { MembershipChange } from "../../src/raft/membership.ts";
 import type { RaftTuning } from "../../src/raft/options.ts";
 import type { LogIndex, Message, NodeId, Term } from "../../src/raft/types.ts";

@@ -1,9 +1,10 @@
 // What users may do at a server: logging in, being refused, and what happens to connections when users change.
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { type Logger, silentLogger } from "../../src/base/logger.ts";
+import type { Logger } from "../../src/base/logger.ts";
 import { Serving, type ServingOptions } from "./serving.ts";
 import { plain, type TestClient } from "./test-client.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 let serving: Serving | null = null;
 /** What the server has warned of. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { silentLogger } from "../../src/base/logger.ts";
 import { ListenError } from "../../src/server/bound-addresses.ts";
 import { Listener } from "../../src/server/listener.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 function listen(bind: readonly string[], port = 0): Listener<undefined> {
   return new Listener<undefined>({

@@ -1,6 +1,5 @@
 // A server in this process on a port of the kernel's choice, over a toy router and a fake cluster.
 
-import { silentLogger } from "../../src/base/logger.ts";
 import type { Logger } from "../../src/base/logger.ts";
 import { Config } from "../../src/config/config.ts";
 import type { PeerHello } from "../../src/engine/ports/client-port.ts";
@@ -14,6 +13,7 @@ import { Shutdown } from "../../src/server/shutdown.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { TestClient } from "./test-client.ts";
 import { ToyRouter } from "./toy-router.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 export interface ServingOptions {
   /** Names and values in turn. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { silentLogger } from "../../src/base/logger.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { handleSignals, Shutdown } from "../../src/server/shutdown.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 const signals = ["SIGTERM", "SIGINT"] as const;
 

@@ -1,12 +1,12 @@
 import { expect } from "bun:test";
 import { connect } from "node:tls";
-import { silentLogger } from "../../src/base/logger.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { readKeyPair } from "../../src/tls/certificate-files.ts";
 import { Posts } from "../../src/web/posts.ts";
 import { WebPort } from "../../src/web/web-port.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { scenario } from "../support/scenario.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 scenario(
   "with a certificate WebPort speaks HTTPS only, and shows a new one when there is one",

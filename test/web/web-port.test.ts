@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { silentLogger } from "../../src/base/logger.ts";
 import { Posts } from "../../src/web/posts.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { WebPort } from "../../src/web/web-port.ts";
+import { silentLogger } from "../support/silent-logger.ts";
 
 let isLoopbackOnly = false;
 const port = new WebPort({

@@ -4,7 +4,7 @@
 import { expect } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { encodeFrame, frameType } from "../../../src/peer/frame.ts";
-import { channels, peerVersion } from "../../../src/peer/hello.ts";
+import { channels } from "../../../src/peer/hello.ts";
 import { encodeRequest, encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { Forgery } from "../../hostile/forgery.ts";
 import { Cluster } from "../../support/cluster.ts";
@@ -14,6 +14,7 @@ import { RespClient } from "../../support/resp-client.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { peerVersion } from "../../peer/peer-version.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const megabyte = 1024 * 1024;

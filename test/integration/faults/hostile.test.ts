@@ -5,7 +5,6 @@ import { describe, expect } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { encodeFrame, frameType, type FrameType } from "../../../src/peer/frame.ts";
 import type { HeaderField } from "../../../src/peer/header-codec.ts";
-import { peerVersion } from "../../../src/peer/hello.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import type { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
@@ -15,6 +14,7 @@ import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import { expectTimeBelow } from "../../support/time-limits.ts";
+import { peerVersion } from "../../peer/peer-version.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const megabyte = 1024 * 1024;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { silentLogger } from "../../../src/base/logger.ts";
 import { Bootstrap, bootstrapFields, type BootstrapState } from "../../../src/node/membership/bootstrap.ts";
 import { plainStation } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
 import { bulk, ok, ScriptedNetwork } from "../scripted-node.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 
 /** A node that looks for its cluster, and what comes of it. */
 class Looking {

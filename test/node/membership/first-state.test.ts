@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { silentLogger } from "../../../src/base/logger.ts";
 import { Config } from "../../../src/config/config.ts";
 import { firstSlotsOf } from "../../../src/node/configured.ts";
 import { firstState, usersOverruled } from "../../../src/node/membership/first-state.ts";
@@ -9,6 +8,7 @@ import { DataDirectory } from "../../../src/storage/data-directory.ts";
 import type { Identity } from "../../../src/storage/notes/identity.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
 import { MemoryDisk, powerLasts } from "../../storage/memory-disk.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 
 const address = { host: "127.0.0.1", port: 6379 };
 const identity: Identity = {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { silentLogger } from "../../../src/base/logger.ts";
 import { Joiner, type JoinResult } from "../../../src/node/membership/join.ts";
 import { plainStation } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
 import { ScriptedNetwork } from "../scripted-node.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 
 const clusterId = "0123456789abcdef0123456789abcdef";
 const added = `*2\r\n:5\r\n+${clusterId}\r\n`;

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import { silentLogger } from "../../../src/base/logger.ts";
 import { Definitions } from "../../../src/keyspace/definitions.ts";
 import { UsersInForce } from "../../../src/node/replica/users-in-force.ts";
 import { readUsersNote, UsersFile, usersNotePath } from "../../../src/storage/notes/users-note.ts";
 import { codeOf } from "../../storage/log-fixture.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 
 /** What the server has been told, as names of users, and a node to tell it. */
 function startNode(disk: MemoryDisk): { readonly told: string[]; readonly users: UsersInForce } {

@@ -8,12 +8,12 @@ import type { Connection, ConnectionHandlers, DialHandlers } from "../../../src/
 import { type Addresses, HostNames } from "../../../src/peer/sockets/host-names.ts";
 import { Transport } from "../../../src/peer/transport.ts";
 import { defaultTransportOptions } from "../../../src/peer/transport-options.ts";
-import { silentLogger } from "../../../src/base/logger.ts";
 import { featureLevel } from "../../../src/base/version.ts";
 import { Acceptor, listen } from "../acceptor.ts";
 import { appendEntries, appendEntriesResponse, heartbeat } from "../messages.ts";
 import { RecordingListener } from "../recording-listener.ts";
 import { quiet } from "../test-world.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 
 type Accept = (connection: Connection) => ConnectionHandlers;
 

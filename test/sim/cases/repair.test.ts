@@ -4,7 +4,6 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { peerVersion } from "../../../src/peer/hello.ts";
 import type { StorageError } from "../../../src/storage/errors.ts";
 import { damageHardState, damageLog, damageMembers, damageNewest, hardStatePath } from "../faults/damage.ts";
 import { type Counts, testHistories } from "../histories.ts";
@@ -16,6 +15,7 @@ import { dataPath, type Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { CheckedLoad } from "../workload/checked-load.ts";
 import { sized } from "../../support/long-tests.ts";
+import { peerVersion } from "../../peer/peer-version.ts";
 
 function pick<Item>(items: readonly Item[], random: SeededRandom): Item {
   const item = items[random.below(items.length)];

@@ -1,7 +1,7 @@
 // All that is known of one cluster, whichever of its nodes has shown it, and kept whatever becomes of them.
 
 import type { CommandTable } from "../../../src/engine/table.ts";
-import { ClusterInvariants, type Inspected } from "../../../src/raft/invariants.ts";
+import { ClusterInvariants, type Inspected } from "../../raft/invariants.ts";
 import type { LogIndex, NodeId, Term } from "../../../src/raft/types.ts";
 import { KnownLog } from "./known-log.ts";
 import { ReadConfirmations } from "./read-confirmations.ts";

@@ -1,6 +1,6 @@
 // The promises that the simulator checks, by number, and the error that says which one is broken.
 
-import { InvariantViolation, type RaftInvariant } from "../../../src/raft/invariants.ts";
+import { InvariantViolation, type RaftInvariant } from "../../raft/invariants.ts";
 
 /** 13 to 17 are checked on what clients have seen (the workloads), 18 and 20 by the simulator itself, the rest here. */
 export const promises = {

@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { encodeFrame, frameType } from "../../../src/peer/frame.ts";
-import { encodeHello, peerVersion } from "../../../src/peer/hello.ts";
+import { encodeHello } from "../../../src/peer/hello.ts";
 import { FrameWatch } from "./frame-watch.ts";
+import { peerVersion } from "../../peer/peer-version.ts";
 
 const hello = encodeHello(
   { version: peerVersion, clusterId: "0123456789abcdef0123456789abcdef", from: 1, to: 2, channel: "bulk" },

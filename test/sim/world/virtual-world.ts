@@ -11,10 +11,9 @@
 // `TRACE=1` prints what the nodes log, with the virtual time.
 
 import { assert } from "../../../src/base/assert.ts";
-import { type Logger, silentLogger } from "../../../src/base/logger.ts";
+import type { Logger } from "../../../src/base/logger.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import type { CommandTable } from "../../../src/engine/table.ts";
-import { describeEncodedFrame } from "../../../src/peer/frame-description.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import type { DiskError } from "../../../src/storage/disk/disk.ts";
 import type { StorageError } from "../../../src/storage/errors.ts";
@@ -26,6 +25,8 @@ import { VirtualMachine } from "./virtual-machine.ts";
 import { type Settings, virtualPort } from "./virtual-process.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
 import { VirtualTime } from "./virtual-time.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
+import { describeEncodedFrame } from "../../peer/encoded-frame.ts";
 
 export interface WorldOptions {
   readonly seed: number;

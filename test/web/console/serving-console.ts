@@ -1,6 +1,5 @@
 // The console of a server in this process, and a page that asks it.
 
-import { silentLogger } from "../../../src/base/logger.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
 import type { Network } from "../../../src/peer/connection.ts";
 import { ListenError } from "../../../src/server/bound-addresses.ts";
@@ -11,6 +10,7 @@ import type { WebPort } from "../../../src/web/web-port.ts";
 import { viewOf } from "../../server/fake-cluster.ts";
 import { Serving, type ServingOptions } from "../../server/serving.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { silentLogger } from "../../support/silent-logger.ts";
 
 /** The other members are made up: nobody is asked at their addresses. */
 const noNetwork: Network = {

@@ -3,8 +3,8 @@
 // `ClusterInvariants` compares nodes, and remembers across restarts what must never be taken back. What they find is
 // reported by the name of the promise that is broken.
 
-import { AssertionError } from "../base/assert.ts";
-import type { Raft } from "./raft.ts";
+import { AssertionError } from "../../src/base/assert.ts";
+import type { Raft } from "../../src/raft/raft.ts";
 import type {
   Entry,
   HardState,
@@ -15,8 +15,8 @@ import type {
   Role,
   SnapshotPoint,
   Term,
-} from "./types.ts";
-import { levelOf } from "./types.ts";
+} from "../../src/raft/types.ts";
+import { levelOf } from "../../src/raft/types.ts";
 
 export type RaftInvariant =
   | "Election Safety"

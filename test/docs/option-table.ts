@@ -1,0 +1,53 @@
+// Generates the tables of docs/configuration.md from the option table.
+
+import { placeholder, rangeOf } from "../../src/config/help.ts";
+import { optionGroups, type OptionRow } from "../../src/config/option.ts";
+import { options } from "../../src/config/options.ts";
+/** The tables of all options for docs/configuration.md, in Markdown. */
+export function optionTable(): string {
+  const parts = optionGroups.map((group) => {
+    const rows = options
+      .filter((row) => row.group === group)
+      .map(
+        (row) =>
+          `| \`${row.name}\` | ${typeOf(row)} | ${row.default === "" ? "" : `\`${row.default}\``} | ${changeOf(row)} | ${row.help.replaceAll("|", "\\|")} |`,
+      );
+    const title = `## ${group.slice(0, 1).toUpperCase()}${group.slice(1)}`;
+    return [
+      title,
+      "",
+      "| option | value | default | can be changed | description |",
+      "| --- | --- | --- | --- | --- |",
+      ...rows,
+      "",
+    ].join("\n");
+  });
+  return parts.join("\n");
+}
+
+function typeOf(row: OptionRow): string {
+  switch (row.type) {
+    case "integer":
+      return row.unit === undefined ? rangeOf(row) : `${row.unit}, ${rangeOf(row)}`;
+    case "memory":
+      return `bytes, ${rangeOf(row)}`;
+    case "enum":
+    case "boolean":
+      return placeholder(row).split("|").join(", ");
+    case "string":
+      return "text";
+    default:
+      return placeholder(row).replace(/[<>]/g, "");
+  }
+}
+
+function changeOf(row: OptionRow): string {
+  switch (row.when) {
+    case "start":
+      return "at start";
+    case "init":
+      return "at start, until INIT/JOIN";
+    case "runtime":
+      return row.scope === "cluster" ? "any time, on all nodes" : "any time";
+  }
+}

@@ -52,6 +52,7 @@ const hello: LocalCommand = {
   ],
   scope: "local",
   readsReplicated: (_context, args) => args.some((arg) => arg.toLowerCase() === "auth"),
+  isSecret: (args, at) => args.slice(Math.max(2, at - 2), at).some((arg) => arg.toLowerCase() === "auth"),
   run: runHello,
 };
 
@@ -130,6 +131,7 @@ const auth: LocalCommand = {
   // The links between nodes must not depend on a leader.
   readsReplicated: ({ server }, args) =>
     !server.access.isClusterLogin(args.length === 2 ? defaultUserName : args[1]!, args.at(-1)!),
+  isSecret: (_args, at) => at > 0,
   run(context, args) {
     const { reply, client } = context;
     const { access } = context.server;
@@ -158,6 +160,8 @@ const ping: LocalCommand = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   scope: "local",
   isAllowedForSubscribers: true,
+  runInScript: ({ reply }, [, message]) =>
+    message === undefined ? reply.simple("PONG") : reply.bulk(message),
   run({ reply, client }, args) {
     if (args.length > 2) return reply.error(errorFor.wrongArity("ping"));
     if (client.inbox.subscriber.isActive && client.protocol === 2) {
@@ -182,6 +186,7 @@ const echo: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "message", type: "string" }],
   scope: "local",
+  runInScript: ({ reply }, [, message = ""]) => reply.bulk(message),
   run({ reply }, args) {
     reply.bulk(args[1] as string);
   },
@@ -238,6 +243,14 @@ const select: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "index", type: "integer" }],
   scope: "local",
+  runInScript(context, [, index = ""]) {
+    const { keyspace, reply } = context;
+    const dbIndex = parseSafeInteger(index);
+    if (dbIndex === null) return reply.error(errors.notAnInteger);
+    if (keyspace.databases[dbIndex] === undefined) return reply.error(errors.databaseOutOfRange);
+    context.dbIndex = dbIndex;
+    reply.ok();
+  },
   run({ reply, client }, args) {
     const index = readDatabaseIndex(args[1] as string);
     if (typeof index === "string") return reply.error(index);

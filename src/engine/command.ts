@@ -2,6 +2,7 @@
 // extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
 // commands in one array; commands/all-commands.ts lists the families. Adding a command touches one file.
 
+import type { LevelRules } from "../base/level-rules.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";
 import type { Work } from "./limits/work.ts";
@@ -136,6 +137,8 @@ export interface CommandFacts {
   readonly tips?: readonly string[];
   /** Which of its arguments are channels, and need permission as keys do: the first, all, or all as patterns. Unsubscribing needs none. */
   readonly channels?: "first" | "all" | "patterns";
+  /** Whether `args[at]` may be a password, which MONITOR and logs of commands hide. A container declares it for its subcommands. */
+  isSecret?(args: readonly string[], at: number): boolean;
   /** Nodes ask it of each other: the cluster password permits it whatever the users are. */
   readonly isAllowedForNodes?: true;
   /** For a command that covers all keys or subscribers of a standalone Redis: whether it would cover only one of several shards for this client. */
@@ -178,6 +181,10 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   effectOnKey?(args: readonly string[], at: number): readonly string[];
   /** For a move of one element, as an effect: a removal and an insertion, so that a feed rebuilds no collection. Null if `db` does not tell them. */
   removalAndInsertion?(args: readonly string[], db: Database): readonly (readonly string[])[] | null;
+  /** Whether the call deletes or replaces keys that its arguments do not name. */
+  changesUnnamedKeys?(args: readonly string[]): boolean;
+  /** Whether its reply can differ between replicas under these rules. Then only read-only scripts may call it. */
+  differsBetweenNodes?(rules: LevelRules): boolean;
   /** It exchanges two databases. */
   readonly swapsDatabases?: true;
   /** Redis may send it to replicas although it lacks the flag `write`, so CLIENT PAUSE WRITE holds it. */
@@ -197,6 +204,10 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   readonly isLogged?: true;
   /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
   queriedIndex?(args: readonly string[]): string | undefined;
+  /** For a search command: the indexes or aliases whose keys it needs permission for. The first argument when left out. */
+  namedIndexes?(args: readonly string[]): readonly string[];
+  /** Its first argument is the name of a new index, and the others are the definition. */
+  readonly createsIndex?: true;
   /** For a call whose reply goes to the client's node, which makes the client's reply of it; null for any other. Not asked within MULTI. */
   finishedByClientNode?(args: readonly string[]): Forwarded | null;
   /** A node that does not lead passes it on whatever follower-mode says: clients give it to any node, and follow no redirection for it. */
@@ -246,7 +257,15 @@ export interface LocalCommand extends CommandFacts {
   forward?(context: LocalContext, args: readonly string[]): Forwarded | null;
   /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
   readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
+  /** Answers a call from a script, with the same reply on every replica. Without it, the call is refused. */
+  runInScript?(context: ScriptCallContext, args: readonly string[]): void;
   run(context: LocalContext, args: readonly string[]): void;
+}
+
+/** What a local command may use when a script calls it. */
+export interface ScriptCallContext extends Pick<DataContext, "keyspace" | "nowMs" | "reply"> {
+  /** The script's selected database. */
+  dbIndex: number;
 }
 
 /** A client of a node in `standalone` mode, on several shards. */

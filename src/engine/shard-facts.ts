@@ -9,6 +9,7 @@ import type { Planner } from "./slots/conditions.ts";
 import type { PopForm } from "./slots/pops.ts";
 import type { Splitter } from "./slots/splits.ts";
 import type { NamedKey } from "./slots/text-lists.ts";
+import type { DataContext } from "./context.ts";
 
 /** The part of `DataCommand` that only a sharded cluster looks at. */
 export interface ShardFacts {
@@ -49,6 +50,12 @@ export interface ShardFacts {
   readonly changesAllShards?: true;
   /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, or draws one key. */
   readonly readsEachSlot?: "cursor" | "count" | "draw";
+  /** For a command that lists keys: the names that it finds in some of the shard's slots. */
+  namesInSlots?(
+    context: DataContext,
+    args: readonly string[],
+    coversSlot: (slot: number) => boolean,
+  ): readonly string[];
   /** It pops from the first of its keys that exists. */
   readonly pop?: PopForm;
   /** It moves an element between two lists: the words for the end of the source and of the destination. */

@@ -21,6 +21,8 @@ export interface LoggedCommand {
   /** Byte strings. */
   readonly args: readonly string[];
   readonly keys: readonly string[];
+  /** As FLUSHALL does, so that it matches every key pattern. */
+  readonly changesUnnamedKeys: boolean;
   readonly isInTransaction: boolean;
 }
 
@@ -37,6 +39,7 @@ export function commandsIn(body: Uint8Array, commands: CommandTable): LoggedComm
     for (const call of transaction?.calls ?? imported ?? prepared ?? [{ dbIndex, args }]) {
       const command = commands.lookup(call.args);
       const isOfNodes = command.fullName.startsWith("raft.");
+      const declared = commands.find(command.fullName);
       found.push({
         position,
         dbIndex: call.dbIndex,
@@ -45,6 +48,7 @@ export function commandsIn(body: Uint8Array, commands: CommandTable): LoggedComm
         args: isOfNodes ? shownOfNodes(command.fullName, call.args) : shownArguments(call.args),
         keys:
           command.kind === "error" ? [] : keysOf(command.command, call.args).map((at) => call.args[at] ?? ""),
+        changesUnnamedKeys: declared?.scope === "data" && declared.changesUnnamedKeys?.(call.args) === true,
         isInTransaction: transaction !== null,
       });
     }
@@ -66,12 +70,9 @@ function shownOfNodes(fullName: string, args: readonly string[]): readonly strin
   return args.length > shown.length ? [...shown, "..."] : shown;
 }
 
-/** These change every key of a database without naming one. */
-const wholeDatabaseCommands: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
-
 /** `keyPattern` is a glob; `names` are lower case, and may name a command or a subcommand (`acl|setuser`). Null matches all. */
 export function isMatch(
-  { fullName, keys, args }: LoggedCommand,
+  { fullName, keys, changesUnnamedKeys }: LoggedCommand,
   keyPattern: string | null,
   names: readonly string[] | null,
 ): boolean {
@@ -79,8 +80,7 @@ export function isMatch(
     return false;
   return (
     keyPattern === null ||
-    wholeDatabaseCommands.has(fullName) ||
-    (fullName === "ft.dropindex" && args[2]?.toLowerCase() === "dd") ||
+    changesUnnamedKeys ||
     keys.some((key) => key === keyPattern || matchesGlob(keyPattern, key))
   );
 }

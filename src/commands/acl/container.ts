@@ -153,6 +153,7 @@ export const aclCommands: readonly Command[] = [
     keySpecs: [],
     arguments: [],
     scope: "container",
+    isSecret: (args, at) => at > 1 && args[1]!.toLowerCase() === "setuser",
     subcommands: [
       ...userDefinitionCommands,
       ...userInspectionCommands,

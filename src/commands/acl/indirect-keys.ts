@@ -14,7 +14,7 @@ export function indirectDenialOf(
 ): string | null {
   if (command.scope !== "data") return null;
   const isLogged = command.flags.includes("write");
-  const index = command.group === "search" ? deniedIndexOf({ ...asker, isLogged }, args) : undefined;
+  const index = command.group === "search" ? deniedIndexOf({ ...asker, isLogged }, command, args) : undefined;
   if (index !== undefined) return `access the keys of the '${index}' index`;
   return isFeedChangeDenied(asker, command, args) ? `access the keys of the '${args[2]}' change feed` : null;
 }

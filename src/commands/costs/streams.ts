@@ -77,13 +77,15 @@ export const describesStream = walks(2, { perReplyValue: 10 });
 export const removesPending = plainWith({ perArgument: 50, perCounted: 30 });
 
 /** XREAD and XREADGROUP. */
-export const readsStreams = plainWith({
-  perCall: 300,
-  perArgument: 30,
-  perReplyValue: stepsPerEntryValue,
-  before: countStreamsVisits,
-  multiplies: true,
-});
+export function readsStreams(name: "xread" | "xreadgroup"): Work {
+  return plainWith({
+    perCall: 300,
+    perArgument: 30,
+    perReplyValue: stepsPerEntryValue,
+    before: (call) => countStreamsVisits(call, name),
+    multiplies: true,
+  });
+}
 
 /** XPENDING: the summary passes all consumers, and IDLE the entries that are not idle. */
 export const listsPending = plainWith({
@@ -99,7 +101,7 @@ export const listsPending = plainWith({
 });
 
 /** A stream that is named again is read again, so what that may take is charged in advance. */
-function countStreamsVisits(call: WorkMeter): number {
+function countStreamsVisits(call: WorkMeter, name: "xread" | "xreadgroup"): number {
   const { args } = call;
   const from = placeOfStreams(args) + 1;
   if (from === 0) return 0;
@@ -114,7 +116,6 @@ function countStreamsVisits(call: WorkMeter): number {
   }
   if (repeated.length === 0) return 0;
   const { keyspace, nowMs } = call.context;
-  const name = args[0]!.toLowerCase() === "xread" ? "xread" : "xreadgroup";
   const options = readReadOptions(args, name, { keyspace, nowMs, isForScript: false });
   if (typeof options === "string") return 0;
   const count = Number(options.count) || Infinity;

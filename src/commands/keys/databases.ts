@@ -51,6 +51,7 @@ const flushall = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   splitOverShards: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
+  changesUnnamedKeys: () => true,
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.keyspace.clear();
@@ -80,6 +81,7 @@ const flushdb = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   splitOverShards: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
+  changesUnnamedKeys: () => true,
   run(context, args) {
     if (!isFlush(args)) return context.reply.error(errors.syntax);
     context.db.clear();
@@ -109,6 +111,7 @@ const swapdb = {
     { name: "index2", type: "integer" },
   ],
   swapsDatabases: true,
+  changesUnnamedKeys: () => true,
   run(context, args) {
     const first = parseInt32(args[1] ?? "");
     if (first === null) return context.reply.error(errors.firstDatabaseInvalid);

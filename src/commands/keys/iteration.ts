@@ -15,7 +15,7 @@ import { onEveryShard, sumOfReplies } from "../../engine/slots/splits.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
 import { plain } from "../../engine/limits/work.ts";
-import { countInSlots, namesInSlots, slotsOfPart } from "./shard-counts.ts";
+import { countInSlots, matchingNamesInSlots, randomNameInSlots, slotsOfPart } from "./shard-counts.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 
 const keys = {
@@ -38,9 +38,10 @@ const keys = {
     (replies) => replies.find(isErrorReply) ?? arrayReply(replies.flatMap(elementsIn)),
   ),
   coversOneShard: unlessSpanning,
+  namesInSlots: matchingNamesInSlots,
   run(context, args) {
     const covers = slotsOfPart(context);
-    if (covers !== null) return answerTexts(context.reply, namesInSlots(context, args, covers));
+    if (covers !== null) return answerTexts(context.reply, matchingNamesInSlots(context, args, covers));
     const pattern = args[1] ?? "";
     const names: string[] = [];
     for (const entry of context.db.listing.entries()) {
@@ -113,11 +114,12 @@ const randomkey = {
   splitOverShards: onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!),
   readsEachSlot: "draw",
   coversOneShard: unlessSpanning,
+  namesInSlots: randomNameInSlots,
   run(context, args) {
     const { db, keyspace } = context;
     const covers = slotsOfPart(context);
     if (covers !== null) {
-      const [name] = namesInSlots(context, args, covers);
+      const [name] = randomNameInSlots(context, args, covers);
       return name === undefined ? context.reply.nil() : context.reply.bulk(name);
     }
     const isAllStaged = db.size > 0 && stagedCount(keyspace, db) === db.size;

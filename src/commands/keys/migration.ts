@@ -224,6 +224,7 @@ const migrate: LocalCommand = {
       multiple: true,
     },
   ],
+  isSecret: (args, at) => at > 5 && (/^auth2?$/i.test(args[at - 1]!) || /^auth2$/i.test(args[at - 2]!)),
   run(context, args) {
     const { cluster, reply } = context;
     const options = parseMigrateOptions(args);

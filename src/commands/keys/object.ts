@@ -44,6 +44,8 @@ const freq = {
   keySpecs: [oneKey(2, "RO")],
   arguments: [key],
   tips: ["nondeterministic_output"],
+  // Each node knows only of its own reads.
+  differsBetweenNodes: () => true,
   run(context, args) {
     const { frequency } = context.keyspace;
     const entry = lookUp(context, args);
@@ -66,6 +68,8 @@ const idletime = {
   keySpecs: [oneKey(2, "RO")],
   arguments: [key],
   tips: ["nondeterministic_output"],
+  // Each node knows only of its own reads.
+  differsBetweenNodes: () => true,
   run(context, args) {
     const entry = lookUp(context, args);
     if (entry === undefined) return;

@@ -56,7 +56,9 @@ export const keysCommand: DataCommand = {
     for (const { first, last } of wanted) isWanted.fill(1, first, last + 1);
     const covers = (slot: number): boolean => isWanted[slot] === 1 && shard.standingOf(slot) === "served";
     const count = countInSlots(db, covers);
-    const names = count === 0 ? [] : namesInSlots(context, args, covers);
+    const command = context.commands.find(args[0] ?? "");
+    const names =
+      count > 0 && command?.scope === "data" ? (command.namesInSlots?.(context, args, covers) ?? []) : [];
     answerTexts(reply, [formatSlots(rangesOf(covers)), String(count), ...names]);
   },
 };
@@ -87,24 +89,32 @@ export function countInSlots(db: Database, covers: (slot: number) => boolean): n
   return count;
 }
 
-/** What KEYS or RANDOMKEY with these arguments finds in the slots. */
-export function namesInSlots(
-  { budget, db, dbIndex, keyspace, random }: DataContext,
-  [name = "", pattern = ""]: readonly string[],
+/** What KEYS finds in the slots. */
+export function matchingNamesInSlots(
+  { budget, db, dbIndex, keyspace }: DataContext,
+  [, pattern = ""]: readonly string[],
+  coversSlot: (slot: number) => boolean,
+): readonly string[] {
+  const names: string[] = [];
+  for (const { key } of db.listing.entries()) {
+    const isMatch = pattern === "*" || matchesGlob(pattern, key, false, budget);
+    if (isMatch && coversSlot(slotOfKey(keyspace.pins, dbIndex, key))) names.push(key);
+  }
+  return names;
+}
+
+/** What RANDOMKEY finds in the slots: one name, or none. */
+export function randomNameInSlots(
+  { db, dbIndex, keyspace, random }: DataContext,
+  _args: readonly string[],
   coversSlot: (slot: number) => boolean,
 ): readonly string[] {
   const covers = (key: string): boolean => coversSlot(slotOfKey(keyspace.pins, dbIndex, key));
-  const names: string[] = [];
-  if (name.toLowerCase() === "keys") {
-    for (const { key } of db.listing.entries())
-      if ((pattern === "*" || matchesGlob(pattern, key, false, budget)) && covers(key)) names.push(key);
-  } else if (name.toLowerCase() === "randomkey") {
-    for (let draws = 0; draws < drawsMax; draws++) {
-      const key = db.listing.randomEntry(random)?.key;
-      if (key === undefined) return [];
-      if (covers(key)) return [key];
-    }
-    for (const { key } of db.listing.entries()) if (covers(key)) return [key];
+  for (let draws = 0; draws < drawsMax; draws++) {
+    const key = db.listing.randomEntry(random)?.key;
+    if (key === undefined) return [];
+    if (covers(key)) return [key];
   }
-  return names;
+  for (const { key } of db.listing.entries()) if (covers(key)) return [key];
+  return [];
 }

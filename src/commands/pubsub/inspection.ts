@@ -7,12 +7,18 @@ import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { type ArgumentSpec, type Command, type LocalCommand, unlessSpanning } from "../../engine/command.ts";
+import {
+  type ArgumentSpec,
+  type Command,
+  type LocalCommand,
+  type ScriptCallContext,
+  unlessSpanning,
+} from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { askSubscribers, shardsFor } from "../server/other-shards.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { helpSubcommand } from "../help.ts";
-import { errorFor } from "../../resp/errors.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
 import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
 
 const pattern: ArgumentSpec = { name: "pattern", type: "pattern", optional: true };
@@ -48,6 +54,7 @@ const numsub: LocalCommand = {
   scope: "local",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
+  runInScript: fromCounts((reply, counts, args) => countListeners(reply, counts, args, "channel")),
   run(context, args) {
     answerSeen(context, "channel", args.slice(2), (reply, seen) =>
       countListeners(reply, seen, args, "channel"),
@@ -68,6 +75,7 @@ const numpat: LocalCommand = {
   scope: "local",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
+  runInScript: fromCounts((reply, counts) => reply.integer(counts.count("pattern"))),
   run(context) {
     answerSeen(context, "pattern", [], (reply, seen) => reply.integer(seen.count("pattern")));
   },
@@ -104,6 +112,7 @@ const shardnumsub: LocalCommand = {
   scope: "local",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
+  runInScript: fromCounts((reply, counts, args) => countListeners(reply, counts, args, "shard")),
   run(context, args) {
     answerSeen(context, "shard", args.slice(2), (reply, seen) => countListeners(reply, seen, args, "shard"));
   },
@@ -143,19 +152,14 @@ export const subscriptionInspectionCommands: readonly Command[] = [
   },
 ];
 
-/** Answers a script's PUBSUB call from the replicated counts; false for other commands, and where replicas would not agree. */
-export function answerFromCounts(
-  fullName: string,
-  args: readonly string[],
-  { level, subscribers }: Keyspace,
-  reply: Reply,
-): boolean {
-  if (!rulesAt(level).countsSubscribers) return false;
-  if (fullName === "pubsub|numsub") countListeners(reply, subscribers, args, "channel");
-  else if (fullName === "pubsub|shardnumsub") countListeners(reply, subscribers, args, "shard");
-  else if (fullName === "pubsub|numpat") reply.integer(subscribers.count("pattern"));
-  else return false;
-  return true;
+/** A `runInScript` that answers from the replicated counts of subscribers, and refuses the call at a feature level that has none. */
+function fromCounts(
+  write: (reply: Reply, counts: Keyspace["subscribers"], args: readonly string[]) => void,
+): (context: ScriptCallContext, args: readonly string[]) => void {
+  return ({ keyspace, reply }, args) => {
+    if (keyspace.rules.countsSubscribers) write(reply, keyspace.subscribers, args);
+    else reply.error(errors.scriptCommandRefused);
+  };
 }
 
 /** Whether the client is told of the subscribers of all nodes. */

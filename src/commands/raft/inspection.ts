@@ -7,6 +7,7 @@ import type { LocalContext } from "../../engine/context.ts";
 import { forwardedReset, forwardedSet, matchesShared, runReset, runSet } from "../server/settings.ts";
 import { isWord } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
+import { isSecretOptionValue } from "../server/secret-options.ts";
 
 /** What is noted of each takes 100 bytes. */
 const tracedEntriesMax = 100_000;
@@ -54,6 +55,7 @@ const config: LocalCommand = {
     if (isWord(word, "set") && args.length === 4) return forwardedSet(context, args.slice(2));
     return isWord(word, "reset") && args.length === 3 ? forwardedReset(args[2] as string) : null;
   },
+  isSecret: isSecretOptionValue,
   run(context, args) {
     const { reply } = context;
     const word = args[1] as string;

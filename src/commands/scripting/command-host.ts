@@ -5,7 +5,6 @@ import { logLevels } from "../../base/logger.ts";
 import { featureLevel } from "../../base/version.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
@@ -14,17 +13,13 @@ import { asksForResend } from "../../resp/unavailability.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import type { User } from "../../engine/permissions/user.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
-import { type DataCommand, isForScripts } from "../../engine/command.ts";
+import { type DataCommand, isForScripts, type LocalCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { answerFromCounts } from "../pubsub/inspection.ts";
 import type { FoundCommand } from "../../engine/table.ts";
 import { WorkMeter } from "../../engine/limits/meter.ts";
 import { permissionSteps } from "../costs/permissions.ts";
 import { argumentSteps, plain, replySteps } from "../../engine/limits/work.ts";
 import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
-
-/** Each node knows only of its own reads: what is written must not follow from that. */
-const answersOfOneNode: ReadonlySet<string> = new Set(["object|freq", "object|idletime"]);
 
 /** A command that costs less is run without a look at the budget: the script stops right after it. */
 const checkedStepsMin = 10_000;
@@ -92,7 +87,7 @@ export class CommandHost implements ScriptHost {
     const { command } = found;
     if (command.scope === "local") {
       const { errorCount } = reply;
-      this.#answerHere(found, args, reply);
+      this.#answerHere(command, args, reply);
       // After SELECT, which Redis shows in the database that it has chosen.
       context.innerCalls.began(command, args, this.#dbIndex, true);
       context.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
@@ -192,11 +187,10 @@ export class CommandHost implements ScriptHost {
   }
 
   #isNeverAllowed(found: FoundCommand): boolean {
-    const { command, fullName } = found;
+    const { command } = found;
     if (!isForScripts(command)) return true;
-    if (answersOfOneNode.has(fullName)) return !this.#rights.isReadOnly;
-    if (fullName === "memory|usage")
-      return !this.#rights.isReadOnly && !this.#context!.keyspace.rules.scriptsSeeMemoryUsage;
+    if (command.scope === "data" && command.differsBetweenNodes !== undefined)
+      return !this.#rights.isReadOnly && command.differsBetweenNodes(this.#context!.keyspace.rules);
     this.#allowed.add(found);
     return false;
   }
@@ -210,29 +204,11 @@ export class CommandHost implements ScriptHost {
     return isKnown === undefined ? errors.scriptCommandUnknown : errors.scriptCommandArity;
   }
 
-  #answerHere({ fullName }: FoundCommand, args: readonly string[], reply: Reply): void {
-    const nowMs = this.#context?.nowMs ?? 0;
-    switch (fullName) {
-      case "ping":
-        if (args[1] === undefined) return reply.simple("PONG");
-        return reply.bulk(args[1]);
-      case "echo":
-        return reply.bulk(args[1] ?? "");
-      case "time":
-        reply.array(2);
-        reply.bulk(String(Math.floor(nowMs / 1000)));
-        return reply.bulk(String((nowMs % 1000) * 1000));
-      case "select": {
-        const dbIndex = parseSafeInteger(args[1] ?? "");
-        if (dbIndex === null) return reply.error(errors.notAnInteger);
-        if (this.#context?.keyspace.databases[dbIndex] === undefined)
-          return reply.error(errors.databaseOutOfRange);
-        this.#dbIndex = dbIndex;
-        return reply.ok();
-      }
-      default:
-        if (!answerFromCounts(fullName, args, this.#context!.keyspace, reply))
-          reply.error(errors.scriptCommandRefused);
-    }
+  #answerHere(command: LocalCommand, args: readonly string[], reply: Reply): void {
+    if (command.runInScript === undefined) return reply.error(errors.scriptCommandRefused);
+    const { keyspace, nowMs } = this.#context!;
+    const context = { keyspace, nowMs, reply, dbIndex: this.#dbIndex };
+    command.runInScript(context, args);
+    this.#dbIndex = context.dbIndex;
   }
 }

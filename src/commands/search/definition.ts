@@ -38,6 +38,7 @@ const create = definitionCommand({
     { name: "option", type: "string", optional: true, multiple: true },
     { ...fields, token: "SCHEMA" },
   ],
+  createsIndex: true,
   changeOf(context, [, name = "", ...args]) {
     const { definitions } = context.keyspace;
     if (context.dbIndex !== 0) throw new SearchError(searchErrors.otherDatabase);
@@ -86,6 +87,7 @@ const dropIndex = definitionCommand({
   effects: "result",
   event: "del",
   arguments: [indexArgument, { name: "delete-documents", type: "pure-token", token: "DD", optional: true }],
+  changesUnnamedKeys: (args) => args[2]?.toLowerCase() === "dd",
   changeOf(context, args) {
     const { definitions } = context.keyspace;
     const { name, schema } = definedIndex(context, args, args[1]!);
@@ -111,6 +113,7 @@ const aliasAdd = definitionCommand({
   arity: 3,
   flags: ["write", "denyoom", "noscript"],
   arguments: [alias, indexArgument],
+  namedIndexes: (args) => args.slice(2),
   changeOf: (context, args) => aliasChange(context, args, false),
 });
 
@@ -121,6 +124,7 @@ const aliasUpdate = definitionCommand({
   arity: 3,
   flags: ["write", "denyoom", "noscript"],
   arguments: [alias, indexArgument],
+  namedIndexes: (args) => args.slice(1, 3),
   changeOf: (context, args) => aliasChange(context, args, true),
 });
 

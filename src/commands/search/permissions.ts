@@ -13,6 +13,7 @@ import { defaultUserName } from "../../engine/permissions/user.ts";
 import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
 import type { DataContext, LocalContext } from "../../engine/context.ts";
+import type { DataCommand } from "../../engine/command.ts";
 
 type Asker = Pick<DataContext, "commands" | "isLogged" | "keyspace" | "user">;
 
@@ -53,18 +54,20 @@ export function checkCursor({ client, cluster, commands, server }: LocalContext,
 }
 
 /** The index or alias among a search command's arguments for which the command would get NOPERM; undefined if there is none. */
-export function deniedIndexOf(asker: Asker, args: readonly string[]): string | undefined {
+export function deniedIndexOf(
+  asker: Asker,
+  command: DataCommand,
+  args: readonly string[],
+): string | undefined {
   const { definitions, level } = asker.keyspace;
-  const command = args[0]!.toLowerCase();
-  const deletesKeys = command === "ft.dropindex" && args[2]?.toLowerCase() === "dd";
+  const deletesKeys = command.changesUnnamedKeys?.(args) === true;
   const writes = asker.isLogged && (deletesKeys || rulesAt(level).needsIndexWriteAccess);
   const isDenied = (definition: string | undefined): boolean => {
     const schema = definition === undefined ? null : schemaOf(definition);
     return schema !== null && !isPermitted(asker, args, schema, writes);
   };
-  if (command === "ft.create") return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
-  const names =
-    command === "ft.aliasadd" ? args.slice(2) : args.slice(1, command === "ft.aliasupdate" ? 3 : 2);
+  if (command.createsIndex === true) return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
+  const names = command.namedIndexes?.(args) ?? args.slice(1, 2);
   return names.find((given) => isDenied(definitions.get("index", resolveName(definitions, given) ?? given)));
 }
 

@@ -5,6 +5,7 @@ import type { Command, LocalCommand } from "../../engine/command.ts";
 import { shardsFor } from "./other-shards.ts";
 import { helpSubcommand } from "../help.ts";
 import { forwardedSet, matchesShared, runSetOnAllShards, sharedOption } from "./settings.ts";
+import { isSecretOptionValue } from "./secret-options.ts";
 
 const get: LocalCommand = {
   name: "get",
@@ -124,6 +125,7 @@ export const configCommands: readonly Command[] = [
     keySpecs: [],
     arguments: [],
     scope: "container",
+    isSecret: isSecretOptionValue,
     subcommands: [get, help, resetStat, rewrite, set],
   },
 ];

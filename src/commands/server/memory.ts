@@ -31,6 +31,7 @@ const usage = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", token: "SAMPLES", optional: true },
   ],
+  differsBetweenNodes: (rules) => !rules.scriptsSeeMemoryUsage,
   run({ db, keyspace, reply }, args) {
     // The size is known without looking at elements, so SAMPLES is only checked.
     for (let at = 3; at < args.length; at += 2) {

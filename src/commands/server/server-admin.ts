@@ -52,6 +52,11 @@ const time: LocalCommand = {
   arguments: [],
   tips: ["nondeterministic_output"],
   scope: "local",
+  runInScript({ nowMs, reply }) {
+    reply.array(2);
+    reply.bulk(String(Math.floor(nowMs / 1000)));
+    reply.bulk(String((nowMs % 1000) * 1000));
+  },
   run({ reply, server }) {
     const micros = server.wallMicros();
     reply.array(2);

@@ -66,7 +66,7 @@ const xread = {
   complexity: "O(log N + M) for each stream with N entries of it and M to return",
   arity: -4,
   flags: ["readonly", "blocking", "movablekeys"],
-  work: readsStreams,
+  work: readsStreams("xread"),
   keySpecs: [keysBehindStreams(1)],
   arguments: [count, milliseconds, streams],
   waits: hasBlock,
@@ -86,7 +86,7 @@ const xreadgroup = {
   arity: -7,
   flags: ["write", "blocking", "movablekeys"],
   effects: "from-handler",
-  work: readsStreams,
+  work: readsStreams("xreadgroup"),
   keySpecs: [keysBehindStreams(4)],
   arguments: [
     {

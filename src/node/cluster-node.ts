@@ -56,7 +56,9 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   // ── Its life ────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Founds a cluster without slots, for what is to be there before it has any; false when this node belongs to one or is to join others. */
+  /**
+   * Bootstraps a cluster without slots, for commands that must work before it has any; false when this node has a cluster or is to join one.
+   */
   foundWithoutSlots(): boolean {
     const { config } = this.#options;
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;

@@ -28,7 +28,7 @@ export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
         return canServe && !member.sharding.locks.holds(request) && member.replica.submitWrite(request);
       return leaderId !== noNode && member.proxyOrigin.submit(request, leaderId);
     },
-    sendOn: (requeued, done) => member.sharding.sendOn(requeued, done),
+    sendToOwner: (requeued, done) => member.sharding.sendToOwner(requeued, done),
     forget: (requester) => member.proxyOrigin.forget(requester),
   });
 }

@@ -98,7 +98,7 @@ export class MemberReactions {
     member.catchUp.applied();
     if (member.disposition === "wait") changed();
     limits.poll();
-    member.sharding.look();
+    member.sharding.poll();
     member.indexing.poll();
     member.archiver?.poll();
   }
@@ -125,7 +125,7 @@ export class MemberReactions {
     member.unheard.retry();
     member.copyWaits.check();
     limits.poll();
-    member.sharding.look();
+    member.sharding.poll();
     member.indexing.poll();
     this.#slowDiskHandover.tick();
     this.#lostSubscribers.poll();

@@ -9,7 +9,7 @@ import { leavingCommands } from "./leaving.ts";
 import { meetingCommands } from "./meeting.ts";
 import { pinningCommands } from "./pinning.ts";
 import { slotClaimCommands } from "./slot-claims.ts";
-import { slotMoveCommands } from "./slot-moves.ts";
+import { slotMigrationCommands } from "./slot-migrations.ts";
 import { slotStatsCommands } from "./slot-stats.ts";
 import { migrationCommands } from "./migration.ts";
 import { connectionModeCommands } from "./connection-mode.ts";
@@ -125,7 +125,7 @@ export const clusterCommands: readonly Command[] = [
         ...refusedClusterCommands,
         ...slotClaimCommands,
         ...slotKeyCommands,
-        ...slotMoveCommands,
+        ...slotMigrationCommands,
         ...slotStatsCommands,
         ...stateCommands,
         ...topologyCommands,

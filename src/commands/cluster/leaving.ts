@@ -1,5 +1,5 @@
-// How nodes leave their cluster, and go from one shard to another: CLUSTER FORGET, REPLICATE and RESET. redis-cli has all others forget a
-// node before it resets that, and moves the replicas of a master that goes to other masters.
+// How nodes leave their cluster or change shards: CLUSTER FORGET, REPLICATE and RESET. redis-cli sends FORGET to all other nodes before it
+// resets a node, and reassigns the replicas of a removed master to other masters.
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -19,16 +19,16 @@ type Done = (error: string | null) => void;
 const shardIdLength = 32;
 
 /** A node of another shard, by the name that clients know. */
-interface Stranger {
+interface RemoteNode {
   readonly shardId: string;
   /** Null when the shard has left. */
   readonly shard: RemoteShard | null;
-  /** Its number there; undefined when the shard has no such node any more. */
+  /** The node's id in that shard; undefined when the shard has no such node any more. */
   readonly nodeId: number | undefined;
 }
 
 /** Null for a name that has nothing to do with another shard. */
-function strangerNamed({ keyspace }: ClusterPort, name: string): Stranger | null {
+function remoteNodeNamed({ keyspace }: ClusterPort, name: string): RemoteNode | null {
   const shard = keyspace?.shard ?? null;
   const wanted = name.toLowerCase();
   const shardId = [...(shard?.remoteShards.keys() ?? []), ...(shard?.departed ?? [])].find(
@@ -52,9 +52,9 @@ const forget: LocalCommand = {
     const name = args[2] as string;
     // redis-cli asks every node in turn, and the first has done it for all.
     if (isGone(context, name)) return reply.ok();
-    const stranger = strangerNamed(cluster, name);
-    if (stranger !== null) return forgetStranger(cluster, stranger, outcomeLater(client));
-    // Of the others it hears by its shard's log, where whoever else is told the same notes it.
+    const remote = remoteNodeNamed(cluster, name);
+    if (remote !== null) return forgetRemoteNode(cluster, remote, outcomeLater(client));
+    // This node learns of remote nodes from its shard's log, where another node that gets the same FORGET records the change.
     if (isCatchingUp(cluster) && !isMember(cluster, name)) return reply.ok();
     const named = memberNamed(context, name);
     if (named === null) return;
@@ -86,7 +86,7 @@ function isMember(cluster: ClusterPort, name: string): boolean {
 }
 
 /** A replica leaves its shard; with the master the whole shard leaves the others, if it owns nothing. */
-function forgetStranger(cluster: ClusterPort, { shardId, shard, nodeId }: Stranger, done: Done): void {
+function forgetRemoteNode(cluster: ClusterPort, { shardId, shard, nodeId }: RemoteNode, done: Done): void {
   const [master] = shard?.nodes ?? [];
   if (master === undefined || nodeId === undefined) return done(null);
   const address = addressParts(master.address);
@@ -101,15 +101,15 @@ function forgetStranger(cluster: ClusterPort, { shardId, shard, nodeId }: Strang
     ["RAFT.RELAY", shardId, shardedClusterCommand.name, "leave", shardId],
     (answer) => {
       const isRefused = answer?.kind === "error" && answer.text === shardErrors.shardNeeded;
-      // Nobody there, or somebody else: as in Redis that is reason enough, unless the shard has slots as far as this one knows.
+      // The node is unreachable, or another one has its address. As in Redis it is then forgotten, unless its shard is known to own slots.
       if (isRefused) done(answer.text);
-      else recordOutgoing(cluster, shardId, done);
+      else recordShardLeft(cluster, shardId, done);
     },
   );
 }
 
-/** The others hear of it from this shard. */
-function recordOutgoing(cluster: ClusterPort, shardId: string, done: Done): void {
+/** The other shards learn of it by this shard's gossip. */
+function recordShardLeft(cluster: ClusterPort, shardId: string, done: Done): void {
   const args = [shardedClusterCommand.name, "part", shardIdOf(cluster), shardId];
   cluster.calls.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
 }
@@ -124,9 +124,9 @@ const replicate: LocalCommand = {
     const { reply, client, cluster } = context;
     const name = args[2] as string;
     if (cluster.prospect !== null) return reply.error(errorFor.unknownNode(name));
-    const stranger = strangerNamed(cluster, name);
-    if (stranger !== null) {
-      const { shard, nodeId } = stranger;
+    const remote = remoteNodeNamed(cluster, name);
+    if (remote !== null) {
+      const { shard, nodeId } = remote;
       if (shard === null || nodeId === undefined) return reply.error(errorFor.unknownNode(name));
       return replicateIn(context, shard, outcomeLater(client));
     }
@@ -139,7 +139,7 @@ const replicate: LocalCommand = {
   },
 };
 
-/** Leaves this shard, which others keep or nobody needs, for another one. */
+/** Leaves this shard, which has other nodes or is not needed, and joins another one. */
 function replicateIn(context: LocalContext, target: RemoteShard, done: Done): void {
   const { cluster } = context;
   const addresses = target.nodes.map(({ address }) => addressParts(address));
@@ -155,7 +155,7 @@ function replicateIn(context: LocalContext, target: RemoteShard, done: Done): vo
   leaveOthers(cluster, shard, go);
 }
 
-/** Has this shard, whose last node goes, take leave of all others: by one of them, which tells the rest. */
+/** Removes this shard, whose last node is leaving, from the sharded cluster. One remote shard is notified, and gossips it to the rest. */
 function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
   const { id, remoteShards } = shard;
   cluster.calls.ask({ args: [shardedClusterCommand.name, "leave", id], dbIndex: 0 }, (answer) => {
@@ -195,7 +195,7 @@ const reset: LocalCommand = {
   run({ reply, client, cluster }, args) {
     const word = args[2]?.toLowerCase() ?? "soft";
     if (args.length > 3 || (word !== "soft" && word !== "hard")) return reply.error(errors.syntax);
-    // redis-cli sends it to the node that it has had forgotten.
+    // redis-cli sends RESET to the node that it has just removed with FORGET.
     if (cluster.life.isLeaving || cluster.prospect !== null) return reply.ok();
     const { keyspace } = cluster;
     const error = cluster.stateError() ?? (cluster.isLoading || keyspace === null ? errors.loading : null);

@@ -1,5 +1,5 @@
-// CLUSTER MEET: makes the shards of two clusters one cluster. No slot may have an owner on both sides: one of them has no keys and gives up
-// its slots, or has others than the rest.
+// CLUSTER MEET: merges two clusters into one sharded cluster. No slot may have an owner on both sides: either one cluster has no keys and
+// gives up its slots, or the two own different slots.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
@@ -11,14 +11,14 @@ import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { introductionEntry, introductionIn, introductionOf } from "../raft/introduction.ts";
 import { steeringFacts } from "./members.ts";
-import { type Done, unite } from "./merging.ts";
+import { type Done, mergeClusters } from "./merging.ts";
 import { shardIdOf } from "../../sharding/state/views/node-view.ts";
 
 const portMax = 65_535;
-/** How often, and how long, something is tried again that passes. */
+/** The delay and the number of retries after a transient error. */
 const retryMs = 20;
 const retriesMax = 250;
-/** So many heartbeats a refusal has to stand before it counts, when it rests on what two nodes had heard: an idle one may be two behind. */
+/** A refusal that rests on two nodes' gossip is final only after this many heartbeats, because an idle node may be two heartbeats behind. */
 const heartbeatsBehind = 2.5;
 
 const meet: LocalCommand = {
@@ -45,7 +45,7 @@ const meet: LocalCommand = {
   },
 };
 
-/** Makes this cluster and that at `address` one, trying again what passes; `done` is called once. */
+/** Merges this cluster and the one at `address`, retrying after transient errors; `done` is called once. */
 export function meetUntilDone(
   context: LocalContext,
   address: Address,
@@ -55,14 +55,14 @@ export function meetUntilDone(
   const { cluster, config, server } = context;
   const triedMs = (retriesMax - retries) * retryMs;
   const again = (error: string | null, mayBeOld = false): void => {
-    // Who was to hand out slots may have joined others meanwhile, and so will this one then.
-    const passes =
+    // The bootstrap shard may have joined another sharded cluster meanwhile, which this shard will then join too.
+    const isTransient =
       error === shardErrors.notTheFounder ||
-      // One of the two has changed since they were introduced: it may be in already, and have got more slots.
+      // One of the two clusters has changed since the introduction: it may have joined already, and got more slots.
       error === shardErrors.otherShard ||
       /^(TRYAGAIN|LOADING|CLUSTERDOWN)/.test(error ?? "") ||
       (mayBeOld && triedMs < heartbeatsBehind * config.get("request-timeout"));
-    if (!passes || retries === 0) return done(error);
+    if (!isTransient || retries === 0) return done(error);
     server.after(retryMs, () => meetUntilDone(context, address, done, retries - 1));
   };
   const ask = (call: readonly string[], then: (answer: ReplyValue | null) => void): void =>
@@ -71,7 +71,7 @@ export function meetUntilDone(
     const other = introductionIn(answer);
     if (other === null) {
       const text = answer?.kind === "error" ? answer.text : "";
-      // It belongs to no cluster either: it begins one without slots.
+      // The other node has no cluster either: it bootstraps one without slots.
       if (text === errors.noCluster)
         return ask(["begin"], (begun) => again(begun?.kind === "error" ? begun.text : errors.loading));
       return again(
@@ -82,8 +82,8 @@ export function meetUntilDone(
     }
     const own = introductionOf(cluster);
     if (own === null) {
-      const founded = cluster.prospect === null ? null : cluster.life.init(undefined, []);
-      return again(founded !== null && "error" in founded ? founded.error : errors.loading);
+      const initialized = cluster.prospect === null ? null : cluster.life.init(undefined, []);
+      return again(initialized !== null && "error" in initialized ? initialized.error : errors.loading);
     }
     const write = (call: readonly string[], then: (answer: ReplyValue | null) => void): void => {
       const args = introductionEntry(shardIdOf(cluster), call) ?? [];
@@ -91,7 +91,7 @@ export function meetUntilDone(
     };
     const askNode = (at: Address, call: readonly string[], then: (answer: ReplyValue | null) => void): void =>
       cluster.calls.askOther(at, ["RAFT.INTRODUCE", ...call], then);
-    unite({ asked: { ...own, write }, other: { ...other, write: ask }, askNode }, again);
+    mergeClusters({ asked: { ...own, write }, other: { ...other, write: ask }, askNode }, again);
   });
 }
 

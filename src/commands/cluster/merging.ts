@@ -1,9 +1,11 @@
-// Makes two clusters that know each other shards of one sharded cluster, whichever of the two was asked. One of them joins the other's sharded cluster:
+// Merges two introduced clusters into one sharded cluster, whichever of them got CLUSTER MEET. The joiner enters the target's sharded
+// cluster:
 //
-//   one without keys that owns no slots, or gives up those that it has      FOUND there, JOIN here
-//   one by itself that owns some, and has no slot that is another's         PLEDGE here, GRANT by the sharded cluster's founder, ENTER here (sharding/state/sharded-cluster.ts)
+//   a joiner without keys, which gives up any slots    FOUND at the target, JOIN at the joiner
+//   a single cluster whose slots no other shard owns   PLEDGE at the joiner, GRANT at the bootstrap shard, ENTER at the joiner
+//                                                      (sharding/state/sharded-cluster.ts)
 //
-// Each step may be given again: whoever is left half way goes on from there at the next CLUSTER MEET.
+// Each step is idempotent: the next CLUSTER MEET continues an interrupted merge.
 
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
@@ -14,17 +16,17 @@ import type { Introduction } from "../raft/introduction.ts";
 import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
 
 export type Done = (error: string | null) => void;
-/** `mayBeOld`: the error follows from the introductions alone, and each is what one node has heard of its cluster. */
-type United = (error: string | null, mayBeOld?: boolean) => void;
+/** `mayBeOld`: the error follows from the introductions alone, each of which is one node's possibly outdated view of its cluster. */
+type Merged = (error: string | null, mayBeOld?: boolean) => void;
 type Answered = (answer: ReplyValue | null) => void;
 
 /** One of the two clusters. */
 export interface Party extends Introduction {
-  /** Has the cluster write the entry of a word as RAFT.INTRODUCE takes it; `done` gets null without an answer. */
+  /** Has the cluster write the entry for a subcommand of RAFT.INTRODUCE; `done` gets null without an answer. */
   readonly write: (call: readonly string[], done: Answered) => void;
 }
 
-export interface Uniting {
+export interface Merge {
   readonly asked: Party;
   readonly other: Party;
   /** Asks a node of another shard, as RAFT.INTRODUCE does. */
@@ -35,25 +37,25 @@ export interface Uniting {
   ) => void;
 }
 
-/** `done` is called once; an error that begins with TRYAGAIN passes. */
-export function unite({ asked, other, askNode }: Uniting, done: United): void {
+/** `done` is called once; an error that begins with TRYAGAIN is transient. */
+export function mergeClusters({ asked, other, askNode }: Merge, done: Merged): void {
   const isOne = asked.shardedClusterId !== "" && asked.shardedClusterId === other.shardedClusterId;
-  const isPending = [asked, other].some(({ bootstrapNodes: founder }) => founder.length === 0);
+  const isPending = [asked, other].some(({ bootstrapNodes }) => bootstrapNodes.length === 0);
   if (asked.gossip.id === other.gossip.id || (isOne && !isPending)) return done(null);
-  const [joiner, keeper] = joinerFirst(asked, other);
-  if (isForsaken(joiner, keeper))
+  const [joiner, target] = joinerFirst(asked, other);
+  if (waitsInVain(joiner, target))
     return joiner.write(["withdraw", joiner.gossip.id], () => done(shardErrors.shardedClusterForming));
-  if (joiner.isFree) return joinWithNothing(joiner, keeper, done);
+  if (joiner.isFree) return joinWithNothing(joiner, target, done);
   if (!joiner.isAlone && !isOne)
     return done(isPending ? shardErrors.shardedClusterForming : shardErrors.bothAreSharded, true);
-  const common = slotOfBoth(joiner.gossip, keeper.gossip);
+  const common = slotOfBoth(joiner.gossip, target.gossip);
   if (common !== null) return done(shardErrors.slotOfBoth(common), true);
-  joinWithSlots({ joiner, keeper, askNode }, done);
+  joinWithSlots({ joiner, target, askNode }, done);
 }
 
 /**
- * Whoever is asked, the same one joins the other: if each waited for the other, neither would get anywhere. Only of two that own all slots,
- * both without keys, the one that is asked gives them up.
+ * The joiner is the same whichever cluster was asked; otherwise each could wait for the other. Only if both own all slots and have no keys,
+ * the one that was asked gives up its slots.
  */
 function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
   const isWhole = [asked, other].every(({ gossip }) => slotsIn(gossip) === slotCount);
@@ -64,16 +66,16 @@ function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
   return order < 0 ? [asked, other] : [other, asked];
 }
 
-/** The founder of whom it waits for a word has become part of another sharded cluster itself, and will hand out nothing any more. */
-function isForsaken(joiner: Party, keeper: Party): boolean {
-  const isWaiting = joiner.bootstrapNodes.length === 0 && joiner.shardedClusterId === keeper.gossip.id;
-  return isWaiting && keeper.bootstrapNodes.length > 0 && shardedClusterOf(keeper) !== keeper.gossip.id;
+/** The joiner waits for a grant from a bootstrap shard that has itself joined another sharded cluster, and grants nothing any more. */
+function waitsInVain(joiner: Party, target: Party): boolean {
+  const isWaiting = joiner.bootstrapNodes.length === 0 && joiner.shardedClusterId === target.gossip.id;
+  return isWaiting && target.bootstrapNodes.length > 0 && shardedClusterOf(target) !== target.gossip.id;
 }
 
-/** What it would take for a cluster to join another sharded cluster; the last cannot. */
-function effortOf({ bootstrapNodes: founder, isAlone, isFree }: Party): number {
-  // It is about to already.
-  if (founder.length === 0) return 0;
+/** How hard it is for a cluster to join another sharded cluster; the highest value means that it cannot. */
+function effortOf({ bootstrapNodes, isAlone, isFree }: Party): number {
+  // The cluster is already joining.
+  if (bootstrapNodes.length === 0) return 0;
   if (isAlone) return isFree ? 1 : 2;
   return isFree ? 3 : 4;
 }
@@ -88,41 +90,41 @@ function slotOfBoth(one: ShardGossip, other: ShardGossip): number | null {
   return null;
 }
 
-function joinWithNothing(joiner: Party, keeper: Party, done: Done): void {
+function joinWithNothing(joiner: Party, target: Party, done: Done): void {
   const find = (then: Done): void =>
-    keeper.write(["found", ...gossipArgs({ ...joiner.gossip, slots: [] })], (answer) =>
+    target.write(["found", ...gossipArgs({ ...joiner.gossip, slots: [] })], (answer) =>
       then(errorIn(answer)),
     );
   const join = (then: Done): void =>
-    joiner.write(["join", shardedClusterOf(keeper), ...gossipArgs(keeper.gossip)], (answer) => {
+    joiner.write(["join", shardedClusterOf(target), ...gossipArgs(target.gossip)], (answer) => {
       const error = errorIn(answer);
-      // It has got keys or slots of which the node that introduced it had yet to hear.
+      // The joiner has got keys or slots of which the introducing node did not know yet.
       then(error === shardErrors.shardNotEmpty ? shardErrors.introductionOld : error);
     });
-  // Should the second fail, the command can be given again. A shard that waits for one which has gone elsewhere could not join others
-  // any more; a cluster that has all slots has no need to, so there the other one keeps its slots until it is expected.
-  const [first, second] = keeper.shardedClusterId === "" ? [find, join] : [join, find];
+  // If the second step fails, the command can be repeated. A shard that expects a joiner which has gone elsewhere could not join other
+  // clusters any more. A cluster that has all slots never needs to, so in that case the joiner keeps its slots until it is expected.
+  const [first, second] = target.shardedClusterId === "" ? [find, join] : [join, find];
   first((error) => (error === null ? second(done) : done(error)));
 }
 
-interface Joining extends Pick<Uniting, "askNode"> {
+interface Joining extends Pick<Merge, "askNode"> {
   readonly joiner: Party;
-  readonly keeper: Party;
+  readonly target: Party;
 }
 
-function joinWithSlots({ joiner, keeper, askNode }: Joining, done: Done): void {
-  const shardedClusterId = shardedClusterOf(keeper);
+function joinWithSlots({ joiner, target, askNode }: Joining, done: Done): void {
+  const shardedClusterId = shardedClusterOf(target);
   const { id } = joiner.gossip;
   joiner.write(["pledge", id, shardedClusterId], (pledged) => {
     if (pledged?.kind !== "bulk") return done(errorIn(pledged));
     const grant = ["grant", shardedClusterId, pledged.text, ...gossipArgs({ ...joiner.gossip, slots: [] })];
-    askFounder({ joiner, keeper, askNode }, grant, (granted) => {
+    askBootstrapShard({ joiner, target, askNode }, grant, (granted) => {
       const error = errorIn(granted);
       if (error === null)
-        joiner.write(["enter", id, shardedClusterId, pledged.text, ...gossipArgs(keeper.gossip)], (entered) =>
+        joiner.write(["enter", id, shardedClusterId, pledged.text, ...gossipArgs(target.gossip)], (entered) =>
           done(errorIn(entered)),
         );
-      // Without its word the slots may be the joiner's there.
+      // The outcome is unknown: the bootstrap shard may have granted the slots to the joiner.
       else if (/^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|LOADING)/.test(error)) done(error);
       else
         joiner.write(["withdraw", id], () => done(error === errors.syntax ? shardErrors.otherTooOld : error));
@@ -130,10 +132,10 @@ function joinWithSlots({ joiner, keeper, askNode }: Joining, done: Done): void {
   });
 }
 
-/** The founder of the sharded cluster may be the keeper itself, or another shard. */
-function askFounder({ keeper, askNode }: Joining, call: readonly string[], done: Answered): void {
-  if (keeper.shardedClusterId === "" || keeper.shardedClusterId === keeper.gossip.id)
-    return keeper.write(call, done);
+/** The bootstrap shard may be the target itself, or another shard. */
+function askBootstrapShard({ target, askNode }: Joining, call: readonly string[], done: Answered): void {
+  if (target.shardedClusterId === "" || target.shardedClusterId === target.gossip.id)
+    return target.write(call, done);
   const askFrom = ([node, ...others]: readonly ShardNode[]): void => {
     if (node === undefined) return done(null);
     askNode(addressParts(node.address), call, (answer) => {
@@ -141,7 +143,7 @@ function askFounder({ keeper, askNode }: Joining, call: readonly string[], done:
       else done(answer);
     });
   };
-  askFrom(keeper.bootstrapNodes);
+  askFrom(target.bootstrapNodes);
 }
 
 function errorIn(answer: ReplyValue | null): string | null {
@@ -149,7 +151,7 @@ function errorIn(answer: ReplyValue | null): string | null {
   return answer.kind === "error" ? answer.text : null;
 }
 
-/** A cluster by itself would found a sharded cluster under its own name. */
+/** A single cluster would bootstrap a sharded cluster under its own id. */
 function shardedClusterOf({ shardedClusterId, gossip }: Party): string {
   return shardedClusterId || gossip.id;
 }

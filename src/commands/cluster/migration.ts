@@ -1,4 +1,5 @@
-// CLUSTER MIGRATION as in Redis 8.4: whoever is to get slots asks for them. What Redis calls a task is a job here (sharding/state/views/migration-jobs.ts).
+// CLUSTER MIGRATION as in Redis 8.4, where the target requests the slots. What Redis calls a task is a job here
+// (sharding/state/views/migration-jobs.ts).
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -13,21 +14,21 @@ import { migrationEntryCommand } from "../../sharding/entries/migration-entries.
 import { steeringFacts } from "./members.ts";
 import {
   isOver,
-  type JobInView,
+  type JobView,
   type JobPhase,
   jobsOf,
-  moveIdsOf,
+  migrationIdsOf,
 } from "../../sharding/state/views/migration-jobs.ts";
 import { leaderName } from "../../sharding/state/views/shard-views.ts";
 import { slotsIn } from "./slot-claims.ts";
-import { partsWith } from "./slot-moves.ts";
+import { partsWith } from "./slot-migrations.ts";
 
 const taskIdDigits = 40;
-/** How often a client that has asked for slots has the beginning of that looked at, and how often at most. */
-const lookMs = 20;
-const looksMax = 250;
+/** The interval and the maximum number of polls for the start of a requested import. */
+const pollMs = 20;
+const pollsMax = 250;
 
-/** Redis' words. */
+/** Redis' names of the states. */
 const states: Readonly<Record<JobPhase, string>> = {
   waiting: "connecting",
   sending: "send-bulk-and-stream",
@@ -90,7 +91,7 @@ const migration: LocalCommand = {
 
 const wrongArity = errorFor.wrongArity("cluster|migration");
 
-function describe(reply: Reply, cluster: ClusterPort, task: JobInView): void {
+function describe(reply: Reply, cluster: ClusterPort, task: JobView): void {
   const { id, slots, source, target, phase, begunMs, changedMs, pausedMs } = task;
   const isLost = isOver(task) && phase !== "done";
   const fields: readonly (readonly [string, string | number])[] = [
@@ -137,11 +138,11 @@ function importSlots(context: LocalContext, words: readonly string[]): void {
     );
     const task = server.access.randomDigits(taskIdDigits);
     const parts = partsWith(keyCount, slots, { shard, owner: source.id });
-    const ids = moveIdsOf(task, parts.length);
-    const moves = parts.flatMap((part, at) => [ids[at] ?? "", shard.id, formatSlots(part)]);
+    const ids = migrationIdsOf(task, parts.length);
+    const migrations = parts.flatMap((part, at) => [ids[at] ?? "", shard.id, formatSlots(part)]);
     cluster.calls.askOther(
       address,
-      ["RAFT.RELAY", source.id, migrationEntryCommand.name, "begin", ...moves],
+      ["RAFT.RELAY", source.id, migrationEntryCommand.name, "begin", ...migrations],
       (begun) => {
         if (begun?.kind === "integer" && Number(begun.value) === 1)
           awaitTask(context, task, () => later.answer((out) => out.bulk(task)));
@@ -171,21 +172,21 @@ function sourceOf(shard: Shard, slots: readonly SlotRange[]): { readonly id: str
   return id === shard.id ? shardErrors.ownSlotRange : { id };
 }
 
-/** Calls `done` once this node can tell of the task. */
-function awaitTask(context: LocalContext, task: string, done: () => void, looks = looksMax): void {
+/** Calls `done` once this node knows the task. */
+function awaitTask(context: LocalContext, task: string, done: () => void, polls = pollsMax): void {
   const { cluster, server } = context;
   const shard = cluster.keyspace?.shard ?? null;
-  if (looks === 0 || shard === null || jobsOf(shard, server.wallMs()).some(({ id }) => id === task)) done();
-  else server.after(lookMs, () => awaitTask(context, task, done, looks - 1));
+  if (polls === 0 || shard === null || jobsOf(shard, server.wallMs()).some(({ id }) => id === task)) done();
+  else server.after(pollMs, () => awaitTask(context, task, done, polls - 1));
 }
 
 // ── Cancel ──────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Answers how many have ended by that. */
-function cancel({ client, cluster }: LocalContext, tasks: readonly JobInView[]): void {
+/** Replies with the number of cancelled tasks. */
+function cancel({ client, cluster }: LocalContext, tasks: readonly JobView[]): void {
   const open = tasks.filter((task) => !isOver(task));
-  const calls = open.flatMap(({ moveIds, source }) =>
-    moveIds.map((id) => ({ source, args: [migrationEntryCommand.name, "cancel", id] })),
+  const calls = open.flatMap(({ migrationIds, source }) =>
+    migrationIds.map((id) => ({ source, args: [migrationEntryCommand.name, "cancel", id] })),
   );
   const later = client.answerLater();
   const shard = cluster.keyspace?.shard ?? null;

@@ -1,5 +1,5 @@
-// CLUSTER ADDSLOTS and ADDSLOTSRANGE: slots that are nobody's become this shard's. On a node without cluster they found one that owns
-// these slots and no others.
+// CLUSTER ADDSLOTS and ADDSLOTSRANGE: assign unowned slots to this shard. On a node without a cluster they bootstrap one that owns only
+// these slots.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -16,8 +16,8 @@ import { steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;
 
-/** How often a node that has just founded its cluster is looked at. */
-const lookMs = 2;
+/** How often a node that has just bootstrapped its cluster is polled. */
+const pollMs = 2;
 
 const addSlots: LocalCommand = {
   ...steeringFacts,
@@ -65,8 +65,8 @@ function add(context: LocalContext, words: readonly string[]): void {
   const slots = slotsIn(words);
   if (typeof slots === "string") return reply.error(slots);
   if (cluster.prospect !== null) {
-    const founded = cluster.life.init(undefined, slots);
-    if ("error" in founded) return reply.error(founded.error);
+    const initialized = cluster.life.init(undefined, slots);
+    if ("error" in initialized) return reply.error(initialized.error);
     return awaitService(context, outcomeLater(client));
   }
   const error = cluster.stateError() ?? (cluster.isLoading ? errors.loading : null);
@@ -93,7 +93,7 @@ export function slotsIn(words: readonly string[]): readonly SlotRange[] | string
   return rangesOf((slot) => own.has(slot));
 }
 
-/** Asks the founder of the sharded cluster for them, if that is another shard, and takes them. */
+/** Requests the slots from the bootstrap shard, if that is another shard, and takes them. */
 function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Done): void {
   const shard = cluster.keyspace?.shard ?? null;
   if (shard === null) return done(errors.noCluster);
@@ -101,9 +101,9 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
   const take = (): void =>
     cluster.calls.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
   if (isBootstrapShard(shard)) return take();
-  const founder = shard.remoteShards.get(bootstrapShardOf(shard))?.nodes[0];
+  const bootstrapNode = shard.remoteShards.get(bootstrapShardOf(shard))?.nodes[0];
   const { shardGossip } = cluster;
-  if (isPledged(shard) || founder === undefined || shardGossip === null)
+  if (isPledged(shard) || bootstrapNode === undefined || shardGossip === null)
     return done(shardErrors.founderUnknown);
   const grant = [
     "grant",
@@ -111,7 +111,7 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
     formatSlots(slots),
     ...gossipArgs({ ...shardGossip, slots: [] }),
   ];
-  cluster.calls.askOther(addressParts(founder.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
+  cluster.calls.askOther(addressParts(bootstrapNode.address), ["RAFT.INTRODUCE", ...grant], (answer) => {
     if (answer === null) done(errors.timeoutNoReply);
     else if (answer.kind === "error") done(answer.text);
     else take();
@@ -121,7 +121,7 @@ function claim({ cluster }: LocalContext, slots: readonly SlotRange[], done: Don
 function awaitService(context: LocalContext, done: Done): void {
   const { cluster, server } = context;
   if (cluster.stateError() === null && !cluster.isLoading && cluster.leading) done(null);
-  else server.after(lookMs, () => awaitService(context, done));
+  else server.after(pollMs, () => awaitService(context, done));
 }
 
 export const slotClaimCommands: readonly LocalCommand[] = [addSlots, addSlotsRange];

@@ -12,14 +12,14 @@ export interface ShardsPort {
     timeoutMs: number,
     done: (replies: readonly (string | null)[]) => void,
   ): void;
-  /** Sends a command to the node at `address`, on a connection that is kept until `hangUp`. Null when no answer came. */
+  /** Sends a command to the node at `address`, on a connection that is kept until `closeConnections`. Null when no answer came. */
   poll(
     address: string,
     args: readonly string[],
     timeoutMs: number,
     done: (answer: ReplyValue | null) => void,
   ): void;
-  hangUp(): void;
+  closeConnections(): void;
   /** The feature level that a shard is known to have. */
   levelOf(shardId: string): number;
 }

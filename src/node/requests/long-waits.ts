@@ -1,11 +1,11 @@
-// What writes waited for that took long to be committed: a disk, the network, or a processor. A write is committed when the last node that
-// its majority needed has stored it, so whatever held up that one held up the write.
+// Finds what slow commits waited for: a disk, the network, or the CPU. A write is committed when the last node that its majority needed has
+// stored it, so whatever delayed that node delayed the write.
 //
-//   this node      what it computed meanwhile, or waited for a processor, is no time of its disk, though the sync may have ended only then
-//   another node   tells how long its disk took; the rest went to processors if that node's heartbeat thread had to speak for it, or if this
+//   this node      what it computed meanwhile, or waited for the CPU, does not count as disk time, though the sync may have ended only then
+//   another node   tells how long its disk took; the rest went to the CPU if that node's heartbeat thread had to speak for it, or if this
 //                  one computed nearly all the time, so that it may have seen the answer late; else to the network
 //
-// It costs an entry one look at the clock when it is proposed and one when it is committed.
+// It reads the clock once when an entry is proposed, and once when it is committed.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
@@ -39,12 +39,12 @@ export interface LongWaitsOptions {
 
 /** So many entries on their way are known, the newest. */
 const entriesMax = 4096;
-/** Between two looks at the processor time, each of which costs 10 µs. */
-const processorLookMs = 25;
-/** Who computes for such a part of a time has hardly looked at what comes in. */
+/** The interval between two readings of the CPU time, each of which costs 10 µs. */
+const cpuPollMs = 25;
+/** A node that computes for this share of an interval has hardly read its sockets. */
 const heldUpPart = 0.9;
-/** Quicker syncs are not worth a word to the leader. */
-const toldSyncMsMin = 5;
+/** Faster syncs are not reported to the leader. */
+const reportedSyncMsMin = 5;
 
 export class LongWaits {
   readonly #options: LongWaitsOptions;
@@ -59,9 +59,9 @@ export class LongWaits {
   /** Of the last committed entry that had to wait for long, until it is applied. */
   #found: LongWait | null = null;
   #foundIndex: LogIndex = 0;
-  /** Processor time so far, by the last look, null if nobody could tell, and when that was. */
-  #processorMs: number | null = null;
-  #processorAtMs = 0;
+  /** The CPU time at the last reading, null if it is unavailable, and the time of that reading. */
+  #cpuMs: number | null = null;
+  #cpuPolledAtMs = 0;
   /** For how long the disk of each has worked while the oldest entry waited. */
   readonly #diskMs = new Map<NodeId, number>();
   /** When the heartbeat threads of others last spoke for them. */
@@ -92,9 +92,9 @@ export class LongWaits {
     this.#indexes[place] = index;
     this.#proposedMs[place] = nowMs;
     if (this.#oldest === 0) this.#oldest = index;
-    if (nowMs - this.#processorAtMs < processorLookMs) return;
-    this.#processorAtMs = nowMs;
-    this.#processorMs = this.#processorNowMs;
+    if (nowMs - this.#cpuPolledAtMs < cpuPollMs) return;
+    this.#cpuPolledAtMs = nowMs;
+    this.#cpuMs = this.#cpuNowMs;
   }
 
   /** Another node has answered, which may have committed entries. */
@@ -118,7 +118,7 @@ export class LongWaits {
     const commitIndex = this.#options.commitIndex();
     const place = oldest % entriesMax;
     const isKnown = this.#indexes[place] === oldest;
-    if (tookMs >= toldSyncMsMin && isKnown) this.#noteDisk(nodeId, tookMs, this.#proposedMs[place]!);
+    if (tookMs >= reportedSyncMsMin && isKnown) this.#recordDisk(nodeId, tookMs, this.#proposedMs[place]!);
     if (commitIndex < oldest) return;
     const next = commitIndex + 1;
     this.#oldest = this.#indexes[next % entriesMax] === next ? next : 0;
@@ -126,7 +126,7 @@ export class LongWaits {
     if (this.#diskMs.size > 0) this.#diskMs.clear();
   }
 
-  #noteDisk(nodeId: NodeId, tookMs: number, sinceMs: number): void {
+  #recordDisk(nodeId: NodeId, tookMs: number, sinceMs: number): void {
     const waitedMs = this.#options.clock.monotonicMs() - sinceMs;
     // It may have begun with entries before.
     this.#diskMs.set(nodeId, Math.min(waitedMs, tookMs + (this.#diskMs.get(nodeId) ?? 0)));
@@ -152,13 +152,13 @@ export class LongWaits {
     return this.#last;
   }
 
-  /** For how much of the last `totalMs` this thread has used a processor or waited for one, about. */
+  /** For about how much of the last `totalMs` this thread has used a CPU or waited for one. */
   #computedMs(totalMs: number): number {
-    const nowMs = this.#processorNowMs;
-    return nowMs === null || this.#processorMs === null ? 0 : Math.min(totalMs, nowMs - this.#processorMs);
+    const nowMs = this.#cpuNowMs;
+    return nowMs === null || this.#cpuMs === null ? 0 : Math.min(totalMs, nowMs - this.#cpuMs);
   }
 
-  get #processorNowMs(): number | null {
+  get #cpuNowMs(): number | null {
     const time = this.#options.clock.processorTime?.() ?? null;
     return time === null ? null : time.usedMs + time.waitedMs;
   }
@@ -175,7 +175,7 @@ export class LongWaits {
 
   /** The same message; with how long the disk took, when an answer had to wait for that. */
   explain(message: Message): Message {
-    if (this.#syncMs < toldSyncMsMin || message.kind !== "AppendEntriesResponse") return message;
+    if (this.#syncMs < reportedSyncMsMin || message.kind !== "AppendEntriesResponse") return message;
     const diskMs = Math.round(this.#syncMs);
     this.#syncMs = 0;
     return message.success && this.#options.mayTell() ? { ...message, diskMs } : message;

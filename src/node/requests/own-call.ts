@@ -1,4 +1,4 @@
-// A command that the node gives by itself, as a client would: it goes the same way, and its answer comes back here.
+// A command that the node issues itself. It takes the same path as a client's command, and its reply goes to a callback.
 
 import { assert } from "../../base/assert.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -6,7 +6,7 @@ import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { type Done, Request, type Requester } from "./request.ts";
 
-/** Asks for one command, once. */
+/** The requester of a single command. */
 export class OwnCall implements Requester {
   readonly reply = new ReplyBuffer();
   readonly user = "";
@@ -18,7 +18,7 @@ export class OwnCall implements Requester {
   pendingProxied = 0;
   readonly #done: (answer: ReplyValue | null) => void;
 
-  /** `done` is told the answer, or null when this node could not have it carried out. */
+  /** `done` gets the reply, or null when the command could not be executed. */
   constructor(done: (answer: ReplyValue | null) => void) {
     this.#done = done;
   }
@@ -36,7 +36,7 @@ export class OwnCall implements Requester {
   }
 }
 
-/** The node, as whoever gives it commands sees it. */
+/** What these commands need of the node. */
 export interface CommandTaker {
   readonly disposition: "serve" | "proxy" | "redirect" | "wait" | "refuse";
   waitRefusal(): string;
@@ -46,7 +46,7 @@ export interface CommandTaker {
   submitProxied(request: Request): boolean;
 }
 
-/** A member of a cluster, as its own client sees it. */
+/** What these commands need of a member. */
 export interface LeadingMember {
   readonly disposition: "serve" | "proxy" | "redirect" | "wait";
   readonly waitRefusal: string;
@@ -102,7 +102,7 @@ export function askAs(
   refuse(node.waitRefusal());
 }
 
-/** Of a node, which may say as much as it likes. */
+/** The replies come from this cluster, so their size is not limited. */
 const replyLimits = { maxDepth: 64, maxReplyBytes: Number.MAX_SAFE_INTEGER };
 
 function valueOf(encoded: Uint8Array): ReplyValue {

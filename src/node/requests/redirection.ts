@@ -10,7 +10,7 @@ import { formatAddress } from "../../config/parse-value.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { type Pins, slotOfKey } from "../../sharding/state/pins.ts";
 
-/** The error reply. It names the true slot of the first key: some clients note the new owner for that one alone. */
+/** The error reply. It names the true slot of the first key, because some clients record the new owner for that slot only. */
 export function redirection(
   { command, args, dbIndex }: SlottedCall,
   pins: Pins,

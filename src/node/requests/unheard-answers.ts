@@ -1,7 +1,6 @@
-// Answers that nobody will hear: a client has waited for a key, and was gone when something came, but the log did not know that yet.
-// What the command has taken for it goes back, by an entry of its own. The node that the client was connected to sees to that, and no
-// other: it alone knows whether an answer has left. One that has is beyond this, whether it arrives or not, so that no element is
-// ever given to two.
+// Requeues elements whose reply cannot be delivered: a blocked client had disconnected when its element arrived, but the log did not know
+// that yet. A separate entry puts the element back. Only the node that the client was connected to does this, because only that node knows
+// whether the reply was sent. A reply that was sent is never requeued, whether it arrives or not, so no element is delivered twice.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { popArgsWith } from "../../engine/slots/pops.ts";
@@ -11,17 +10,20 @@ import { OwnCall } from "./own-call.ts";
 import { Request, type Requester } from "./request.ts";
 
 export interface UnheardAnswersOptions {
-  /** All nodes know the command that gives back; until then what was taken is lost, as it is to a client that dies a moment later. */
+  /** All nodes support the requeue command. Until then the element is lost, as it is when a client dies just after the reply. */
   readonly mayRequeue: () => boolean;
-  /** Hands a write to the leader, be it this node or another; false when it cannot go now. */
+  /** Submits a write to the leader, which may be this node; false when it cannot be sent now. */
   readonly submit: (request: Request) => boolean;
-  /** If the key is another shard's by now, hands it to that: `done` is told whether it surely was not executed. Else false. */
-  readonly sendOn: (requeued: Requeued, done: (wasNotExecuted: boolean) => void) => boolean;
-  /** The requester wants nothing more. */
+  /**
+   * Sends the call to the shard that owns the key by now; `done` is told whether it certainly was not executed. False if the key is still
+   * this shard's.
+   */
+  readonly sendToOwner: (requeued: Requeued, done: (wasNotExecuted: boolean) => void) => boolean;
+  /** The requester has no further requests. */
   readonly forget: (requester: Requester) => void;
 }
 
-/** A call of the command that gives back. */
+/** A call of the requeue command. */
 export interface Requeued {
   readonly args: readonly string[];
   readonly dbIndex: number;
@@ -29,19 +31,19 @@ export interface Requeued {
 
 export class UnheardAnswers {
   readonly #options: UnheardAnswersOptions;
-  /** Those that could not go, or surely were not executed. */
+  /** Calls that could not be sent, or certainly were not executed. */
   #waiting: Requeued[] = [];
 
   constructor(options: UnheardAnswersOptions) {
     this.#options = options;
   }
 
-  /** Whether `request` takes something and nobody will hear what. To be asked right before it is answered. */
+  /** Whether `request` pops an element for a client that has disconnected. To be called right before the request is answered. */
   isUnheard({ command, requester }: Request): boolean {
     return command.requeue !== undefined && requester.hasGone?.() === true;
   }
 
-  /** Nobody will hear the `encoded` answer to `request`. */
+  /** Requeues the elements in `encoded`, the undeliverable reply to `request`. */
   add({ command, args, dbIndex }: Request, encoded: Uint8Array): void {
     if (command.requeue === undefined || !this.#options.mayRequeue()) return;
     const taken = textsOf(encoded);
@@ -50,18 +52,18 @@ export class UnheardAnswers {
     if (taken.length > 0) this.#submit({ args: requeueArgs(narrowed, taken), dbIndex });
   }
 
-  /** Tries again what could not go; to be called now and then. */
+  /** Retries the waiting calls; to be called periodically. */
   retry(): void {
     for (const requeued of this.#waiting.splice(0)) this.#submit(requeued);
   }
 
   #submit(requeued: Requeued): void {
-    const { submit, sendOn, forget } = this.#options;
-    if (sendOn(requeued, (wasNotExecuted) => wasNotExecuted && this.#waiting.push(requeued))) return;
+    const { submit, sendToOwner, forget } = this.#options;
+    if (sendToOwner(requeued, (wasNotExecuted) => wasNotExecuted && this.#waiting.push(requeued))) return;
     const call = new OwnCall((reply) => {
       forget(call);
       const refusal = reply?.kind === "error" ? reply.text : "";
-      // With any other error nobody knows whether it was done: to do it twice would be worse.
+      // After any other error the outcome is unknown, and requeuing twice would be worse than losing the element.
       if (reply === null || /^(TRYAGAIN|MOVED) /.test(refusal)) this.#waiting.push(requeued);
     });
     const { args, dbIndex } = requeued;

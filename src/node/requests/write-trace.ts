@@ -1,5 +1,5 @@
-// Where the time of writes goes: when each entry of the log was where, of the last thousands, on the node that leads and on those that
-// follow. It is off until somebody asks for it (RAFT.DEBUG TRACE), and costs nobody more than a look at `isOn` then.
+// Traces where the time of writes goes: when each of the last few thousand entries reached each stage, on the leader and on followers. It is
+// off until RAFT.DEBUG TRACE turns it on, and costs only a check of `isOn` while it is off.
 //
 //   leader     read ─► parsed ─► proposed ─► written ─► sent ─► answered ─► committed ─► applied ─► replied
 //                                                         └─► syncing ─► synced ─┘
@@ -47,7 +47,7 @@ export class WriteTrace {
   #readMs = 0;
   #parsedMs = 0;
   #entryCount = 0;
-  #processorBefore: ProcessorTime | null = null;
+  #cpuBefore: ProcessorTime | null = null;
 
   constructor(options: WriteTraceOptions) {
     this.#options = options;
@@ -65,10 +65,10 @@ export class WriteTrace {
     this.#readMs = 0;
     this.#parsedMs = 0;
     this.#entryCount = 0;
-    this.#processorBefore = this.#options.clock.processorTime?.() ?? null;
+    this.#cpuBefore = this.#options.clock.processorTime?.() ?? null;
   }
 
-  /** A write joins the batch; its client was last heard at `readMs`. */
+  /** A write joins the batch; its client's socket was last read at `readMs`. */
   gathered(readMs: number | undefined): void {
     if (this.#parsedMs !== 0) return;
     this.#parsedMs = this.#options.clock.monotonicMs();
@@ -84,7 +84,7 @@ export class WriteTrace {
     this.mark("proposed", index);
   }
 
-  /** All entries up to `index` that had not got so far have now. */
+  /** Marks the stage for all entries up to `index` that had not reached it. */
   mark(stage: WriteStage, index: LogIndex): void {
     const nowMs = this.#options.clock.monotonicMs();
     const times = this.#times[stage];
@@ -100,7 +100,7 @@ export class WriteTrace {
     this.mark("committed", this.#options.commitIndex());
   }
 
-  /** `send`, with a note of when it had what. */
+  /** Wraps `send` to record when each entry was sent. */
   sending(send: (message: Message) => void): (message: Message) => void {
     return (plain) => {
       const message = this.longWaits.explain(plain);
@@ -115,7 +115,7 @@ export class WriteTrace {
     };
   }
 
-  /** `hear`, with a note of when it was told what. */
+  /** Wraps `hear` to record when each message arrived. */
   hearing<Rest extends unknown[]>(
     hear: (message: Message, ...rest: Rest) => void,
   ): (message: Message, ...rest: Rest) => void {
@@ -156,13 +156,13 @@ export class WriteTrace {
 
   // ── The answer ──────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** What it has found so far, as lines for people. */
+  /** The results so far, as lines for people. */
   report(): readonly string[] {
     if (!this.isOn) return ["off"];
     return [
       ...this.#table("leader: microseconds since a client's bytes were read", true, leaderStages),
       ...this.#table("follower: microseconds since the entry was received", false, followerStages),
-      ...this.#processor(),
+      ...this.#cpuLines(),
     ];
   }
 
@@ -187,8 +187,8 @@ export class WriteTrace {
     return Float64Array.from(both, (place) => (to[place]! - from[place]!) * 1000).sort();
   }
 
-  #processor(): readonly string[] {
-    const before = this.#processorBefore;
+  #cpuLines(): readonly string[] {
+    const before = this.#cpuBefore;
     const now = this.#options.clock.processorTime?.() ?? null;
     if (before === null || now === null || this.#entryCount === 0) return [];
     const perEntry = (ms: number): number => Math.round((ms * 1000) / this.#entryCount);

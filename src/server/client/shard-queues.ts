@@ -1,5 +1,5 @@
-// Commands of one client that are for several shards. Each shard has a queue, which stands for the client there and keeps the order of what
-// goes to it. The answers leave in the order of the commands:
+// Routes the commands of one client to several shards. Each shard has a queue, which acts as the client there and keeps the order of its
+// commands. The replies are delivered in the order of the commands:
 //
 //   SET a ─► queue of this shard  ─► +OK ┐
 //   GET b ─► queue of another one ─► "x" ┼─► in order ─► client
@@ -7,11 +7,12 @@
 //
 // The queues run in parallel, unless the client sees all shards as one server: ordered-sender.ts then decides when each command is sent.
 //
-// A command that comes back unexecuted, or with MOVED, goes anew when nothing else of the client is under way, before anything newer. Should
-// a later one on its slot have been executed all the same, it is over with that answer. While answers are open, nothing goes by other owners
-// of slots than before: two commands on one key could be in two queues then.
+// A command that is returned unexecuted, or with MOVED, is resent when no other command of the client is in flight, before any newer one. If
+// a later command on its slot has been executed meanwhile, the error is final. While replies are outstanding, no command is routed by a
+// newer slot table: two commands on one key could otherwise be in two queues.
 //
-// A command for several shards goes to the node's coordinator, and is alone: it waits for all before it, and all after it wait for it.
+// A command for several shards goes to the node's coordinator and runs alone: it waits for all earlier commands, and all later ones wait for
+// it.
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -45,25 +46,25 @@ export interface ShardQueuesOptions {
   readonly isCoordinated: (call: SlottedCall) => boolean;
   /** The client must not get MOVED: `follower-mode standalone`. */
   readonly hidesRedirects: () => boolean;
-  /** Commands have to go anew: `retry` is to be called, at the end of the turn if it is `soon`, and then now and then. */
+  /** Commands have to be resent: `retry` is to be called periodically, and first at the end of the turn if `soon`. */
   readonly stalled: (queues: ShardQueues, soon: boolean) => void;
 }
 
 /** The name of the queue that leads to the coordinator. */
 const allShards = "*";
 const detoursMax = 5;
-/** Their answers, however large, pile up while an earlier one is open. */
+/** Limits the open commands, because their replies of any size are buffered while an earlier reply is outstanding. */
 const placesMax = 256;
-/** Commands that wait to be sent have none, and a transaction's are limited. */
+/** Unsent commands have no replies yet, and the replies of a transaction are limited. */
 const orderedPlacesMax = 2048;
-const onTheWayMark = `-${shardErrors.slotOnTheWay(0).split("0")[0]}`;
+const migratingMark = `-${shardErrors.slotOnTheWay(0).split("0")[0]}`;
 const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 const notServed = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
 const earlierCommandFailed = Buffer.from(`-${crossShardErrors.earlierCommandFailed}\r\n`);
 /** Begins an encoded error. */
 const errorMark = 0x2d;
 
-/** Those of one client, from its first command for another shard on. */
+/** The queues of one client, from its first command for another shard on. */
 export class ShardQueues {
   readonly client: Client;
   readonly #options: ShardQueuesOptions;
@@ -71,11 +72,11 @@ export class ShardQueues {
   readonly #queues = new Map<string, ShardQueue>();
   /** In the order of the commands. */
   readonly #places: Place[] = [];
-  /** Those under way. */
+  /** The commands in flight. */
   readonly #placeOf = new Map<Request, Place>();
-  /** How many have to go anew. */
+  /** How many commands have to be resent. */
   #returnedCount = 0;
-  /** Of the slots' owners, by which the open commands have gone. */
+  /** The revision of the slot owners by which the open commands were routed. */
   #revision = 0;
   readonly #sender: OrderedSender;
   /** The open commands go through the sender. */
@@ -84,7 +85,7 @@ export class ShardQueues {
   #isAdvancing = false;
   #isScheduled = false;
   #awaitsMessages = false;
-  /** The client has gone; what it has sent before is still sent on. */
+  /** The client has disconnected; the commands that it sent before are still forwarded. */
   #isClosing = false;
   isClosed = false;
 
@@ -105,7 +106,7 @@ export class ShardQueues {
     });
   }
 
-  /** Answers are open. */
+  /** Replies are outstanding. */
   get isActive(): boolean {
     return this.#places.length > 0;
   }
@@ -119,7 +120,7 @@ export class ShardQueues {
     return this.#returnedCount > 0;
   }
 
-  /** Takes a command; false when it may not go yet. */
+  /** Takes a command; false when it cannot be sent yet. */
   take(asker: Asker, request: Request): boolean {
     const revision = this.#options.node.remoteShards?.revision ?? 0;
     if (!this.isActive) {
@@ -141,7 +142,7 @@ export class ShardQueues {
     return true;
   }
 
-  /** Sends anew what has come back, as far as that is possible, and gives up what has waited for too long. */
+  /** Resends returned commands as far as possible, and fails those that have waited too long. */
   retry(): void {
     if (!this.isStalled || this.#placeOf.size > 0 || this.isClosed) return;
     if (this.#isOrdered) return this.#retryInOrder();
@@ -185,7 +186,7 @@ export class ShardQueues {
     return this.#options.clock.monotonicMs() - returnedMs >= this.#options.timeoutMs();
   }
 
-  /** Nothing is sent behind a command that has come back, a reply that has yet to leave, or messages that have yet to be relayed. */
+  /** Nothing is sent after a returned command, an undelivered reply, or messages that have yet to be relayed. */
   get #maySend(): boolean {
     return !this.isStalled && this.#places[0]?.answer == null && !this.client.inbox.awaitsReport;
   }
@@ -212,7 +213,7 @@ export class ShardQueues {
 
   /** `place` is the oldest unsent command, and no shard takes it now. */
   #giveUpOrWait(place: Place): void {
-    if (place.returnedMs === 0 || !this.#hasWaitedTooLong(place)) return this.#comeBack(place, false);
+    if (place.returnedMs === 0 || !this.#hasWaitedTooLong(place)) return this.#markForResend(place, false);
     this.#sender.unsent.shift();
     // What is behind it would wait as long again.
     for (const later of this.#sender.unsent) later.returnedMs ||= place.returnedMs;
@@ -220,7 +221,7 @@ export class ShardQueues {
     this.#deliver();
   }
 
-  /** A command has failed for want of a shard or a leader: the writes that wait behind it must not take effect without it. */
+  /** A command has failed because no shard or leader was available: the writes that wait behind it must not take effect without it. */
   #failUnsentWrites(): void {
     for (const place of this.#sender.unsent) if (place.request.isWrite) place.answer = earlierCommandFailed;
     this.#sender.unsent = this.#sender.unsent.filter(({ answer }) => answer === null);
@@ -237,7 +238,7 @@ export class ShardQueues {
     else node.remoteShards?.unblock(sent.requester, how, done);
   }
 
-  /** The client has gone. What another shard takes for it until that hears of this goes back there. */
+  /** The client has disconnected. Elements that another shard pops for it before learning of that are requeued there. */
   close(): void {
     this.#isClosing = true;
     const { unsent } = this.#sender;
@@ -263,9 +264,9 @@ export class ShardQueues {
     }
   }
 
-  // ── What the queues hear ─────────────────────────────────────────────────────────────────────────────────────────
+  // ── Events of the queues ─────────────────────────────────────────────────────────────────────────────────────────
 
-  /** The bytes are the caller's. */
+  /** `encoded` is valid only during the call. */
   answered(sent: Request, encoded: Uint8Array): void {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
@@ -280,9 +281,9 @@ export class ShardQueues {
     const moved = isLast ? null : movedTo(encoded);
     const instead = isLast ? null : this.#insteadOf(place, sent, encoded);
     if (!isLast && instead === null && this.#waitsForScript(place, sent, encoded)) return;
-    if (moved === null && instead === null && (isLast || !isOnTheWay(encoded))) {
+    if (moved === null && instead === null && (isLast || !isMigratingError(encoded))) {
       this.#placeOf.delete(sent);
-      // One whose turn it is leaves before the bytes are used for something else.
+      // The oldest reply is delivered before the buffer is reused, so it needs no copy.
       place.answer =
         this.#places[0] === place && !this.client.inbox.subscriber.isActive
           ? encoded
@@ -293,15 +294,15 @@ export class ShardQueues {
     if (moved === null || !this.#awaitsPins(place, moved.slot)) place.detours++;
     place.refusal = new Uint8Array(encoded);
     place.call = instead ?? place.call;
-    const isWhereKnown = moved !== null && remoteShards?.redirected(moved.slot, moved.address) === true;
-    this.#comeBack(place, isWhereKnown || instead !== null);
+    const isTargetKnown = moved !== null && remoteShards?.redirected(moved.slot, moved.address) === true;
+    this.#markForResend(place, isTargetKnown || instead !== null);
   }
 
   returned(sent: Request): void {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
     place.refusal = null;
-    this.#comeBack(place, false);
+    this.#markForResend(place, false);
   }
 
   waits(sent: Request): void {
@@ -315,7 +316,7 @@ export class ShardQueues {
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** What to ask after the answer NOSCRIPT; null if the answer stands. */
+  /** The call to send after the reply NOSCRIPT; null if the reply is final. */
   #insteadOf(place: Place, sent: Request, encoded: Uint8Array): SlottedCall | null {
     const { crossShard, remoteShards } = this.#options.node;
     if (!isNoScript(encoded)) return null;
@@ -358,16 +359,16 @@ export class ShardQueues {
     return slots.size + others.length === 0 || others.some((slot) => slots.has(slot));
   }
 
-  #comeBack(place: Place, isWhereKnown: boolean): void {
+  #markForResend(place: Place, isTargetKnown: boolean): void {
     const { sent, call } = place;
     if (sent !== null) this.#placeOf.delete(sent);
-    // One that has waited asks for the rest of its time.
+    // A blocking command is resent with its remaining timeout.
     if (sent !== null && call.command.waits?.(sent.args) === true) place.call = { ...call, args: sent.args };
     place.sent = null;
     place.isReturned = true;
     place.returnedMs ||= this.#options.clock.monotonicMs();
     this.#returnedCount++;
-    this.#options.stalled(this, isWhereKnown);
+    this.#options.stalled(this, isTargetKnown);
   }
 
   #send(place: Place): boolean {
@@ -434,7 +435,7 @@ export class ShardQueues {
     return queue;
   }
 
-  /** Hands on the answers whose turn it is. */
+  /** Delivers the replies that are next in order. */
   #deliver(): void {
     const { connection } = this.client;
     while (this.#places[0]?.answer != null && !this.#waitsForMessages(this.#places[0])) {
@@ -474,14 +475,14 @@ export class ShardQueues {
   }
 }
 
-/** Stands for the client in one shard. */
+/** Acts as the client in one shard. */
 class ShardQueue implements Requester {
   readonly reply = new ReplyBuffer();
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
   pendingProxied = 0;
-  /** A write has gone this way. */
+  /** A write has been sent through this queue. */
   hasWritten = false;
   /** It is this node's own shard. */
   readonly isHere: boolean;
@@ -525,9 +526,9 @@ class ShardQueue implements Requester {
   }
 }
 
-/** Whether an encoded error says that the slot is being handed over: then nothing was done, and in a moment somebody will answer. */
-function isOnTheWay(encoded: Uint8Array): boolean {
-  return textOf(encoded).startsWith(onTheWayMark);
+/** Whether an encoded error says that the slot is being handed over: the command was not executed, and can soon be resent. */
+function isMigratingError(encoded: Uint8Array): boolean {
+  return textOf(encoded).startsWith(migratingMark);
 }
 
 function textOf(encoded: Uint8Array): string {

@@ -62,7 +62,7 @@ export class ChangePollers {
     for (const id of this.#readers.keys()) {
       if (shard?.remoteShards.has(id) === true) continue;
       this.#readers.delete(id);
-      cluster.shards?.hangUp();
+      cluster.shards?.closeConnections();
       missed();
     }
     for (const id of shard?.remoteShards.keys() ?? []) if (!this.#readers.has(id)) this.#start(id);

@@ -1,4 +1,4 @@
-// The ways from this node to all shards, for local commands and for clients that listen.
+// How local commands and subscribed clients on this node reach all shards.
 
 import type { ShardsPort } from "../../engine/ports/shards-port.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
@@ -62,7 +62,7 @@ export class AllShards implements ShardsPort {
     return levelOfShard(this.#options.levels(), shardId);
   }
 
-  hangUp(): void {
+  closeConnections(): void {
     this.#pool.close();
   }
 }

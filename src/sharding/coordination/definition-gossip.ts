@@ -1,5 +1,5 @@
-// Tells the other shards of users and function libraries that have changed, while this node leads, until they have them. Who has heard of a
-// change tells it as well: so all come to the same, though the shard where it was made may be gone.
+// While this node leads, sends changed users and function libraries to the other shards until they have them. A shard that has received a
+// change passes it on too, so all shards converge even if the shard where the change was made is gone.
 
 import { changesAfter, defineCommand } from "../entries/definition-entries.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
@@ -12,18 +12,18 @@ import type { ShardCalls } from "./shard-calls.ts";
 export interface DefinitionGossipOptions extends Pick<ShardEnvironment, "clock" | "commands" | "logger"> {
   readonly calls: ShardCalls;
   readonly member: LeadingMember & Pick<ShardMember, "level" | "rules" | "raft" | "replica">;
-  /** A shard knows more than before. */
-  readonly told: () => void;
+  /** A remote shard has received changes. */
+  readonly synced: () => void;
 }
 
-/** What another shard has been told in this term. */
-interface Told {
-  /** It knows all changes up to this one, by the count of this node. */
+/** What a remote shard has received in this term. */
+interface SyncState {
+  /** The shard has all changes up to this revision of this node. */
   revision: number;
   isBusy: boolean;
-  /** Its build knew nothing of this when it was asked last. */
+  /** At the last attempt, the shard's build did not support shared definitions. */
   isOlder: boolean;
-  /** Since when it lacks something; on the monotonic clock. */
+  /** Since when the shard has been behind, on the monotonic clock. */
   behindMs: number;
   hasWarned: boolean;
 }
@@ -31,12 +31,12 @@ interface Told {
 const retryMs = 500;
 /** Before a shard of an older build is asked again. */
 const olderRetryMs = 10_000;
-/** After so long somebody should know that a shard goes by old users. */
+/** A warning is logged when a shard has had outdated users for this long. */
 const warningMs = 10_000;
 
 export class DefinitionGossip {
   readonly #options: DefinitionGossipOptions;
-  readonly #told = new Map<ShardId, Told>();
+  readonly #syncs = new Map<ShardId, SyncState>();
   #term = 0;
   #isBeginning = false;
 
@@ -44,18 +44,18 @@ export class DefinitionGossip {
     this.#options = options;
   }
 
-  /** To be called when entries have been applied, and now and then. Costs next to nothing while all have everything. */
-  look(): void {
+  /** To be called after entries have been applied, and periodically. Cheap while all shards are up to date. */
+  poll(): void {
     const { member } = this.#options;
     const { shard, editions } = member.replica.stateMachine.keyspace;
     if (shard === null || !member.rules.sharesDefinitions) return;
-    if (member.disposition !== "serve" || member.raft.currentTerm !== this.#term) this.#told.clear();
+    if (member.disposition !== "serve" || member.raft.currentTerm !== this.#term) this.#syncs.clear();
     this.#term = member.raft.currentTerm;
     if (member.disposition !== "serve") return;
     if (editions === null) return this.#begin();
     for (const id of shard.remoteShards.keys()) {
-      const told = this.#toldTo(id);
-      if (told.revision !== editions.revision && !told.isBusy) this.#tell(id, told);
+      const sync = this.#syncStateOf(id);
+      if (sync.revision !== editions.revision && !sync.isBusy) this.#send(id, sync);
     }
   }
 
@@ -64,74 +64,74 @@ export class DefinitionGossip {
     const { member } = this.#options;
     const { editions } = member.replica.stateMachine.keyspace;
     if (!member.rules.sharesDefinitions) return true;
-    const told = this.#told.get(id);
-    return told !== undefined && (told.isOlder || told.revision === editions?.revision);
+    const sync = this.#syncs.get(id);
+    return sync !== undefined && (sync.isOlder || sync.revision === editions?.revision);
   }
 
   /** Whether a change of an index or alias has yet to reach a shard that can take it. */
   lacksIndexChange(id: ShardId): boolean {
     const { editions } = this.#options.member.replica.stateMachine.keyspace;
-    const told = this.#told.get(id);
-    if (editions === null || told?.isOlder === true) return false;
-    return editions.after(told?.revision ?? 0).some(({ kind }) => isSearchKind(kind));
+    const sync = this.#syncs.get(id);
+    if (editions === null || sync?.isOlder === true) return false;
+    return editions.after(sync?.revision ?? 0).some(({ kind }) => isSearchKind(kind));
   }
 
-  /** How many shards have yet to get something; null on a node that does not tell them. */
+  /** How many shards are behind; null on a node that does not send definitions. */
   get outdatedCount(): number | null {
     const { member } = this.#options;
     const { shard, editions } = member.replica.stateMachine.keyspace;
     if (shard === null || editions === null || member.disposition !== "serve") return null;
-    return [...shard.remoteShards.keys()].filter((id) => this.#toldTo(id).revision !== editions.revision)
+    return [...shard.remoteShards.keys()].filter((id) => this.#syncStateOf(id).revision !== editions.revision)
       .length;
   }
 
-  #toldTo(id: ShardId): Told {
-    let told = this.#told.get(id);
-    if (told === undefined) {
+  #syncStateOf(id: ShardId): SyncState {
+    let sync = this.#syncs.get(id);
+    if (sync === undefined) {
       const behindMs = this.#options.clock.monotonicMs();
-      told = { revision: 0, isBusy: false, isOlder: false, behindMs, hasWarned: false };
-      this.#told.set(id, told);
+      sync = { revision: 0, isBusy: false, isOlder: false, behindMs, hasWarned: false };
+      this.#syncs.set(id, sync);
     }
-    return told;
+    return sync;
   }
 
-  /** From the first entry on all nodes of the shard note the same. */
+  /** Appends the entry from which all nodes of the shard record versions of definitions. */
   #begin(): void {
     if (this.#isBeginning) return;
     const { clock, commands, member } = this.#options;
     this.#isBeginning = true;
     askAs(ownClientOf(member), commands, { args: [defineCommand.name, "begin"], dbIndex: 0 }, () => {
       clock.after(retryMs, () => (this.#isBeginning = false));
-      clock.endOfTurn(() => this.look());
+      clock.endOfTurn(() => this.poll());
     });
   }
 
-  #tell(id: ShardId, told: Told): void {
+  #send(id: ShardId, sync: SyncState): void {
     const { clock, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
-    const { words, revision } = changesAfter(keyspace, told.revision);
+    const { words, revision } = changesAfter(keyspace, sync.revision);
     const args = [defineCommand.name, "hear", ...words];
-    told.isBusy = true;
+    sync.isBusy = true;
     let isOlder = false;
     const refused = (text: string): void => void (isOlder ||= text === errors.syntax);
     this.#options.calls.relay({ shardId: id, args, refused }, (answer) => {
-      told.isOlder = isOlder && answer === null;
-      if (answer !== null) Object.assign(told, { revision, behindMs: clock.monotonicMs(), hasWarned: false });
-      else this.#warn(id, told);
-      if (answer !== null || isOlder) this.#options.told();
-      const pauseMs = told.isOlder ? olderRetryMs : retryMs;
+      sync.isOlder = isOlder && answer === null;
+      if (answer !== null) Object.assign(sync, { revision, behindMs: clock.monotonicMs(), hasWarned: false });
+      else this.#warn(id, sync);
+      if (answer !== null || isOlder) this.#options.synced();
+      const pauseMs = sync.isOlder ? olderRetryMs : retryMs;
       clock.after(answer === null ? pauseMs : 0, () => {
-        told.isBusy = false;
-        this.look();
+        sync.isBusy = false;
+        this.poll();
       });
     });
   }
 
-  #warn(id: ShardId, told: Told): void {
+  #warn(id: ShardId, sync: SyncState): void {
     const { clock, logger } = this.#options;
-    if (told.hasWarned || clock.monotonicMs() - told.behindMs < warningMs) return;
-    told.hasWarned = true;
-    const reason = told.isOlder
+    if (sync.hasWarned || clock.monotonicMs() - sync.behindMs < warningMs) return;
+    sync.hasWarned = true;
+    const reason = sync.isOlder
       ? "it runs an older vlot; upgrade it"
       : "none of its nodes has accepted the update";
     logger.warning(`Shard ${id} still has outdated ACL users and functions: ${reason}`);

@@ -1,5 +1,5 @@
-// Sends changed users to all other shards before the client that changed them gets its reply, so that they count on every node by then.
-// The leader sends them as well until all shards have them (definition-gossip.ts); a change that arrives twice has no effect.
+// Sends changed users to all other shards before the client that changed them gets its reply, so that the change is in effect on every node
+// by then. The leader also sends them until all shards have them (definition-gossip.ts); a change that arrives twice has no effect.
 
 import { defineCommand, definitionWords } from "../entries/definition-entries.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";

@@ -27,9 +27,9 @@ const idlePerShardMax = 64;
 /** One for each member. */
 export class ForwardedCalls {
   readonly #options: ForwardedCallsOptions;
-  /** Those that could not be sent, oldest first. */
+  /** Calls that could not be sent, oldest first. */
   readonly #waiting = new Set<OpenCall>();
-  /** By shard. A leader keeps state for each client, and would have to be told of the end of each. */
+  /** Reusable clients, by shard. A leader keeps state for each client, and would need a message when each one ends. */
   readonly #idle = new Map<ShardId, CallClient[]>();
   #timer: Timer | null = null;
   #isStopped = false;
@@ -46,7 +46,7 @@ export class ForwardedCalls {
     client.noTouch = call.noTouch ?? false;
     client.reported = call.reported ?? null;
     client.reply.protocol = call.protocol ?? 2;
-    client.heard = (request, reply) => this.#heard(open, request, reply);
+    client.replied = (request, reply) => this.#replied(open, request, reply);
     const { clock } = this.#options;
     if (call.abortAtMs !== undefined)
       open.timer = clock.after(Math.max(0, call.abortAtMs - clock.monotonicMs()), () =>
@@ -56,7 +56,7 @@ export class ForwardedCalls {
     return () => this.#close(open);
   }
 
-  /** Something has changed that may have held calls back. */
+  /** To be called when calls that could not be sent may be sendable now. */
   retry(): void {
     if (this.#waiting.size === 0) return;
     for (const open of [...this.#waiting]) if (this.#waiting.delete(open)) this.#send(open);
@@ -81,7 +81,7 @@ export class ForwardedCalls {
       (slot) => proxy.shardOfSlot(slot) !== shardId,
     );
     if (!hasMoved && this.#submit(open, request)) return;
-    // In the search for a new leader, the node at hand may be the dead one.
+    // In the search for a new leader, the current node may be the dead one.
     if (open.skipped > 0) open.skipped++;
     if (hasMoved || clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
     else this.#wait(open);
@@ -97,14 +97,14 @@ export class ForwardedCalls {
     if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
     if (sharding.holds(request)) return false;
     const refusal = request.isWrite ? member.writeRefusal(request) : null;
-    if (refusal !== null) this.#heard(open, null, `-${refusal}\r\n`);
+    if (refusal !== null) this.#replied(open, null, `-${refusal}\r\n`);
     else if (request.isWrite) return replica.submitWrite(request);
     else replica.submitRead(request);
     return true;
   }
 
-  /** As `CallClient.heard`. */
-  #heard(open: OpenCall, executed: Request | null, reply: string | null): void {
+  /** As `CallClient.replied`. */
+  #replied(open: OpenCall, executed: Request | null, reply: string | null): void {
     const { clock, executedFor, member } = this.#options;
     if (executed !== null) executedFor?.(member.id, executed);
     if (open.isClosed) return;
@@ -115,11 +115,11 @@ export class ForwardedCalls {
     if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
     open.skipped = reply === null ? open.skipped + 1 : 0;
     if (reply !== null && isUnknownOutcome(reply)) open.lostReply = reply;
-    const goesAgain = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
-    if (!goesAgain) this.#end(open, reply);
+    const isResent = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
+    if (!isResent) this.#end(open, reply);
     else if (clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
     else {
-      // The other node refuses whatever else comes from a requester once it has sent something back.
+      // Once the other node has returned a request unexecuted, it refuses all further requests of that requester.
       clock.endOfTurn(() => this.#forget(open));
       clock.endOfTurn(() => open.isClosed || this.#wait(open));
     }
@@ -178,7 +178,7 @@ interface OpenCall {
   isClosed: boolean;
   /** The error of an earlier attempt whose outcome is unknown. */
   lostReply: string | null;
-  /** How many nodes in a row have sent it back. A follower names its leader only for a command with keys. */
+  /** How many nodes in a row have returned the call unexecuted. A follower names its leader only for a command with keys. */
   skipped: number;
   timer: Timer | null;
 }
@@ -194,27 +194,27 @@ class CallClient implements Requester {
   batchNumber = 0;
   pendingProxied = 0;
   reported: ReportedCall | null = null;
-  /** `executed` is the request if it has run here. `reply` is null if it came back. */
-  heard: (executed: Request | null, reply: string | null) => void = () => undefined;
+  /** `executed` is the request if it has run on this node. `reply` is null if the request was returned unexecuted. */
+  replied: (executed: Request | null, reply: string | null) => void = () => undefined;
 
   answered(request: Request): void {
     this.#takeReport(request);
-    this.heard(request, byteStringOf(this.reply.takeAll()));
+    this.replied(request, byteStringOf(this.reply.takeAll()));
   }
 
   answeredByLeader(request: Request, encoded: Uint8Array): void {
     this.#takeReport(request);
-    this.heard(null, byteStringOf(encoded));
+    this.replied(null, byteStringOf(encoded));
   }
 
   takeBack(): void {
-    this.heard(null, null);
+    this.replied(null, null);
   }
 
   #takeReport({ report }: Request): void {
     if (report === null || this.reported === null) return;
     for (const [shardId, index] of report.published) reportMessage(this.reported, shardId, index);
-    // Every shard denies the same, and it counts once.
+    // Every shard reports the same denial, which is counted once.
     if (this.reported.report?.denials[0] !== undefined) return;
     for (const denial of report.denials) (this.reported.report ??= new CallReport(false)).addDenial(denial);
   }

@@ -19,7 +19,7 @@ export interface LostShardWatchOptions extends Pick<
 > {
   readonly calls: ShardCalls;
   readonly member: LeadingMember & Pick<ShardMember, "level" | "rules" | "replica">;
-  /** Commands that were held may go on. */
+  /** Held commands may continue. */
   readonly slotsReopened: () => void;
 }
 
@@ -28,14 +28,17 @@ const absenceTimeouts = 3;
 
 export class LostShardWatch {
   readonly #options: LostShardWatchOptions;
-  /** `due`: commands wait. `unanswered`: they do not, and the question is repeated. `lost`: they wait until the shard has retired. */
-  #standing: "due" | "unanswered" | "member" | "lost" = "due";
+  /**
+   * `due`: commands wait. `unanswered`: commands run, and the question is repeated. `lost`: commands wait until the shard is marked as
+   * replaced.
+   */
+  #state: "due" | "unanswered" | "member" | "lost" = "due";
   /** When this node last had a leader, on the monotonic clock. */
   #ledMs = 0;
-  /** When the next question may be asked, or the next attempt to retire be made. */
+  /** When the next question may be asked, or the next attempt be made to mark the shard as replaced. */
   #nextAskMs = 0;
-  /** When each lost shard is told next; Infinity while it is being told, and once it knows. */
-  readonly #nextTellMs = new Map<ShardId, number>();
+  /** When each lost shard is notified next; Infinity while a notification is in flight, and once one has arrived. */
+  readonly #nextNotifyMs = new Map<ShardId, number>();
   #hasWarned = false;
 
   constructor(options: LostShardWatchOptions) {
@@ -44,27 +47,27 @@ export class LostShardWatch {
 
   /** Whether commands on slots have to wait. */
   get isHolding(): boolean {
-    if (this.#standing === "member" || this.#standing === "unanswered") return false;
+    if (this.#state === "member" || this.#state === "unanswered") return false;
     const shard = this.#shard;
     return shard !== null && shard.remoteShards.size > 0 && this.#options.member.rules.takesOverShards;
   }
 
-  /** To be called when entries have been applied, and now and then. */
-  look(): void {
+  /** To be called after entries have been applied, and periodically. */
+  poll(): void {
     const { clock, member } = this.#options;
     const shard = this.#shard;
     if (shard === null || !member.rules.takesOverShards) return;
-    if (isReplaced(shard)) return this.#retired();
+    if (isReplaced(shard)) return this.#reportReplaced();
     const nowMs = clock.monotonicMs();
     const wasAbsent = nowMs - this.#ledMs > absenceTimeouts * this.#timeoutMs;
-    if (wasAbsent && this.#standing !== "lost") this.#standing = "due";
+    if (wasAbsent && this.#state !== "lost") this.#state = "due";
     if (member.disposition !== "wait") this.#ledMs = nowMs;
     if (member.disposition !== "serve") return;
-    if (this.#standing !== "member" && nowMs >= this.#nextAskMs) {
-      if (this.#standing === "lost") this.#retire(shard);
+    if (this.#state !== "member" && nowMs >= this.#nextAskMs) {
+      if (this.#state === "lost") this.#markReplaced(shard);
       else this.#ask(shard);
     }
-    if (shard.lost.size > 0) this.#tellLost(shard, nowMs);
+    if (shard.lost.size > 0) this.#notifyLost(shard, nowMs);
   }
 
   get #shard(): Shard | null {
@@ -77,7 +80,7 @@ export class LostShardWatch {
 
   /** Asks all nodes at once, and needs one answer from each shard: another lost shard may be among them. */
   #ask({ id, shardedClusterId, remoteShards }: Shard): void {
-    if (remoteShards.size === 0) return void (this.#standing = "member");
+    if (remoteShards.size === 0) return void (this.#state = "member");
     const { clock, slotsReopened } = this.#options;
     const args = [takeoverCommand.name, "check", shardedClusterId, id];
     const open = new Map([...remoteShards].map(([other, { nodes }]) => [other, nodes.length]));
@@ -88,8 +91,8 @@ export class LostShardWatch {
       isOver = true;
       timer.cancel();
       this.#nextAskMs = silentCount > 0 ? clock.monotonicMs() + this.#timeoutMs : 0;
-      if (this.#standing === "lost") return;
-      this.#standing = silentCount > 0 ? "unanswered" : "member";
+      if (this.#state === "lost") return;
+      this.#state = silentCount > 0 ? "unanswered" : "member";
       slotsReopened();
     };
     const timer = clock.after(this.#timeoutMs, finish);
@@ -98,10 +101,10 @@ export class LostShardWatch {
       for (const node of nodes)
         this.#options.calls.relay({ shardId: other, nodes: [node], args }, (answer) => {
           if (answer?.kind === "integer" && Number(answer.value) === 1) {
-            this.#standing = "lost";
+            this.#state = "lost";
             finish();
             this.#nextAskMs = 0;
-            return this.look();
+            return this.poll();
           }
           const left = open.get(other);
           if (left === undefined) return;
@@ -112,14 +115,14 @@ export class LostShardWatch {
         });
   }
 
-  #retire({ id, shardedClusterId }: Shard): void {
+  #markReplaced({ id, shardedClusterId }: Shard): void {
     const { clock, commands, member } = this.#options;
     this.#nextAskMs = clock.monotonicMs() + this.#timeoutMs;
     const args = declareLostArgs(shardedClusterId, id, { successor: "", nodes: [unknownNode] });
     askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, () => undefined);
   }
 
-  #retired(): void {
+  #reportReplaced(): void {
     if (this.#hasWarned) return;
     const { clock, logger, slotsReopened } = this.#options;
     this.#hasWarned = true;
@@ -129,17 +132,17 @@ export class LostShardWatch {
     clock.endOfTurn(slotsReopened);
   }
 
-  #tellLost({ lost, shardedClusterId }: Shard, nowMs: number): void {
+  #notifyLost({ lost, shardedClusterId }: Shard, nowMs: number): void {
     for (const [id, known] of lost) {
-      if (nowMs < (this.#nextTellMs.get(id) ?? 0)) continue;
-      this.#nextTellMs.set(id, Infinity);
+      if (nowMs < (this.#nextNotifyMs.get(id) ?? 0)) continue;
+      this.#nextNotifyMs.set(id, Infinity);
       let open = known.nodes.length;
-      let isTold = false;
+      let isNotified = false;
       const args = declareLostArgs(shardedClusterId, id, known);
       for (const node of known.nodes)
         this.#options.calls.relay({ shardId: id, nodes: [node], args }, (answer) => {
-          isTold ||= answer !== null;
-          if (--open === 0 && !isTold) this.#nextTellMs.set(id, nowMs + this.#timeoutMs);
+          isNotified ||= answer !== null;
+          if (--open === 0 && !isNotified) this.#nextNotifyMs.set(id, nowMs + this.#timeoutMs);
         });
     }
   }

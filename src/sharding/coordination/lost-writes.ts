@@ -1,8 +1,8 @@
 // Finds out what became of writes that this node has forwarded to another shard, when the link to that shard's leader is lost.
 //
 // Each write carries the term of that leader, which logs it in that term or not at all. Every replica of the shard keeps the replies
-// (../requests/kept-replies.ts). So any of them can tell the reply; and one that has applied an entry of a later term without having seen the
-// write knows that it will never be executed. Only then is it sent again.
+// (node/requests/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
+// seen the write knows that the write will never be executed. Only then is the write resent.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
@@ -23,7 +23,7 @@ export interface LostWritesOptions {
   readonly linksBeside: (link: number) => readonly number[];
   /** Of this node's cluster. */
   readonly level: () => number;
-  /** Writes that had to wait may go now, and replies may have been written. */
+  /** Writes that had to wait may be sent now, and replies may have been written. */
   readonly changed: () => void;
 }
 
@@ -42,7 +42,7 @@ const writesPerQuestionMax = 10_000;
 /** One for each member. */
 export class LostWrites {
   readonly #options: LostWritesOptions;
-  /** By link: where the log of the node behind it stood. */
+  /** By link: the last known log position of the remote node. */
   readonly #positions = new Map<number, LogPosition & { readonly atMs: number }>();
   /** By link; one at a time. */
   readonly #questions = new Map<number, Question>();
@@ -79,7 +79,7 @@ export class LostWrites {
   /** To be called before the origin gets the responses. */
   receive(link: number, responses: readonly ProxyResponse[]): void {
     for (const response of responses) {
-      // It may have been sent back for its term.
+      // The request may have been rejected because of its term.
       if (response.kind === "notExecuted") this.#positions.delete(link);
       if (response.requestId < firstQuestionId) continue;
       const question = this.#questions.get(link);
@@ -89,7 +89,7 @@ export class LostWrites {
     }
   }
 
-  /** To be called after the origin has heard of it. */
+  /** To be called after the origin's `linkLost`. */
   linkDown(link: number): void {
     this.#positions.delete(link);
     this.#questions.delete(link);
@@ -145,7 +145,7 @@ export class LostWrites {
   }
 }
 
-/** The steps of a cross-shard transaction can be repeated instead; and the origin would wait for its own log at the others. */
+/** The steps of a cross-shard transaction are repeated instead. For commands with `isAwaitedHere`, the origin would wait for its own log. */
 function isTraced({ command, isWrite }: Request): boolean {
   return isWrite && command.carriesClock !== true && command.isAwaitedHere !== true;
 }

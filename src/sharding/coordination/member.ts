@@ -29,7 +29,7 @@ export interface ShardMember extends LeadingMember {
   readonly level: number;
   readonly rules: LevelRules;
   readonly leader: Member | undefined;
-  /** The leader of now, or the last one known. */
+  /** The current leader, or the last one known. */
   readonly lastLeaderId: NodeId;
   readonly members: readonly Member[];
   readonly sharding: Sharding;
@@ -51,17 +51,17 @@ export interface ShardEnvironment {
   readonly random: Random;
   readonly network: Network;
   readonly commands: CommandTable;
-  /** Left out where nobody has started nodes of other shards beside this one. */
+  /** Undefined unless `--processes` has started nodes of other shards on this machine. */
   readonly siblings?: Siblings | undefined;
   /** The simulator makes them tiny. */
   readonly migrationLimits?: MigrationLimits | undefined;
-  /** Told of requests that were executed here for clients of other nodes. */
+  /** Called with requests that were executed here for clients of other nodes. */
   readonly executedFor?: ProxyTargetOptions["executed"];
 }
 
-/** The other shards that were started together with this one, each with a node beside this one. */
+/** The other shards that were started together with this one, each with a node on this machine. */
 export interface Siblings {
   readonly count: number;
-  /** Where those nodes are that run now, as seen from this one's address: whoever else has their ports is none of them. */
+  /** The addresses of the sibling nodes that are running, derived from this node's address. Other processes on their ports are not listed. */
   readonly running: (own: Address) => readonly Address[];
 }

@@ -20,34 +20,34 @@ import { formatProgress, parseProgress, type Progress, stepwise } from "../state
 import type { Shard } from "../state/shard.ts";
 import { formatSlots } from "../state/slots.ts";
 import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./outgoing-keys.ts";
-import type { MoveWork } from "./move-pace.ts";
+import type { MigrationWork } from "./migration-pace.ts";
 import { isLarge, type MigrationLimits, StepwiseCopy } from "./stepwise-copy.ts";
 
 /** What the driver needs of the node. */
 export interface DriverOptions {
   readonly keyspace: () => Keyspace;
-  /** With more changes the log is told from time to time which of them the target knows. */
+  /** Above this many recorded changes, the driver logs from time to time which of them the target has. */
   readonly changesMax: number;
   readonly limits: MigrationLimits;
-  /** Whether the target has yet to hear of a change of indexes. There is no further change while slots are fenced. */
+  /** Whether the target has yet to receive a change of indexes. There is no further change while slots are fenced. */
   readonly lacksDefinitions?: (outgoing: OutgoingMigration) => boolean;
-  /** Writes an entry; `done` is told once it has been applied, or cannot be. */
+  /** Writes an entry; `done` is called once it has been applied, or has failed. */
   readonly write: (args: readonly string[], done: () => void) => void;
-  /** Has the target write one; `done` gets its answer, null without one. */
+  /** Has the target write an entry; `done` gets its answer, or null if none came. */
   readonly tell: (
     outgoing: OutgoingMigration,
     args: readonly string[],
     done: (answer: string | null) => void,
   ) => void;
-  /** Lets no more commands on the slots in, and calls `done` when those that are in have been answered. */
+  /** Holds new commands on the slots, and calls `done` when the admitted ones have been answered. */
   readonly holdSlots: (outgoing: OutgoingMigration, done: () => void) => void;
-  /** Calls back when there is time for what can wait: to copy keys while their clients are served, or else to free them. */
-  readonly awaitTurn: (work: MoveWork, callback: () => void) => void;
+  /** Calls back when background work may run: copying keys while their clients are served, or freeing keys. */
+  readonly awaitTurn: (work: MigrationWork, callback: () => void) => void;
   /** Calls back later, unless the driver has been dropped. */
   readonly after: (delayMs: number, callback: () => void) => void;
 }
 
-/** A piece that is sent in several parts. Only the last one moves the progress on. */
+/** A piece that is sent in several parts. Only the last part advances the progress. */
 interface SplitPiece {
   readonly parts: readonly (readonly string[])[];
   /** How many pieces the target had before the first part. */
@@ -58,31 +58,31 @@ interface SplitPiece {
 
 const retryMs = 50;
 const freeingMs = 2;
-/** Each takes as long as connecting to all of the target's nodes does. */
-const silencesMax = 20;
+/** Each missed answer takes as long as connecting to all of the target's nodes. */
+const missedAnswersMax = 20;
 
 export class MigrationDriver {
   readonly id: string;
-  /** The target has no room for the slots yet. */
+  /** The target cannot take the slots yet. */
   isHeldUp = false;
   readonly #options: DriverOptions;
-  /** What the target has said last; null when that may be old. */
-  #told: IncomingStatus | null = null;
+  /** The target's last answer; null when it may be outdated. */
+  #targetStatus: IncomingStatus | null = null;
   #progress: Progress | null = null;
-  /** Over the keys as they were when this leader began to copy them, or later. */
+  /** The walk over the keys as they were when this leader began to copy them, or later. */
   #copying: SlotWalk | null = null;
   #split: SplitPiece | null = null;
-  /** Null unless the target has agreed to a stepwise migration; it then takes the place of the three above. */
+  /** Null unless the target has agreed to a stepwise migration, which replaces the three fields above. */
   #stepwise: StepwiseCopy | null = null;
   #isLarge: boolean | undefined;
   #freeing: SlotWalk | null = null;
   #freePlace: WalkPlace | null = walkStart;
   #isBusy = false;
-  /** What can wait has waited. */
+  /** The pause before background work is over. */
   #hasTurn = false;
-  /** Answers in a row that did not come. */
-  #silences = 0;
-  /** Behind so many pieces may come another than was sent last: an earlier leader's, or one whose answer was lost. */
+  /** Consecutive calls without an answer. */
+  #missedAnswers = 0;
+  /** After this many pieces, the target may get another piece than the one sent last: an earlier leader's, or one whose answer was lost. */
   #doubtfulCount = 0;
 
   constructor(id: string, options: DriverOptions) {
@@ -104,8 +104,12 @@ export class MigrationDriver {
     this.#isBusy = true;
     this.#followStepwise(outgoing);
     const left = this.#stepwise?.left ?? leftToCopy(outgoing, this.#progress);
-    const work = { left, isFreed: this.#freePlace === null, isTargetSilent: this.#silences >= silencesMax };
-    const step = nextStep(outgoing, this.#told, work);
+    const work = {
+      left,
+      isFreed: this.#freePlace === null,
+      isTargetSilent: this.#missedAnswers >= missedAnswersMax,
+    };
+    const step = nextStep(outgoing, this.#targetStatus, work);
     const isCopying = step.kind === "tell" && step.word === "piece" && left === "all";
     if ((isCopying || step.kind === "free") && !this.#hasTurn)
       this.#options.awaitTurn(isCopying ? "copying" : "freeing", this.#takeTurn);
@@ -113,14 +117,14 @@ export class MigrationDriver {
   }
 
   #followStepwise(outgoing: OutgoingMigration): void {
-    const told = this.#told;
+    const targetStatus = this.#targetStatus;
     if (outgoing.stage !== "copying" && outgoing.stage !== "fenced") return this.close();
-    if (told?.stage !== "staging" || !told.progress.startsWith(stepwise)) return;
+    if (targetStatus?.stage !== "staging" || !targetStatus.progress.startsWith(stepwise)) return;
     this.#stepwise ??= new StepwiseCopy(this.#options.keyspace(), outgoing, this.#options.limits);
-    this.#stepwise.hear(told);
+    this.#stepwise.receive(targetStatus);
   }
 
-  /** Looks again, as much may have happened meanwhile. */
+  /** Chooses the step again, because the state may have changed during the pause. */
   readonly #takeTurn = (): void => {
     this.#hasTurn = true;
     this.#next();
@@ -139,7 +143,7 @@ export class MigrationDriver {
       case "free":
         return this.#free(shard, outgoing);
       case "wait":
-        this.#told = null;
+        this.#targetStatus = null;
         return this.#options.after(retryMs, this.#next);
     }
   }
@@ -154,7 +158,7 @@ export class MigrationDriver {
   }
 
   #tell(word: TargetWord, shard: Shard, outgoing: OutgoingMigration): void {
-    // Keys whose deadline has come are gone for some and there for others until they are freed.
+    // Until expired keys are freed, they exist for some operations and not for others.
     if (word === "accept" && this.#options.keyspace().isBehind)
       return this.#options.after(freeingMs, this.#next);
     if (word === "accept" && this.#options.lacksDefinitions?.(outgoing) === true)
@@ -163,34 +167,34 @@ export class MigrationDriver {
     if (args === null) return this.#options.after(0, this.#next);
     const accept = word === "piece" ? this.#acceptWithPiece(outgoing) : null;
     let open = accept === null ? 1 : 2;
-    const heard = (answer: string | null): void => {
-      this.#hear(answer);
+    const answered = (answer: string | null): void => {
+      this.#receive(answer);
       if (--open > 0) return;
-      if (this.#told === null) this.#options.after(retryMs, this.#next);
+      if (this.#targetStatus === null) this.#options.after(retryMs, this.#next);
       else this.#next();
     };
-    this.#options.tell(outgoing, [migrationEntryCommand.name, word, this.id, ...args], heard);
+    this.#options.tell(outgoing, [migrationEntryCommand.name, word, this.id, ...args], answered);
     if (accept !== null)
-      this.#options.tell(outgoing, [migrationEntryCommand.name, "accept", this.id, ...accept], heard);
+      this.#options.tell(outgoing, [migrationEntryCommand.name, "accept", this.id, ...accept], answered);
   }
 
-  #hear(answer: string | null): void {
-    const told = answer === null ? null : parseStatus(answer);
-    // Of two answers that which was given first may come last.
-    if (told?.stage === "staging" && isBeyond(this.#told, told)) return;
-    if (this.#told === null && told !== null) this.#doubtfulCount = told.pieceCount;
-    this.#told = told;
-    this.#silences = answer === null ? this.#silences + 1 : 0;
-    this.#progress = parseProgress(this.#told?.progress ?? "");
+  #receive(answer: string | null): void {
+    const targetStatus = answer === null ? null : parseStatus(answer);
+    // Two answers may arrive in reverse order.
+    if (targetStatus?.stage === "staging" && isBeyond(this.#targetStatus, targetStatus)) return;
+    if (this.#targetStatus === null && targetStatus !== null) this.#doubtfulCount = targetStatus.pieceCount;
+    this.#targetStatus = targetStatus;
+    this.#missedAnswers = answer === null ? this.#missedAnswers + 1 : 0;
+    this.#progress = parseProgress(this.#targetStatus?.progress ?? "");
   }
 
   /**
-   * Clients wait while the slots are fenced, so the target is asked to accept them together with the last piece. Should that come later it
-   * has none to accept yet. Another piece in its place it would have to refuse.
+   * Clients wait while the slots are fenced, so ACCEPT is sent together with the last piece. If the piece arrives later, the target has
+   * nothing to accept yet. If another piece arrived in its place, the target would have to refuse.
    */
   #acceptWithPiece(outgoing: OutgoingMigration): readonly string[] | null {
     if (this.#stepwise !== null) return null;
-    const pieceCount = this.#told?.pieceCount ?? 0;
+    const pieceCount = this.#targetStatus?.pieceCount ?? 0;
     const isLast = outgoing.stage === "fenced" && leftToCopy(outgoing, this.#progress) === "nothing";
     if (!isLast || pieceCount <= this.#doubtfulCount || this.#options.keyspace().isBehind) return null;
     if (this.#options.lacksDefinitions?.(outgoing) === true) return null;
@@ -210,7 +214,7 @@ export class MigrationDriver {
     });
   }
 
-  /** What follows the move's id; null when there is more to do here first. */
+  /** The arguments after the migration's id; null when there is more local work to do first. */
   #argsOf(word: TargetWord, shard: Shard, outgoing: OutgoingMigration): readonly string[] | null {
     const { slots, epoch } = outgoing;
     const keyspace = this.#options.keyspace();
@@ -227,14 +231,14 @@ export class MigrationDriver {
       case "piece":
         return this.#pieceArgs(keyspace, outgoing);
       case "accept":
-        return this.#acceptArgs(outgoing, this.#told?.pieceCount ?? -1);
+        return this.#acceptArgs(outgoing, this.#targetStatus?.pieceCount ?? -1);
     }
   }
 
   #pieceArgs(keyspace: Keyspace, outgoing: OutgoingMigration): readonly string[] | null {
     const { changes } = outgoing;
-    // Only what the target's log has said is known there: a piece that was lost may still arrive in the place of the next.
-    const known = parseProgress(this.#told?.progress ?? "");
+    // Only the progress that the target has confirmed is certain: a lost piece may still arrive in place of the next one.
+    const known = parseProgress(this.#targetStatus?.progress ?? "");
     if (known !== null && changes.size > this.#options.changesMax) {
       const revision = String(known.revision);
       this.#options.write([migrationEntryCommand.name, "copied", this.id, revision], () => undefined);
@@ -250,7 +254,7 @@ export class MigrationDriver {
     const before = this.#progress;
     this.#progress = piece.progress;
     if (piece.texts === null) return null;
-    const pieceCount = this.#told?.pieceCount ?? 0;
+    const pieceCount = this.#targetStatus?.pieceCount ?? 0;
     const parts = partsOfPiece(piece.texts);
     if (parts.length === 1) return [String(pieceCount), formatProgress(piece.progress), ...piece.texts];
     this.#split = { parts, pieceCount, before, after: piece.progress };
@@ -260,7 +264,7 @@ export class MigrationDriver {
   /** The part that the target lacks next; null when no split piece is under way. */
   #partArgs(): readonly string[] | null {
     const split = this.#split;
-    const pieceCount = this.#told?.pieceCount ?? 0;
+    const pieceCount = this.#targetStatus?.pieceCount ?? 0;
     const part = split?.parts[pieceCount - split.pieceCount];
     if (split === null || part === undefined) {
       this.#split = null;
@@ -270,7 +274,10 @@ export class MigrationDriver {
     return [String(pieceCount), formatProgress(this.#progress), ...part];
   }
 
-  /** Removes some keys of the slots. Nobody can add any, but a transaction that gathers one stores it again, and the walk misses it then. */
+  /**
+   * Removes some keys of the slots. No client can add keys, but a transaction that gathers a key stores it again, and the walk then misses
+   * it.
+   */
   #free(shard: Shard, { slots }: OutgoingMigration): void {
     const place = this.#freePlace;
     assert(place !== null, "keys that may be left");

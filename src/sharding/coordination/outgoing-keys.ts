@@ -1,5 +1,5 @@
-// The keys of departing slots, as their source sends them: all of them once, a little at a time while everybody changes them, then
-// what has changed since, in the order of the changes. What the target has in the end is the state at FENCE, whatever it was sent before.
+// The keys of an outgoing slot migration, as the source sends them: first all keys, piece by piece while clients change them, and then the
+// keys that have changed since, in the order of the changes. The target ends with the state at FENCE, whatever it was sent before.
 
 import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -10,9 +10,9 @@ import type { Work } from "../state/next-step.ts";
 import type { Progress } from "../state/progress.ts";
 
 export interface Piece {
-  /** Null when none of the keys looked at are in the slots: there is nothing to send. */
+  /** Null when none of the scanned keys are in the slots: there is nothing to send. */
   readonly texts: readonly string[] | null;
-  /** Where the next one goes on. */
+  /** Where the next piece starts. */
   readonly progress: Progress;
 }
 
@@ -21,7 +21,7 @@ export function firstProgress({ revision }: Keyspace): Progress {
   return { kind: "walk", revision, ...walkStart };
 }
 
-/** What there is left to copy behind `progress`. */
+/** What is left to copy after `progress`. */
 export function leftToCopy({ changes }: OutgoingMigration, progress: Progress | null): Work["left"] {
   if (progress?.kind !== "tail") return "all";
   let count = 0;
@@ -29,7 +29,7 @@ export function leftToCopy({ changes }: OutgoingMigration, progress: Progress | 
   return count === 0 ? "nothing" : "little";
 }
 
-/** The piece behind `progress`; `walk` is that of this leader over the slots. */
+/** The piece after `progress`; `walk` is this leader's walk over the slots. */
 export function nextPiece(
   keyspace: Keyspace,
   outgoing: OutgoingMigration,
@@ -53,7 +53,7 @@ function pieceOfWalk(keyspace: Keyspace, walk: SlotWalk, place: Progress & { kin
   return { texts, progress: { kind: "tail", revision } };
 }
 
-/** What the target must have, once it has been sent everything. Clients wait meanwhile, so it looks at keys of these slots alone. */
+/** The digest that the target must have once it has received everything. Clients wait meanwhile, so only keys of these slots are read. */
 export function digestOfSlots({ databases }: Keyspace, { slots }: OutgoingMigration): string {
   const digest = new KeyDigest();
   for (const database of databases) {

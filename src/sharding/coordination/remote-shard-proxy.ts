@@ -1,9 +1,8 @@
-// Passes commands of this node's clients on to the leaders of other shards, and takes theirs. It is the proxy of a follower
-// (../followers/proxy-origin.ts, proxy-target.ts) but for one thing: this node has no log that tells what became of a write whose
-// answer is lost, so it asks the nodes of that shard (lost-writes.ts).
+// Forwards commands of this node's clients to the leaders of other shards, and accepts the commands that their nodes forward. It is a
+// follower's proxy (node/followers/proxy-origin.ts, proxy-target.ts) with one difference: this node's log cannot show the outcome of a write
+// whose reply is lost, so it asks the nodes of that shard (lost-writes.ts).
 //
-// Where a slot is this node knows from its own log, as old as that may be. Whoever is asked in vain says where to go (MOVED), and that counts until the log
-// tells something new.
+// The owners of slots come from this node's log, which may be outdated. A MOVED reply is kept as a hint until the log has newer information.
 
 import { slotOfCall, slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
@@ -29,23 +28,23 @@ export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" 
   readonly pins: () => Pins;
   /** Of this node's cluster. */
   readonly level: () => number;
-  /** Those of the state that is applied here. */
+  /** The definitions in the applied state. */
   readonly definitions: () => Definitions;
-  /** Of the first request: another one for each life of the node. */
+  /** The id of the first request; it differs at each start of the node. */
   readonly firstId: number;
-  /** Takes what nodes of other shards pass on. */
+  /** Receives the commands that nodes of other shards forward. */
   readonly target: Pick<RemoteShardListener, "requests" | "sessionClosed">;
-  /** Gives back what was taken for clients that have gone, to whichever shard. */
+  /** Requeues elements that were popped for disconnected clients, on any shard. */
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
-  /** Commands that could not go may go now. */
+  /** Commands that could not be sent may be sendable now. */
   readonly changed: () => void;
-  /** Replies have been written: let them leave. */
+  /** Replies have been written and can be flushed. */
   readonly repliesWritten: () => void;
 }
 
 const noScriptAnswer = Buffer.from(`-${errors.noScript}\r\n`);
 
-/** The way to another shard, by the node of it that leads as far as this one knows. */
+/** The route to another shard, through its presumed leader. */
 export interface ShardWay {
   readonly shardId: ShardId;
   readonly node: ShardNode;
@@ -53,7 +52,7 @@ export interface ShardWay {
   readonly link: number;
 }
 
-/** Nothing of another shard's state is here. */
+/** This node has none of another shard's state. */
 const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
   state: {
     appliedTerm: 0,
@@ -65,20 +64,20 @@ const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
   waiting: { add: () => undefined, release: () => undefined },
 };
 
-/** Both sides of it, for one member. */
+/** The sending and the receiving side, for one member. */
 export class RemoteShardProxy {
   readonly links: RemoteShardLinks;
   readonly #options: RemoteShardProxyOptions;
   readonly #origin: ProxyOrigin;
   readonly #lost: LostWrites;
   readonly #shardOfLink = new Map<number, ShardId>();
-  /** Where commands were sent by those who did not answer them: by slot, and the leaders of whole shards. */
+  /** Hints from MOVED replies: for single slots, and for the leaders of whole shards. */
   readonly #slotHints = new Map<number, ShardWay>();
   readonly #leaderHints = new Map<ShardId, ShardNode>();
   readonly #ways = new WeakMap<ShardNode, ShardWay>();
   readonly #writtenTo = new WeakMap<object, Set<ShardId>>();
   #hintCount = 0;
-  /** Of the log's table, when the hints came. */
+  /** The revision of the slot table when the hints arrived. */
   #hintedRevision = 0;
 
   constructor(options: RemoteShardProxyOptions) {
@@ -127,18 +126,18 @@ export class RemoteShardProxy {
     this.links.stop();
   }
 
-  /** Requests on their way, and how others have fared, for INFO. */
+  /** Counts of outstanding and failed requests, for INFO. */
   get counts(): Pick<ProxyOrigin, "failedRequests" | "failedResponses" | "outstandingCount" | "requests"> {
     return this.#origin;
   }
 
-  /** To be called now and then. */
-  look(): void {
+  /** To be called periodically. */
+  poll(): void {
     const { config } = this.#options;
     this.#origin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
   }
 
-  /** Another one than before whenever a command may have to go elsewhere than before. */
+  /** Changes whenever the route of a command may have changed. */
   get revision(): number {
     const shard = this.#options.shard();
     return shard === null ? 0 : revisionOf(shard) + this.#hintCount + this.pins.epoch;
@@ -149,7 +148,7 @@ export class RemoteShardProxy {
     return this.#options.pins();
   }
 
-  /** The way to the shard that has the slot of a call's first key; null when that is this one, or nobody can be asked. */
+  /** The route to the shard that owns the slot of a call's first key; null when that is this shard, or no usable node is known. */
   wayFor(call: SlottedCall): ShardWay | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
@@ -160,7 +159,7 @@ export class RemoteShardProxy {
     return way === null || this.links.isTooOld(way.link) ? null : way;
   }
 
-  /** The owner of a slot as far as this node has heard; "" for none. */
+  /** The owner of a slot by the table and the hints; "" for none. */
   shardOfSlot(slot: number): ShardId {
     const shard = this.#options.shard();
     if (shard === null) return "";
@@ -169,7 +168,7 @@ export class RemoteShardProxy {
     return hint?.shardId ?? shard.table.ownerOf(slot);
   }
 
-  /** The way to another shard, by its presumed leader or the `skipped`th node after it; null when nobody can be asked. */
+  /** The route to another shard through its presumed leader, or the `skipped`th node after it; null when no usable node is known. */
   wayToShard(shardId: ShardId, skipped: number): ShardWay | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
@@ -188,12 +187,12 @@ export class RemoteShardProxy {
     return way === null || this.links.isTooOld(way.link) ? null : way;
   }
 
-  /** Passes a request on; false when it cannot go now. */
+  /** Forwards a request; false when it cannot be sent now. */
   submit(request: Request, { link }: ShardWay): boolean {
     return this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
   }
 
-  /** Whoever was asked for a key of `slot` says that the node at `address` has it. Returns whether that was not known. */
+  /** Records a MOVED reply: the node at `address` serves `slot`. Returns whether that is new information. */
   redirected(slot: number, address: string): boolean {
     const shard = this.#options.shard();
     if (shard === null) return false;
@@ -217,8 +216,8 @@ export class RemoteShardProxy {
   }
 
   /**
-   * What to ask instead where `call` was answered so: another shard may not know a script that was loaded on this one. Null when the answer
-   * stands.
+   * The call to send instead after this reply: another shard may not know a script that was loaded on this one. Null when the reply is
+   * final.
    */
   insteadOf({ args, dbIndex }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
     const definitions = this.#options.definitions();
@@ -237,8 +236,8 @@ export class RemoteShardProxy {
   }
 
   /**
-   * On how many nodes of its shard, besides the leader, each write is for certain that a client has had done by other shards: on a majority. Infinity
-   * when there is none.
+   * How many replicas besides the leader certainly have each write that the client made on other shards: the rest of a majority. Infinity
+   * when there is no such write.
    */
   certainCopiesOf(client: object): number {
     const { remoteShards } = this.#options.shard() ?? { remoteShards: null };
@@ -248,7 +247,7 @@ export class RemoteShardProxy {
     return copies;
   }
 
-  /** The requester is gone, and wants nothing any more. */
+  /** The requester has disconnected. */
   forget(requester: Requester): void {
     this.#origin.forget(requester);
   }
@@ -258,7 +257,7 @@ export class RemoteShardProxy {
     this.#origin.unblock(requester, how, done);
   }
 
-  /** Nobody will hear this answer to a command that takes something. */
+  /** Requeues what a command has popped, because its reply cannot be delivered. */
   requeue(request: Request, encoded: Uint8Array): void {
     this.#options.unheard.add(request, encoded);
   }

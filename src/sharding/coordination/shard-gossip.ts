@@ -1,5 +1,6 @@
-// Tells the other shards where this one is and which slots it owns, and what it has heard of the rest, whenever that changes and this
-// node leads. They send clients by it, and moves. Who has not heard sends a client to an old owner, which sends it on.
+// While this node leads, sends the other shards this shard's addresses and slots, and its gossip about the remaining shards, whenever they
+// change. Shards use gossip to redirect clients and to address migrations. A shard with stale gossip sends a client to an old owner, which
+// redirects it again.
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
@@ -16,7 +17,7 @@ import type { ShardId } from "../state/slot-table.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 
-/** The member that tells. */
+/** The member whose shard is described. */
 export type DescribedMember = Pick<
   ShardMember,
   "id" | "lastLeaderId" | "members" | "raft" | "replica" | "tlsPortOf"
@@ -27,23 +28,23 @@ export interface ShardGossipOptions extends Pick<ShardEnvironment, "clock"> {
   readonly member: DescribedMember & Pick<ShardMember, "disposition">;
 }
 
-/** Whoever has yet to enter the sharded cluster, or to get up again, is told later: soon at first. */
+/** A shard that has yet to enter the sharded cluster, or is down, is retried with a growing delay. */
 const retryMsMin = 20;
 const retryMsMax = 500;
 
-/** Something that another shard is to write into its log. */
-interface Word {
+/** An entry for a remote shard's log. */
+interface GossipEntry {
   readonly about: ShardId;
-  /** All but its age, which moves with every entry. */
+  /** The entry without its `asOf` index, which changes with every applied entry. */
   readonly content: string;
   readonly args: readonly string[];
 }
 
-/** What another shard has been told. */
-interface Told {
-  /** The whole up to which it knows everything; "" while it does not. */
+/** What a remote shard has acknowledged. */
+interface SentGossip {
+  /** The last state that the shard has received completely; "" if there is none. */
   state: string;
-  /** The content of the last word about each shard. */
+  /** The content of the last entry about each shard. */
   readonly gossip: Map<ShardId, string>;
   isBusy: boolean;
   retryMs: number;
@@ -52,34 +53,34 @@ interface Told {
 /** Keeps the other shards informed, as long as this node leads. */
 export class ShardGossiper {
   readonly #options: ShardGossipOptions;
-  /** Of this term alone, as another leader may have told them something since. */
-  readonly #told = new Map<ShardId, Told>();
+  /** Valid for this term only, because another leader may have sent other gossip since. */
+  readonly #sent = new Map<ShardId, SentGossip>();
   #term = 0;
 
   constructor(options: ShardGossipOptions) {
     this.#options = options;
   }
 
-  /** To be called when entries have been applied, and now and then. */
-  look(): void {
+  /** To be called after entries have been applied, and periodically. */
+  poll(): void {
     const { member } = this.#options;
     const { level, shard } = member.replica.stateMachine.keyspace;
     if (shard === null || shard.remoteShards.size === 0 || shard.shardedClusterId === noShardedCluster)
       return;
     const { currentTerm, membershipIndex } = member.raft;
-    if (member.disposition !== "serve" || currentTerm !== this.#term) this.#told.clear();
+    if (member.disposition !== "serve" || currentTerm !== this.#term) this.#sent.clear();
     this.#term = currentTerm;
     if (member.disposition !== "serve" || member.replica.stateMachine.isWithinEntry) return;
     const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
     const state = `${level} ${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.remoteShards.keys()) {
-      const told = this.#told.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
-      this.#told.set(id, told);
-      if (told.state === state || told.isBusy) continue;
-      told.isBusy = true;
+      const sent = this.#sent.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
+      this.#sent.set(id, sent);
+      if (sent.state === state || sent.isBusy) continue;
+      sent.isBusy = true;
       const gossip = [gossipOfMember(shard, member), ...gossipOfOthers(shard, id)].map((one) =>
-        wordOf(shard, one),
+        entryOf(shard, one),
       );
       for (const departed of shard.departed)
         gossip.push({
@@ -107,25 +108,30 @@ export class ShardGossiper {
           content: String(level),
           args: settingsArgs([levelSettingOf(shard.id), String(level)]),
         });
-      const unheard = gossip.filter(({ about, content }) => told.gossip.get(about) !== content);
-      this.#tell(id, told, unheard, (isTold) => {
-        told.state = isTold ? state : "";
-        told.retryMs = isTold ? retryMsMin : Math.min(2 * told.retryMs, retryMsMax);
-        this.#options.clock.after(isTold ? 0 : told.retryMs, () => {
-          told.isBusy = false;
-          this.look();
+      const unsent = gossip.filter(({ about, content }) => sent.gossip.get(about) !== content);
+      this.#send(id, sent, unsent, (isDelivered) => {
+        sent.state = isDelivered ? state : "";
+        sent.retryMs = isDelivered ? retryMsMin : Math.min(2 * sent.retryMs, retryMsMax);
+        this.#options.clock.after(isDelivered ? 0 : sent.retryMs, () => {
+          sent.isBusy = false;
+          this.poll();
         });
       });
     }
   }
 
-  /** One after the other. */
-  #tell(id: ShardId, told: Told, [first, ...rest]: readonly Word[], done: (isTold: boolean) => void): void {
+  /** Sends the entries one after the other. */
+  #send(
+    id: ShardId,
+    sent: SentGossip,
+    [first, ...rest]: readonly GossipEntry[],
+    done: (isDelivered: boolean) => void,
+  ): void {
     if (first === undefined) return done(true);
     this.#options.calls.relay({ shardId: id, args: first.args }, (answer) => {
       if (answer === null) return done(false);
-      told.gossip.set(first.about, first.content);
-      this.#tell(id, told, rest, done);
+      sent.gossip.set(first.about, first.content);
+      this.#send(id, sent, rest, done);
     });
   }
 }
@@ -137,7 +143,7 @@ function announcementsOf(id: ShardId, settings: ReadonlyMap<string, string>): re
   return [...settings].filter(([name]) => name.startsWith(prefix)).flat();
 }
 
-function wordOf({ shardedClusterId }: Shard, gossip: ShardGossip): Word {
+function entryOf({ shardedClusterId }: Shard, gossip: ShardGossip): GossipEntry {
   return {
     about: gossip.id,
     content: gossipArgs({ ...gossip, asOf: 0 }).join(" "),
@@ -166,7 +172,7 @@ export function gossipOfMember(shard: Shard, member: DescribedMember): ShardGoss
   };
 }
 
-/** What a shard has heard of those other than `id`. */
+/** A shard's gossip about all remote shards except `id`. */
 function gossipOfOthers(shard: Shard, id: ShardId): readonly ShardGossip[] {
   const gossip: ShardGossip[] = [];
   for (const [other, { asOf, nodes }] of shard.remoteShards)

@@ -41,9 +41,9 @@ interface Outbox {
   isSilent: boolean;
 }
 
-/** Of one entry of another shard. */
+/** Limits for one entry in a remote shard's log. */
 const entryLimits = { count: 1000, bytes: 1024 * 1024 } as const;
-/** With more that wait for a shard, the oldest are dropped. */
+/** When more messages wait for a shard, the oldest are dropped. */
 const outboxLimits = { count: 500_000, bytes: 64 * 1024 * 1024 } as const;
 /** What every replica keeps for the next leader. */
 const recentLimits = { count: 10_000, bytes: 4 * 1024 * 1024 } as const;
@@ -68,8 +68,8 @@ export class ShardMessages {
     this.#pool.close();
   }
 
-  /** To be called when entries have been applied, and now and then. */
-  look(): void {
+  /** To be called after entries have been applied, and periodically. */
+  poll(): void {
     this.#followLeadership();
     if (!this.#isHolding) return;
     this.#isHolding = false;
@@ -116,7 +116,7 @@ export class ShardMessages {
     const term = isLeading ? raft.currentTerm : 0;
     if (term === this.#term) return;
     this.#term = term;
-    // A former leader's calls go on: unnumbered messages have no other way, and numbered ones are delivered once.
+    // A former leader's calls continue: nobody else sends unnumbered messages, and numbered ones are delivered only once.
     if (isLeading) for (const message of this.#recent.all) this.#post(message, this.#recent.dropped);
   }
 
@@ -167,7 +167,7 @@ export class ShardMessages {
       if (answer !== null || !isNumbered) outbox.messages.remove(sent);
       if (outbox.isSilent) clock.after(retryMs, () => this.#send(id));
       else this.#send(id);
-      this.look();
+      this.poll();
     });
   }
 }

@@ -1,4 +1,4 @@
-// What a member does for its cluster to be one of several shards; nothing while it is the only one.
+// Creates and polls the parts that make a member's cluster one of several shards. They are idle while it is the only shard.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { NodeId } from "../../raft/types.ts";
@@ -27,34 +27,34 @@ import { AllShards } from "./all-shards.ts";
 import { DefinitionGossip } from "./definition-gossip.ts";
 import { LostShardWatch } from "./lost-shard-watch.ts";
 import { RemoteShardProxy } from "./remote-shard-proxy.ts";
-import { ShardMoves } from "./shard-moves.ts";
+import { OutgoingMigrations } from "./outgoing-migrations.ts";
 import { ShardMessages } from "./shard-messages.ts";
 import { SiblingShards } from "./sibling-shards.ts";
-import { AbandonedMoves } from "./abandoned-moves.ts";
+import { AbandonedMigrations } from "./abandoned-migrations.ts";
 import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
 import { ForwardedCalls } from "./forwarded-calls.ts";
 import { pushUsers } from "./definition-push.ts";
 
 export interface ShardingOptions extends ShardEnvironment {
-  /** Commands that were held may go on. */
+  /** Held commands may continue. */
   readonly slotsReopened: () => void;
   readonly member: ShardMember;
   readonly linkOptions: TransportOptions;
-  /** What this build can do. */
+  /** The feature level of this build. */
   readonly featureLevel: number;
   readonly files: { readonly identity: { readonly clusterId: string; readonly nodeId: NodeId } };
-  /** Told that held commands may run now, and that replies can be sent. */
+  /** `changed`: held commands may run now. `repliesWritten`: replies can be sent. */
   readonly events: { changed(): void; repliesWritten(): void };
 }
 
-/** Numbers of requests begin below this, which leaves enough for any life of a node. */
+/** Request ids start below this, which leaves enough ids for any uptime. */
 const requestIdsMax = 2 ** 48;
 
-/** Nobody in particular is told. */
+/** For errors that are not addressed to a particular client. */
 const ownView: ClientView = {};
 
-/** The part of one member, from its start to its end. */
+/** One for each member. */
 export class Sharding {
   readonly proxy: RemoteShardProxy;
   readonly definitions: DefinitionGossip;
@@ -66,8 +66,8 @@ export class Sharding {
   readonly #forwarded: ForwardedCalls;
   readonly #resolver: Resolver;
   readonly #options: ShardingOptions;
-  readonly #moves: ShardMoves;
-  readonly #abandoned: AbandonedMoves;
+  readonly #migrations: OutgoingMigrations;
+  readonly #abandoned: AbandonedMigrations;
   readonly #gossip: ShardGossiper;
   readonly #messages: ShardMessages;
   readonly #siblings: SiblingShards;
@@ -117,13 +117,13 @@ export class Sharding {
       transactions: () => member.replica.stateMachine.keyspace.shard?.transactions ?? null,
       offerHeld,
     });
-    this.definitions = new DefinitionGossip({ ...shared, told: () => this.#moves.look() });
-    this.#moves = new ShardMoves({
+    this.definitions = new DefinitionGossip({ ...shared, synced: () => this.#migrations.poll() });
+    this.#migrations = new OutgoingMigrations({
       ...shared,
       isInformed: (id) => this.definitions.isInformed(id),
       lacksIndexChange: (id) => this.definitions.lacksIndexChange(id),
     });
-    this.#abandoned = new AbandonedMoves(shared);
+    this.#abandoned = new AbandonedMigrations(shared);
     this.lostShards = new LostShardWatch(shared);
     this.#gossip = new ShardGossiper(shared);
     this.#messages = new ShardMessages({ ...shared, offerHeld });
@@ -141,25 +141,25 @@ export class Sharding {
   }
 
   stop(): void {
-    this.#moves.stop();
+    this.#migrations.stop();
     this.#siblings.stop();
     this.#forwarded.stop();
     this.#messages.stop();
-    this.all.hangUp();
+    this.all.closeConnections();
     this.proxy.stop();
   }
 
-  /** To be called when entries have been applied, and now and then. */
-  look(): void {
-    this.lostShards.look();
-    this.#moves.look();
-    this.#abandoned.look();
-    this.#gossip.look();
-    this.definitions.look();
-    this.proxy.look();
-    this.locks.look();
-    this.#messages.look();
-    this.#resolver.look();
+  /** To be called after entries have been applied, and periodically. */
+  poll(): void {
+    this.lostShards.poll();
+    this.#migrations.poll();
+    this.#abandoned.poll();
+    this.#gossip.poll();
+    this.definitions.poll();
+    this.proxy.poll();
+    this.locks.poll();
+    this.#messages.poll();
+    this.#resolver.poll();
   }
 
   /** A client of this shard has published a message, in the entry that is being applied. */
@@ -173,8 +173,8 @@ export class Sharding {
     return pushUsers({ ...this.#options, calls: this.#calls }, keyspace, names, done);
   }
 
-  /** As `UnheardAnswersOptions.sendOn`. */
-  sendOn({ args, dbIndex }: Requeued, done: (wasNotExecuted: boolean) => void): boolean {
+  /** As `UnheardAnswersOptions.sendToOwner`. */
+  sendToOwner({ args, dbIndex }: Requeued, done: (wasNotExecuted: boolean) => void): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     const slots =
@@ -200,25 +200,25 @@ export class Sharding {
     if (this.lostShards.isHolding && (isPrepare || slotOfCall(commands, request, this.proxy.pins) !== "none"))
       return true;
     // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
-    if (this.#moves.closedSlotOf(request) !== undefined) return !isPrepare;
+    if (this.#migrations.heldSlotOf(request) !== undefined) return !isPrepare;
     return this.locks.holds(request);
   }
 
-  /** The error reply to a command that `holds` has held for too long; null if it is to wait on. */
+  /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */
   get holdRefusal(): string | null {
     if (this.#options.member.indexing.isHolding) return null;
     return this.locks.hasLocks ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }
 
-  /** The error reply to a write that must not enter the log; null for others, which are about to. */
+  /** The error reply to a write that must not enter the log. Null for other writes, which the caller then submits. */
   admit(request: Request): string | null {
     const { command, args } = request;
     if (command.carriesClock === true)
       this.#options.member.replica.passTime(parseSafeInteger(args[1] ?? "") ?? 0);
     if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
       return crossShardErrors.backupBegins;
-    const closed = command === prepareCommand ? this.#moves.closedSlotOf(request) : undefined;
-    return closed === undefined ? this.refusalOf(request) : shardErrors.slotOnTheWay(closed);
+    const heldSlot = command === prepareCommand ? this.#migrations.heldSlotOf(request) : undefined;
+    return heldSlot === undefined ? this.refusalOf(request) : shardErrors.slotOnTheWay(heldSlot);
   }
 
   /** Some key of a call is another shard's. */

@@ -1,11 +1,11 @@
-// Makes one cluster of the shards that `processes` starts: beside each node of the first shard, at the ports above its own, runs one of each
-// other shard. Whoever leads the first shard looks after them all:
+// Merges the shards that `--processes` starts into one cluster. Each node of the first shard has one node of every other shard on the same
+// machine, at the ports above its own. The leader of the first shard manages them all:
 //
-//   a sibling by itself                        it is to meet the first shard, which makes both shards of one cluster
-//   one that has met it and never had slots    gets an even share of them, for good: who moves slots later means it
-//   a machine with more leaders than another   hands one over, when nothing else is going on
+//   a sibling by itself                        is merged with the first shard by CLUSTER MEET
+//   a merged sibling that never had slots      gets an even share of the slots, once: later migrations by an operator are not undone
+//   a machine with more leaders than another   transfers one leadership, when the leaders are stable and no slot migrates
 //
-// What has been done so far is in the logs of the shards, so each leader goes on from there. Done twice, none of it does harm.
+// Progress is in the logs of the shards, so a new leader continues from there. Every step is idempotent.
 
 import type { Logger } from "../../base/logger.ts";
 import type { Timer } from "../../base/clock.ts";
@@ -30,43 +30,43 @@ export interface SiblingShardsOptions extends Pick<ShardEnvironment, "clock" | "
   readonly siblings: Siblings | null;
 }
 
-/** Between two looks while there is something to do; longer each time, as it may take others who are away. */
+/** The pause between two polls while there is work to do. It grows, because the work may need nodes that are down. */
 const pauseMinMs = 300;
 const pauseGrowth = 1.2;
 
-// In election timeouts: whoever has changed that knows how quickly leaders come and go here.
+// These pauses are in election timeouts, so that they scale with how quickly leaders change in this cluster.
 
-const calmPause = 5;
+const settledPause = 5;
 /** After a shard was handed to a machine it is not handed there again for so long: something may keep it from leading there. */
 const handoverPause = 600;
-/** The same after that has failed. */
+/** The same pause after a failed transfer. */
 const failurePause = 60;
 
-/** The leaders must have stayed where they are for so many looks before one of them is moved. */
-const calmLooksMin = 2;
+/** The leaders must be unchanged for this many polls before a leadership is transferred. */
+const stablePollsMin = 2;
 
 export class SiblingShards {
   readonly #options: SiblingShardsOptions;
   #timer: Timer | null = null;
-  /** The term in which this node leads and looks after the siblings. */
+  /** The term in which this node leads and manages the siblings. */
   #term = 0;
-  /** In that term all of them were found to have what they need. */
+  /** In that term, all siblings have joined and got their slots. */
   #isSettled = false;
   #pauseMs = pauseMinMs;
-  /** Who was offered slots in that term: it may take a moment until they hear of it. */
+  /** The shards that were offered slots in that term; they may take a moment to learn of it. */
   readonly #offered = new Set<ShardId>();
   #lastNotice = "";
-  /** The last one that was logged for each address. */
+  /** The last TLS failure that was logged for each address. */
   readonly #tlsFailures = new Map<string, string>();
-  /** The leaders at the last look, and how often they have been the same. */
+  /** The leaders at the last poll, and for how many polls they have been unchanged. */
   #leaders = "";
-  #calmLooks = 0;
+  #stablePolls = 0;
   /** Until when a shard is not handed to an address. */
-  readonly #handoversBarredUntilMs = new Map<string, number>();
+  readonly #handoversBlockedUntilMs = new Map<string, number>();
 
   constructor(options: SiblingShardsOptions) {
     this.#options = options;
-    if (options.siblings !== null) this.#lookIn(pauseMinMs);
+    if (options.siblings !== null) this.#schedulePoll(pauseMinMs);
   }
 
   stop(): void {
@@ -74,19 +74,19 @@ export class SiblingShards {
     this.#timer = null;
   }
 
-  #lookIn(pauseMs: number): void {
-    this.#timer = this.#options.clock.after(pauseMs, () => this.#look());
+  #schedulePoll(pauseMs: number): void {
+    this.#timer = this.#options.clock.after(pauseMs, () => this.#poll());
   }
 
-  /** Unless this node has stopped meanwhile. */
+  /** Schedules the next poll, unless this node has stopped. */
   #again(): void {
     if (this.#timer === null) return;
-    const calmPauseMs = this.#timeoutMs(calmPause);
-    this.#pauseMs = this.#isSettled ? calmPauseMs : Math.min(calmPauseMs, this.#pauseMs * pauseGrowth);
-    this.#lookIn(this.#pauseMs);
+    const settledPauseMs = this.#timeoutMs(settledPause);
+    this.#pauseMs = this.#isSettled ? settledPauseMs : Math.min(settledPauseMs, this.#pauseMs * pauseGrowth);
+    this.#schedulePoll(this.#pauseMs);
   }
 
-  #look(): void {
+  #poll(): void {
     const { member, siblings } = this.#options;
     const own = member.members.find(({ id }) => id === member.id);
     if (this.#term !== member.raft.currentTerm) {
@@ -103,40 +103,40 @@ export class SiblingShards {
     const addresses = siblings?.running(own) ?? [];
     this.#askAll(
       addresses.map((address) => ({ address, args: ["RAFT.INTRODUCE"] })),
-      (answers) => this.#unite(own, addresses, answers.map(introductionIn)),
+      (answers) => this.#merge(own, addresses, answers.map(introductionIn)),
     );
   }
 
-  /** Has those meet this shard that belong to others, or to none. */
-  #unite(own: Address, addresses: readonly Address[], answers: readonly (Introduction | null)[]): void {
+  /** Sends CLUSTER MEET to the siblings that belong to another sharded cluster, or to none. */
+  #merge(own: Address, addresses: readonly Address[], answers: readonly (Introduction | null)[]): void {
     const shardedClusterId = this.#shard?.shardedClusterId ?? "";
     const siblings = answers.filter((sibling) => sibling !== null);
-    const united = siblings.filter(
+    const merged = siblings.filter(
       (sibling) => shardedClusterId !== "" && sibling.shardedClusterId === shardedClusterId,
     );
-    const strangers = addresses.filter((address, at) => {
+    const unmerged = addresses.filter((address, at) => {
       const sibling = answers[at] ?? null;
-      return sibling !== null && !united.includes(sibling) && !this.#isInPlaceOfAnother(address, sibling);
+      return sibling !== null && !merged.includes(sibling) && !this.#hasAddressOfKnownShard(address, sibling);
     });
-    // The first of them makes this one a shard of several, which it has to be before it meets more.
-    const meeting = strangers.slice(0, shardedClusterId === "" ? 1 : strangers.length);
+    // The first MEET creates the sharded cluster, which must exist before more shards join.
+    const meeting = unmerged.slice(0, shardedClusterId === "" ? 1 : unmerged.length);
     const args = ["CLUSTER", "MEET", own.host, String(own.port)];
     this.#askAll(
       meeting.map((address) => ({ address, args })),
       (outcomes) => {
         for (const [at, outcome] of outcomes.entries())
-          this.#tellFailure(
+          this.#logFailure(
             `The shard at port ${meeting[at]?.port} could not join the sharded cluster`,
             outcome,
           );
         if (outcomes.some((outcome) => outcome?.kind === "simple")) return this.#again();
-        this.#findNewcomers(united);
+        this.#findNewcomers(merged);
       },
     );
   }
 
   /** Whether the address belongs to another known shard: a new cluster there means that its nodes have lost their data. */
-  #isInPlaceOfAnother(address: Address, { gossip }: Introduction): boolean {
+  #hasAddressOfKnownShard(address: Address, { gossip }: Introduction): boolean {
     const place = formatAddress(address);
     const shard = this.#shard;
     const lost = [...(shard?.lost ?? [])].filter(([, { successor }]) => successor === "");
@@ -145,17 +145,17 @@ export class SiblingShards {
         nodes.some((node) => node.address === place),
       ) ?? [];
     if (id === undefined || id === gossip.id) return false;
-    this.#tellFailure(`The new cluster at ${place} is not added as a shard`, {
+    this.#logFailure(`The new cluster at ${place} is not added as a shard`, {
       kind: "error",
       text: `that address belongs to shard ${id}. If that shard is lost, bring it back with vlot restore --rejoin`,
     });
     return true;
   }
 
-  #findNewcomers(united: readonly Introduction[]): void {
+  #findNewcomers(merged: readonly Introduction[]): void {
     const siblingCount = this.#options.siblings?.count ?? 0;
-    const newcomers = united.filter(({ isNewcomer }) => isNewcomer);
-    // Its leader knows best what has come to it.
+    const newcomers = merged.filter(({ isNewcomer }) => isNewcomer);
+    // Only its leader knows for certain whether a shard has received slots.
     const leaders = newcomers.map(({ gossip }) => addressParts(gossip.nodes[0]?.address ?? ""));
     this.#askAll(
       leaders.map((address) => ({ address, args: ["RAFT.INTRODUCE"] })),
@@ -164,16 +164,16 @@ export class SiblingShards {
           const sibling = introductionIn(answer);
           return sibling?.isNewcomer === true ? [sibling.gossip.id] : [];
         });
-        // This one has given up its slots if the first sibling had keys, and it had none.
+        // This shard has given up its slots if it had no keys and the first sibling had some.
         if (this.#shard?.isNewcomer === true) confirmed.unshift(this.#shard.id);
         if (confirmed.length > 0) return this.#share(confirmed, siblingCount);
-        this.#isSettled = newcomers.length === 0 && united.length === siblingCount;
+        this.#isSettled = newcomers.length === 0 && merged.length === siblingCount;
         this.#again();
       },
     );
   }
 
-  /** Has slots moved to shards that never had any. */
+  /** Starts migrations of slots to shards that never had any. */
   #share(newcomers: readonly ShardId[], siblingCount: number): void {
     const shard = this.#shard;
     const shards = this.#ledShards;
@@ -183,16 +183,16 @@ export class SiblingShards {
       (id) => !this.#offered.has(id) && shards.some((known) => known.id === id),
     );
     const shardCount = Math.max(shards.length, siblingCount + 1);
-    const shares = firstShares((slot) => ownerAfterMoves(shard, slot), waiting, shardCount);
+    const shares = firstShares((slot) => ownerAfterMigrations(shard, slot), waiting, shardCount);
     const bySource = Map.groupBy(shares, ({ source }) => source);
-    const moves = [...bySource].map(([source, given]) => ({
+    const migrations = [...bySource].map(([source, given]) => ({
       address: addressParts(leaderOf(shards, source)?.address ?? ""),
-      args: ["CLUSTER", "MIGRATESLOTS", ...given.flatMap((share) => moveWords(shards, share))],
+      args: ["CLUSTER", "MIGRATESLOTS", ...given.flatMap((share) => migrationArgs(shards, share))],
     }));
-    if (moves.length > 0)
+    if (migrations.length > 0)
       this.#options.logger.notice(`Migrating initial slots to shards: ${waiting.join(", ")}`);
-    this.#askAll(moves, (answers) => {
-      for (const answer of answers) this.#tellFailure("Could not distribute slots to the shards", answer);
+    this.#askAll(migrations, (answers) => {
+      for (const answer of answers) this.#logFailure("Could not distribute slots to the shards", answer);
       if (answers.every((answer) => answer?.kind === "simple"))
         for (const id of waiting) this.#offered.add(id);
       this.#again();
@@ -206,21 +206,21 @@ export class SiblingShards {
     const { clock, logger } = this.#options;
     const nowMs = clock.monotonicMs();
     const leaders = shards.map(({ id, nodes }) => `${id} ${nodes[0]?.address}`).join();
-    this.#calmLooks = leaders === this.#leaders ? this.#calmLooks + 1 : 0;
+    this.#stablePolls = leaders === this.#leaders ? this.#stablePolls + 1 : 0;
     this.#leaders = leaders;
-    if (this.#calmLooks < calmLooksMin || (this.#shard?.outgoingMigrations.size ?? 0) > 0) return;
+    if (this.#stablePolls < stablePollsMin || (this.#shard?.outgoingMigrations.size ?? 0) > 0) return;
     const handover = nextHandover(
       shards,
-      (candidate) => (this.#handoversBarredUntilMs.get(placeOf(candidate)) ?? 0) <= nowMs,
+      (candidate) => (this.#handoversBlockedUntilMs.get(placeOf(candidate)) ?? 0) <= nowMs,
     );
     if (handover === null) return;
-    this.#calmLooks = 0;
-    this.#handoversBarredUntilMs.set(placeOf(handover), nowMs + this.#timeoutMs(handoverPause));
+    this.#stablePolls = 0;
+    this.#handoversBlockedUntilMs.set(placeOf(handover), nowMs + this.#timeoutMs(handoverPause));
     const { address } = handover.node;
     logger.notice(`Asking ${address} to lead its shard, to balance leaders across machines`);
     this.#askAll([{ address: addressParts(address), args: ["CLUSTER", "FAILOVER"] }], ([answer]) => {
       if (answer !== null && answer?.kind !== "error") return;
-      this.#handoversBarredUntilMs.set(
+      this.#handoversBlockedUntilMs.set(
         placeOf(handover),
         clock.monotonicMs() + this.#timeoutMs(failurePause),
       );
@@ -245,7 +245,7 @@ export class SiblingShards {
     return [gossipOfMember(shard, this.#options.member), ...others];
   }
 
-  /** Asks them all at once; null stands for no answer. */
+  /** Sends all questions at once; null stands for no answer. */
   #askAll(
     questions: readonly { readonly address: Address; readonly args: readonly string[] }[],
     done: (answers: readonly (ReplyValue | null)[]) => void,
@@ -256,13 +256,13 @@ export class SiblingShards {
     for (const [at, question] of questions.entries())
       this.#options.calls.callNode(question, (answer) => {
         if (answer.kind === "reply") answers[at] = answer.value;
-        else this.#tellTlsFailure(question.address, answer.reason);
+        else this.#logTlsFailure(question.address, answer.reason);
         if (--open === 0) done(answers);
       });
   }
 
   /** Other failures to connect are normal while the nodes start. */
-  #tellTlsFailure(address: Address, reason: string): void {
+  #logTlsFailure(address: Address, reason: string): void {
     const place = formatAddress(address);
     if (!reason.startsWith("no TLS") || this.#tlsFailures.get(place) === reason) return;
     this.#tlsFailures.set(place, reason);
@@ -271,8 +271,8 @@ export class SiblingShards {
     );
   }
 
-  /** Once, however often it is tried. */
-  #tellFailure(what: string, answer: ReplyValue | null): void {
+  /** Logs a repeated failure only once. */
+  #logFailure(what: string, answer: ReplyValue | null): void {
     if (answer?.kind !== "error") return;
     const notice = `${what}: ${answer.text}`;
     if (notice !== this.#lastNotice) this.#options.logger.warning(notice);
@@ -280,8 +280,8 @@ export class SiblingShards {
   }
 }
 
-/** Whose the slot is, or will be when it has left this shard. */
-function ownerAfterMoves(shard: Shard, slot: number): ShardId {
+/** The owner of the slot, or the target of its outgoing migration. */
+function ownerAfterMigrations(shard: Shard, slot: number): ShardId {
   const outgoing = shard.outgoingMigrationOf(slot);
   return outgoing === undefined || outgoing.stage === "cancelled"
     ? shard.table.ownerOf(slot)
@@ -292,7 +292,7 @@ function leaderOf(shards: readonly LedShard[], id: ShardId): LedShard["nodes"][n
   return shards.find((shard) => shard.id === id)?.nodes[0];
 }
 
-function moveWords(shards: readonly LedShard[], { slots, target }: SlotShare): readonly string[] {
+function migrationArgs(shards: readonly LedShard[], { slots, target }: SlotShare): readonly string[] {
   const ranges = slots.flatMap(({ first, last }) => [String(first), String(last)]);
   return ["SLOTSRANGE", ...ranges, "NODE", nameIn(target, leaderOf(shards, target)?.id ?? 0)];
 }

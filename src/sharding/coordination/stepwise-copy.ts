@@ -1,6 +1,6 @@
 // The source's side of a stepwise slot migration, which is used for large slots: makes the pieces (sharding/entries/staged-pieces.ts),
 // each in bounded time. A large key is copied once, in chunks, and then followed by its journal. All of this is the leader's alone:
-// another leader goes on from the target's progress, and copies again the large keys that change after that.
+// another leader continues from the target's progress, and copies again the large keys that change after that.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -16,7 +16,7 @@ import type { Work } from "../state/next-step.ts";
 import { formatStepwise, parseProgress, type Progress } from "../state/progress.ts";
 import { firstProgress } from "./outgoing-keys.ts";
 
-/** What counts as large, and how much a piece holds. Only the source's leader goes by them. */
+/** What counts as large, and how much a piece holds. Only the source's leader uses these limits. */
 export interface MigrationLimits {
   readonly largeKeyBytes: number;
   /** A migration with a large key, or with more keys or bytes than these, is stepwise. */
@@ -41,7 +41,7 @@ const stalledPiecesMax = 50;
 /** The target takes about so many times longer for a byte of a chunk than for one of a journal. */
 const chunkCost = 4;
 
-/** Whether the migration is to be stepwise. Looks at `keysMax` keys at most. */
+/** Whether the migration is to be stepwise. Reads at most `keysMax` keys. */
 export function isLarge(
   { databases, level }: Keyspace,
   { slots }: OutgoingMigration,
@@ -71,7 +71,7 @@ interface Transfer extends KeyCopy {
   count: number;
 }
 
-/** Watches the keyspace until `close`. To be told each answer of the target before it is asked anything. */
+/** Watches the keyspace until `close`. Pass each answer of the target to `receive` before any other call. */
 export class StepwiseCopy {
   readonly #keyspace: Keyspace;
   readonly #outgoing: OutgoingMigration;
@@ -83,8 +83,8 @@ export class StepwiseCopy {
   #transfer: Transfer | null = null;
   /** After the pieces that were made so far. */
   #progress: Progress;
-  /** What the target had when it was last heard. */
-  #told: Omit<IncomingStatus, "stage"> = { pieceCount: -1, progress: "" };
+  /** The target's last answer. */
+  #targetStatus: Omit<IncomingStatus, "stage"> = { pieceCount: -1, progress: "" };
   /** The piece after that, with its progress first. It is sent unchanged until the target has it, or has another. */
   #pending: readonly string[] | null = null;
   /** The fewest bytes that were left to send since the last copy of a large key, and how many pieces ago. */
@@ -116,10 +116,10 @@ export class StepwiseCopy {
   }
 
   /** Takes the target's answer. */
-  hear({ pieceCount, progress }: IncomingStatus): void {
-    if (pieceCount <= this.#told.pieceCount) return;
-    const isOwn = pieceCount === this.#told.pieceCount + 1 && progress === this.#pending?.[0];
-    this.#told = { pieceCount, progress };
+  receive({ pieceCount, progress }: IncomingStatus): void {
+    if (pieceCount <= this.#targetStatus.pieceCount) return;
+    const isOwn = pieceCount === this.#targetStatus.pieceCount + 1 && progress === this.#pending?.[0];
+    this.#targetStatus = { pieceCount, progress };
     this.#pending = null;
     if (isOwn) return;
     // The target has taken another leader's piece, or has lost keys: nothing is known of its large keys.
@@ -147,7 +147,7 @@ export class StepwiseCopy {
   /** The count of pieces before the next one, its progress and its texts; null when this step has found nothing to send. */
   nextPiece(): readonly string[] | null {
     this.#pending ??= this.#makePiece();
-    return this.#pending === null ? null : [String(this.#told.pieceCount)].concat(this.#pending);
+    return this.#pending === null ? null : [String(this.#targetStatus.pieceCount)].concat(this.#pending);
   }
 
   #makePiece(): readonly string[] | null {
@@ -165,7 +165,7 @@ export class StepwiseCopy {
   #addNextItems(): void {
     const progress = this.#progress;
     const changes = this.#changes();
-    if (progress.kind === "tail") this.#noteBacklog(this.#bytesOf(changes));
+    if (progress.kind === "tail") this.#recordBacklog(this.#bytesOf(changes));
     if (progress.kind === "tail" || changes.length >= this.#limits.pieceKeys) {
       this.#addItems(
         changes.map(({ dbIndex, key, revision }) => ({ dbIndex, key, after: { ...progress, revision } })),
@@ -260,7 +260,7 @@ export class StepwiseCopy {
     return Array.from(this.#outgoing.changes.after(this.#progress.revision).take(this.#limits.pieceKeys));
   }
 
-  #noteBacklog(bytes: number): void {
+  #recordBacklog(bytes: number): void {
     const isProgress = bytes < this.#leastBytes || bytes === Infinity;
     this.#stalledPieces = isProgress ? 0 : this.#stalledPieces + 1;
     if (isProgress) this.#leastBytes = bytes;

@@ -1,7 +1,7 @@
 // Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/sharding/state/random-merges.test.ts.
 
 import { expect, test } from "bun:test";
-import { type Party, unite } from "../../../src/commands/cluster/merging.ts";
+import { type Party, mergeClusters } from "../../../src/commands/cluster/merging.ts";
 import { errors } from "../../../src/resp/errors.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { shardErrors } from "../../../src/resp/shard-errors.ts";
@@ -35,7 +35,7 @@ function outcomeOf(asked: Party, other: Party): string | null | undefined {
   said.length = 0;
   let outcome: string | null | undefined;
   const askNode = (): void => void said.push("another node");
-  unite({ asked, other, askNode }, (error) => (outcome = error));
+  mergeClusters({ asked, other, askNode }, (error) => (outcome = error));
   return outcome;
 }
 

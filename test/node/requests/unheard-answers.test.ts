@@ -15,7 +15,7 @@ class Node {
   readonly answers = new UnheardAnswers({
     mayRequeue: () => this.mayRequeue,
     submit: (request) => this.leads && this.submitted.push(request) > 0,
-    sendOn: ({ args, dbIndex }, done) => {
+    sendToOwner: ({ args, dbIndex }, done) => {
       if (!this.isElsewhere) return false;
       this.sentOn.push(`${dbIndex}: ${args.join(" ")}`);
       done(!this.canSendOn);

@@ -2,7 +2,7 @@
 // meet at the same time. Slots move between them meanwhile, and who has none left leaves and begins anew at the same address.
 
 import { SeededRandom } from "../../../src/base/random.ts";
-import { type Party, unite } from "../../../src/commands/cluster/merging.ts";
+import { type Party, mergeClusters } from "../../../src/commands/cluster/merging.ts";
 import { nobody } from "../../../src/engine/call.ts";
 import { Execution } from "../../../src/engine/execution.ts";
 import { introductionEntry } from "../../../src/commands/raft/introduction.ts";
@@ -149,7 +149,7 @@ class History {
     const partyOf = (log: Log): Party => log.party((call, done) => this.#send(log.host, call, done));
     const askNode = (at: { readonly host: string }, call: readonly string[], done: Answered): void =>
       this.#send(at.host, call, done);
-    unite({ asked: partyOf(asked), other: partyOf(other), askNode }, () => undefined);
+    mergeClusters({ asked: partyOf(asked), other: partyOf(other), askNode }, () => undefined);
   }
 
   /** What shards tell each other by themselves. */

@@ -58,8 +58,8 @@ export const takeovers: readonly Mutant[] = [
     edits: [
       {
         file: "sharding/coordination/lost-shard-watch.ts",
-        find: "if (shard.lost.size > 0) this.#tellLost",
-        replace: "if (shard.lost.size < 0) this.#tellLost",
+        find: "if (shard.lost.size > 0) this.#notifyLost",
+        replace: "if (shard.lost.size < 0) this.#notifyLost",
       },
     ],
   },

@@ -1,4 +1,4 @@
-// What all ways to run a plan have in common.
+// Types and functions that all methods of running a plan share.
 
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
@@ -24,7 +24,7 @@ export interface Attempt {
 /** The reply of EXEC; or nothing has happened, and another attempt can follow at once or after a pause. */
 export type AttemptResult = { readonly reply: string } | "again" | "later";
 
-/** Those of one shard, in their order. */
+/** The steps of one shard, in their order. */
 export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {
   return steps.filter((step) => step.shardId === shardId);
 }

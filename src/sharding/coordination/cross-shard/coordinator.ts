@@ -187,7 +187,7 @@ export class Coordinator {
   #layout(): Layout {
     const { replica, sharding } = this.#options.member;
     const { pins, shard } = replica.stateMachine.keyspace;
-    // A plan stays with one answer for each slot, whatever is heard meanwhile.
+    // A plan keeps one owner for each slot, even if gossip changes it meanwhile.
     const known = new Map<number, ShardId>();
     return {
       shardOf({ dbIndex, key }) {
@@ -256,7 +256,7 @@ function* execute(session: Session, { args, report }: Request): Task<string> {
   if (transaction === null) return errorReply(errors.syntax);
   const calls = foundCalls(session.commands, transaction.calls);
   if (!(yield* knowsOwnersFor(session, calls))) return errorReply(crossShardErrors.notExecuted);
-  // For client tracking. What the transaction itself changes is heard of like any other change.
+  // For client tracking. The transaction's own changes are announced like any other change.
   if (report?.wantsReads === true && !calls.some(({ command }) => readsIndirectly(command))) {
     const reads = calls.filter(({ command }) => command.flags.includes("readonly"));
     report.reads = { current: reads.flatMap(namedKeysOf).map(({ key }) => key), rewritten: [] };

@@ -1,6 +1,6 @@
 // A leader holds a command back, before it enters the log or is read, while a cross-shard transaction has locked its keys or is about to.
-// When locks are released, the ordinary commands go first, and then the PREPAREs in the order in which they came. A PREPARE also waits
-// for ordinary commands that wait for its keys, so neither kind starves the other. Nobody waits here for anything but this shard's locks.
+// When locks are released, the ordinary commands go first, and then the PREPAREs in the order of their arrival. A PREPARE also waits for
+// ordinary commands that wait for its keys, so neither kind starves the other. Commands wait here only for this shard's locks.
 
 import { footprintOf } from "../../../engine/slots/footprint.ts";
 import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
@@ -23,7 +23,7 @@ interface WaitingPrepare {
   isOffered: boolean;
 }
 
-/** So often the held commands are offered even if no lock was released: some of them may have been given up. */
+/** Held commands are offered at this interval even if no lock was released, because some may have been abandoned. */
 const offerIntervalMs = 50;
 
 export class LockQueue {
@@ -39,7 +39,7 @@ export class LockQueue {
   #isOthersTurn = false;
   #seenRevision = 0;
   #offeredMs = 0;
-  /** Up to when `waits` has the time of those that are held; null while none is. */
+  /** Until when `waits` includes the time of the held commands; null while none is held. */
   #countedMs: number | null = null;
 
   constructor(options: LockQueueOptions) {
@@ -67,8 +67,8 @@ export class LockQueue {
     return true;
   }
 
-  /** To be called when entries have been applied, and now and then. */
-  look(): void {
+  /** To be called after entries have been applied, and periodically. */
+  poll(): void {
     if (this.#countedMs === null || this.#isOthersTurn) return;
     const { clock, offerHeld, transactions } = this.#options;
     const revision = transactions()?.revision ?? 0;
@@ -94,7 +94,7 @@ export class LockQueue {
     this.#countedMs ??= this.#options.clock.monotonicMs();
   }
 
-  /** True if some were given up, for which others may have waited. */
+  /** True if some requests were abandoned, for which others may have waited. */
   #offerPrepares(): boolean {
     for (const waiting of this.#waiting.values()) waiting.isOffered = false;
     this.#options.offerHeld();

@@ -16,7 +16,7 @@ export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock" | "c
 /** Each `done` is called once in a later turn, also if a shard does not answer. */
 export class MessageWaits {
   readonly #options: MessageWaitsOptions;
-  /** Those of this turn share one call for each shard. */
+  /** The waits of this turn share one call for each shard. */
   readonly #publishers = new Map<ShardId, { index: number; readonly waiting: (() => void)[] }>();
 
   constructor(options: MessageWaitsOptions) {

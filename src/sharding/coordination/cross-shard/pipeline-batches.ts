@@ -51,7 +51,7 @@ type BatchResult = readonly string[] | "refused" | "unavailable";
 interface Group {
   /** The series that the group began with. */
   readonly first: Series;
-  /** Those that wait for the next transaction. */
+  /** The series that wait for the next transaction. */
   readonly waiting: Series[];
 }
 

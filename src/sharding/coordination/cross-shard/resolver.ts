@@ -1,6 +1,6 @@
-// Ends the cross-shard transactions whose coordinator has not, while this node leads a shard. A participant asks the home about a part that
-// has been prepared for long; a home tells the participants of a commit that has not been forgotten for long. A coordinator that is merely
-// slow loses nothing by it: its transaction is aborted and tried again, or finished for it.
+// While this node leads a shard, resolves the cross-shard transactions that their coordinator has not finished. A participant asks the home
+// about a part that has been prepared for long; a home notifies the participants of a commit that has not been forgotten for long. This is
+// safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it.
 
 import { callback, startTask, type Task } from "../../../archive/task.ts";
 import {
@@ -24,7 +24,7 @@ export interface ResolverOptions extends Pick<ShardEnvironment, "clock" | "confi
   readonly calls: ShardCalls;
 }
 
-const lookIntervalMs = 20;
+const pollIntervalMs = 20;
 const busyMax = 64;
 
 export class Resolver {
@@ -32,7 +32,7 @@ export class Resolver {
   /** When this node first saw each open transaction, on the monotonic clock. */
   #seenMs = new Map<string, number>();
   readonly #busy = new Set<string>();
-  #lookedMs = 0;
+  #polledAtMs = 0;
 
   constructor(options: ResolverOptions) {
     this.#options = options;
@@ -53,15 +53,15 @@ export class Resolver {
     };
   }
 
-  /** To be called now and then. */
-  look(): void {
+  /** To be called periodically. */
+  poll(): void {
     const { clock, config, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
     if (shard?.transactions.isOpen !== true) return this.#seenMs.clear();
     const nowMs = clock.monotonicMs();
     member.wake();
-    if (nowMs - this.#lookedMs < lookIntervalMs) return;
-    this.#lookedMs = nowMs;
+    if (nowMs - this.#polledAtMs < pollIntervalMs) return;
+    this.#polledAtMs = nowMs;
     const { prepared, decisions } = shard.transactions;
     const ids = [...prepared.keys(), ...decisions.keys()];
     this.#seenMs = new Map(ids.map((id) => [id, this.#seenMs.get(id) ?? nowMs]));

@@ -13,7 +13,7 @@ import { ask, askAll, askEveryShard, timeoutAtOf, type Session } from "./session
 
 const placesMax = 10_000;
 
-/** Which shards are known to have which scripts. It is of this node alone, and may forget at any time. */
+/** Which shards are known to have which scripts. This is a cache of one node, and may be emptied at any time. */
 export class ScriptPlaces {
   readonly #own: () => { readonly id: ShardId; readonly definitions: Definitions };
   readonly #places = new Set<string>();

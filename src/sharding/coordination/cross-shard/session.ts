@@ -1,4 +1,4 @@
-// What the steps of one client's cross-shard command share: who asks, and the ways to the shards.
+// What the steps of one client's cross-shard command share: the client, and the calls to the shards.
 
 import { callback, type Task } from "../../../archive/task.ts";
 import type { ReportedCall } from "../../../engine/call-report.ts";

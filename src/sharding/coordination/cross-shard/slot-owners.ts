@@ -1,4 +1,4 @@
-// A command on all keys covers the slots that have an owner. A node hears of a slot's first owner only by gossip, after that shard may have
+// A command on all keys covers the slots that have an owner. A node learns a slot's first owner only by gossip, after that shard may have
 // acknowledged writes to the slot. So while some slots seem to have no owner, the command first asks all shards whether they serve any.
 
 import type { Task } from "../../../archive/task.ts";
@@ -28,7 +28,7 @@ export function* awaitSlotOwners(session: Session): Task<boolean> {
   return true;
 }
 
-/** A shard that refuses for good has left the cluster, or is too old to take part in the command. */
+/** A shard that refuses permanently has left the cluster, or is too old to take part in the command. */
 function servesNone(reply: ShardReply): boolean {
   if (reply === null || isErrorReply(reply)) return typeof afterRefusal(reply) !== "string";
   return keysResultOf(reply).slots.length === 0;

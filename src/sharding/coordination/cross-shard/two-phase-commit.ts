@@ -1,4 +1,4 @@
-// The coordinator's side of one attempt to commit a transaction. It keeps nothing that matters: if this node dies at any point, the
+// The coordinator's side of one attempt to commit a transaction. It keeps no essential state: if this node dies at any point, the
 // participants ask the home (resolver.ts).
 
 import { startTask, type Task } from "../../../archive/task.ts";
@@ -48,7 +48,7 @@ export class TwoPhaseCommit {
   readonly #attempt: Attempt;
   readonly #findings: Findings;
   readonly #id: string;
-  /** Those that may have locks. */
+  /** The shards that may hold locks. */
   readonly #asked: ShardId[] = [];
   readonly #prepared = new Map<ShardId, Prepared>();
   /** Shards whose values were too large to be sent. */
@@ -240,7 +240,7 @@ export class TwoPhaseCommit {
     yield* this.#finish(decided, endings);
   }
 
-  /** Returns the replies of each shard that has told them. */
+  /** Returns the replies of each shard that has sent them. */
   *#finish(
     decided: Outcome,
     endings: ReadonlyMap<ShardId, Ending>,
@@ -275,7 +275,7 @@ export class TwoPhaseCommit {
     );
   }
 
-  /** Only while no COMMIT can take effect. Nobody waits for it: a shard that does not hear it asks the home. */
+  /** Only while no COMMIT can take effect. The abort is not awaited: a shard that misses it asks the home. */
   #abort(result: AttemptResult): AttemptResult {
     const { session } = this.#attempt;
     const args = finishArgs(this.#findings.clockMs, this.#id, null);

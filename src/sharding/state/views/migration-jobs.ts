@@ -1,89 +1,90 @@
-// Moves of slots to and from this shard as clients are shown them, whatever words they have for that. What somebody has asked for at once
-// is one job, and several moves if there are many keys: each has the job's id with its number and their count behind it, so that
-// either shard can tell when the last has come.
+// The incoming and outgoing slot migrations of this shard, as clients are shown them. One request is one job, which is split into several
+// migrations if there are many keys. The id of each is the job's id followed by its number and their count, so that either shard can tell
+// when the last one is done.
 
 import type { IncomingMigration } from "../migration.ts";
 import { parseProgress } from "../progress.ts";
 import type { Shard } from "../shard.ts";
 import type { SlotRange } from "../slots.ts";
 
-/** How far a move has come; until it is done its two shards see different things. */
-type MovePhase =
+/** The progress of a migration; until it is done, its two shards see different phases. */
+type MigrationPhase =
   "sending" | "fenced" | "sending-given-up" | "receiving" | "following" | "receiving-given-up" | "done";
 
-/** `waiting`: the next of its moves has yet to begin, as far as this shard knows. */
-export type JobPhase = MovePhase | "waiting";
+/** `waiting`: the job's next migration has yet to begin, as far as this shard knows. */
+export type JobPhase = MigrationPhase | "waiting";
 
-interface MoveInView {
+interface MigrationView {
   readonly id: string;
   readonly source: string;
   readonly target: string;
   readonly slots: readonly SlotRange[];
   readonly begunMs: number;
   readonly changedMs: number;
-  /** How long nobody was answered for the slots, at the most; 0 until that is known. */
+  /** For how long commands on the slots were held, at most; 0 until that is known. */
   readonly pausedMs: number;
-  readonly phase: MovePhase;
+  readonly phase: MigrationPhase;
 }
 
-export interface JobInView extends Omit<MoveInView, "phase"> {
+export interface JobView extends Omit<MigrationView, "phase"> {
   readonly phase: JobPhase;
-  /** Of all its moves. */
-  readonly moveIds: readonly string[];
+  /** The ids of all migrations of the job. */
+  readonly migrationIds: readonly string[];
   readonly doneCount: number;
 }
 
-/** How long after one move of a job the next may be awaited: its source has an outage then, or has given up without a word that came here. */
+/** How long the target waits for the next migration of a job. After that, the source is down, or has cancelled the job without notice. */
 const awaitedMs = 60_000;
 
-/** The last ones first, as they are at `nowMs`. */
-export function jobsOf(shard: Shard, nowMs: number): readonly JobInView[] {
-  const byId = Map.groupBy(movesOf(shard), ({ id }) => placeIn(id).job);
-  const jobs = [...byId].flatMap(([id, moves]) => {
-    const [first] = moves;
-    return first === undefined ? [] : [jobView(id, first, { moves, rest: restOf(shard, moves, nowMs) })];
+/** The jobs at `nowMs`, newest first. */
+export function jobsOf(shard: Shard, nowMs: number): readonly JobView[] {
+  const byId = Map.groupBy(migrationsOf(shard), ({ id }) => parseMigrationId(id).job);
+  const jobs = [...byId].flatMap(([id, migrations]) => {
+    const [first] = migrations;
+    return first === undefined
+      ? []
+      : [jobView(id, first, { migrations, rest: restOf(shard, migrations, nowMs) })];
   });
   return jobs.sort((one, other) => other.begunMs - one.begunMs);
 }
 
 /**
- * What becomes of a job when all its moves that are known here are done. Its source has begun them all together; its target hears of one
- * after the other, and has forgotten some that were over before a node started, or long ago: so the last one, if it is old, stands for
- * those after it as well.
+ * The phase of a job whose known migrations are all done. The source began them all together. The target learns of them one by one, and has
+ * forgotten those that ended long ago or before a node started; so an old last migration also stands for those after it.
  */
-function restOf({ id, pastSinceMs }: Shard, moves: readonly MoveInView[], nowMs: number): JobPhase {
-  const numberOf = (move: MoveInView): number => placeIn(move.id).number;
-  const last = moves.reduce((one, other) => (numberOf(other) > numberOf(one) ? other : one));
-  if (last.source === id || numberOf(last) === placeIn(last.id).count || last.begunMs <= pastSinceMs)
+function restOf({ id, pastSinceMs }: Shard, migrations: readonly MigrationView[], nowMs: number): JobPhase {
+  const numberOf = (migration: MigrationView): number => parseMigrationId(migration.id).number;
+  const last = migrations.reduce((one, other) => (numberOf(other) > numberOf(one) ? other : one));
+  if (last.source === id || numberOf(last) === parseMigrationId(last.id).count || last.begunMs <= pastSinceMs)
     return "done";
   return nowMs - last.changedMs > awaitedMs ? "receiving-given-up" : "waiting";
 }
 
 function jobView(
   id: string,
-  first: MoveInView,
-  { moves, rest }: { readonly moves: readonly MoveInView[]; readonly rest: JobPhase },
-): JobInView {
-  const { count } = placeIn(first.id);
-  const phase = phaseOf(moves) ?? rest;
+  first: MigrationView,
+  { migrations, rest }: { readonly migrations: readonly MigrationView[]; readonly rest: JobPhase },
+): JobView {
+  const { count } = parseMigrationId(first.id);
+  const phase = phaseOf(migrations) ?? rest;
   return {
     id,
     source: first.source,
     target: first.target,
-    slots: moves.length === 1 ? first.slots : slotsTogether(moves),
-    begunMs: Math.min(...moves.map(({ begunMs }) => begunMs)),
-    changedMs: Math.max(...moves.map(({ changedMs }) => changedMs)),
-    pausedMs: Math.max(...moves.map(({ pausedMs }) => pausedMs)),
+    slots: migrations.length === 1 ? first.slots : slotsTogether(migrations),
+    begunMs: Math.min(...migrations.map(({ begunMs }) => begunMs)),
+    changedMs: Math.max(...migrations.map(({ changedMs }) => changedMs)),
+    pausedMs: Math.max(...migrations.map(({ pausedMs }) => pausedMs)),
     phase,
-    moveIds: moveIdsOf(id, count),
-    doneCount: phase === "done" ? count : moves.filter((move) => move.phase === "done").length,
+    migrationIds: migrationIdsOf(id, count),
+    doneCount: phase === "done" ? count : migrations.filter((migration) => migration.phase === "done").length,
   };
 }
 
-/** By ranges, not by slots: whoever waits for a move asks often. */
-function slotsTogether(moves: readonly MoveInView[]): readonly SlotRange[] {
+/** Works on ranges, not on slots, because waiting clients poll often. */
+function slotsTogether(migrations: readonly MigrationView[]): readonly SlotRange[] {
   const together: SlotRange[] = [];
-  const ranges = moves.flatMap(({ slots }) => slots).sort((one, other) => one.first - other.first);
+  const ranges = migrations.flatMap(({ slots }) => slots).sort((one, other) => one.first - other.first);
   for (const { first, last } of ranges) {
     const before = together.at(-1);
     if (before === undefined || first > before.last + 1) together.push({ first, last });
@@ -93,27 +94,31 @@ function slotsTogether(moves: readonly MoveInView[]): readonly SlotRange[] {
 }
 
 /** Null when all are done. */
-function phaseOf(moves: readonly MoveInView[]): MovePhase | null {
-  const open = moves.filter(({ phase }) => phase !== "done");
-  return (open.find(({ phase }) => isGivenUp(phase)) ?? open[0])?.phase ?? null;
+function phaseOf(migrations: readonly MigrationView[]): MigrationPhase | null {
+  const open = migrations.filter(({ phase }) => phase !== "done");
+  return (open.find(({ phase }) => isCancelled(phase)) ?? open[0])?.phase ?? null;
 }
 
-function isGivenUp(phase: JobPhase): boolean {
+function isCancelled(phase: JobPhase): boolean {
   return phase === "sending-given-up" || phase === "receiving-given-up";
 }
 
-/** Nothing more comes of the job. */
-export function isOver({ phase }: JobInView): boolean {
-  return phase === "done" || isGivenUp(phase);
+/** The job is done or cancelled. */
+export function isOver({ phase }: JobView): boolean {
+  return phase === "done" || isCancelled(phase);
 }
 
-/** The ids for the moves of a job: a single one has that of the job. */
-export function moveIdsOf(job: string, count: number): readonly string[] {
+/** The ids for the migrations of a job; a single migration has the job's id. */
+export function migrationIdsOf(job: string, count: number): readonly string[] {
   return count === 1 ? [job] : Array.from({ length: count }, (_, at) => `${job}:${at + 1}/${count}`);
 }
 
-function placeIn(moveId: string): { readonly job: string; readonly number: number; readonly count: number } {
-  const [, job = moveId, number = "1", count = "1"] = /^(.+):(\d+)\/(\d+)$/.exec(moveId) ?? [];
+function parseMigrationId(migrationId: string): {
+  readonly job: string;
+  readonly number: number;
+  readonly count: number;
+} {
+  const [, job = migrationId, number = "1", count = "1"] = /^(.+):(\d+)\/(\d+)$/.exec(migrationId) ?? [];
   return { job, number: Number(number), count: Number(count) };
 }
 
@@ -124,30 +129,30 @@ const outgoingPhases = {
   cancelled: "sending-given-up",
 } as const;
 
-/** Those under way first, then those that are over, the last one before the others. */
-function movesOf({ id, outgoingMigrations, incomingMigrations, past }: Shard): readonly MoveInView[] {
-  const shown: MoveInView[] = [];
-  for (const move of outgoingMigrations.values())
-    shown.push(viewOf({ ...move, source: id }, outgoingPhases[move.stage]));
-  for (const move of incomingMigrations.values())
-    shown.push(viewOf({ ...move, target: id }, incomingPhase(move)));
-  for (const move of past.toReversed()) {
-    const givenUp = move.source === id ? "sending-given-up" : "receiving-given-up";
-    shown.push(viewOf(move, move.isDone ? "done" : givenUp));
+/** Running migrations first, then finished ones, newest first. */
+function migrationsOf({ id, outgoingMigrations, incomingMigrations, past }: Shard): readonly MigrationView[] {
+  const shown: MigrationView[] = [];
+  for (const migration of outgoingMigrations.values())
+    shown.push(viewOf({ ...migration, source: id }, outgoingPhases[migration.stage]));
+  for (const migration of incomingMigrations.values())
+    shown.push(viewOf({ ...migration, target: id }, incomingPhase(migration)));
+  for (const migration of past.toReversed()) {
+    const givenUp = migration.source === id ? "sending-given-up" : "receiving-given-up";
+    shown.push(viewOf(migration, migration.isDone ? "done" : givenUp));
   }
   return shown;
 }
 
-function incomingPhase({ stage, progress }: IncomingMigration): MovePhase {
+function incomingPhase({ stage, progress }: IncomingMigration): MigrationPhase {
   if (stage === "accepted") return "done";
   if (stage === "refused") return "receiving-given-up";
   return parseProgress(progress)?.kind === "tail" ? "following" : "receiving";
 }
 
 function viewOf(
-  { pausedMs = 0, ...move }: Omit<MoveInView, "phase" | "pausedMs"> & { readonly pausedMs?: number },
-  phase: MovePhase,
-): MoveInView {
-  const { id, source, target, slots, begunMs, changedMs } = move;
+  { pausedMs = 0, ...migration }: Omit<MigrationView, "phase" | "pausedMs"> & { readonly pausedMs?: number },
+  phase: MigrationPhase,
+): MigrationView {
+  const { id, source, target, slots, begunMs, changedMs } = migration;
   return { id, source, target, slots, begunMs, changedMs, pausedMs, phase };
 }

@@ -1,5 +1,5 @@
-// The moves of slots away from this shard, while this node leads it: a driver for each, and the hold on commands before a slot is
-// fenced, so that nobody is in the middle of a command then.
+// The outgoing slot migrations of this shard, while this node leads it. Each migration has a driver. Commands on a slot are held before it
+// is fenced, so that no command is in progress at that moment.
 
 import { assert } from "../../base/assert.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
@@ -12,11 +12,11 @@ import type { Request } from "../../node/requests/request.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import { MigrationDriver } from "./migration-driver.ts";
 import { ConnectionPool } from "../../node/requests/connection-pool.ts";
-import { type MoveWork, restMsAfter } from "./move-pace.ts";
+import { type MigrationWork, pauseMsAfter } from "./migration-pace.ts";
 import { defaultMigrationLimits } from "./stepwise-copy.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 
-export interface ShardMovesOptions extends Pick<
+export interface OutgoingMigrationsOptions extends Pick<
   ShardEnvironment,
   "clock" | "commands" | "logger" | "migrationLimits"
 > {
@@ -25,39 +25,39 @@ export interface ShardMovesOptions extends Pick<
   /** A shard has what it needs for its first slots: users and functions. */
   readonly isInformed: (id: ShardId) => boolean;
   readonly lacksIndexChange: (id: ShardId) => boolean;
-  /** Commands that were held may go on. */
+  /** Held commands may continue. */
   readonly slotsReopened: () => void;
 }
 
-/** Moves whose keys are copied at the same time. */
+/** Migrations whose keys are copied at the same time. */
 const copyingMax = 2;
 const retryMs = 50;
-const lockLookMs = 2;
+const lockPollMs = 2;
 const changesMax = 5000;
 const freeingDelayMsMax = 60_000;
-const freeingLookMs = 200;
+const freeingPollMs = 200;
 
-export class ShardMoves {
-  readonly #options: ShardMovesOptions;
+export class OutgoingMigrations {
+  readonly #options: OutgoingMigrationsOptions;
   readonly #drivers = new Map<string, MigrationDriver>();
   readonly #pool = new ConnectionPool();
-  /** Moves whose slots are about to be fenced. */
-  readonly #closing = new Set<string>();
-  /** Those for whose slots nobody is answered just now. */
-  #closed: ReadonlySet<string> = new Set();
-  /** As `outgoingRevision` was at the last look; -1 when there is another reason for one. */
+  /** Migrations whose slots are about to be fenced. */
+  readonly #fencing = new Set<string>();
+  /** Migrations whose slots' commands are held. */
+  #held: ReadonlySet<string> = new Set();
+  /** `outgoingRevision` at the last poll; -1 forces an update at the next poll. */
   #seenRevision = -1;
-  /** The term in which this node leads and knows all that was written before; 0 while it does not. */
+  /** The term in which this node leads and has applied all earlier entries; 0 while it does not. */
   #term = 0;
   #isConfirming = false;
-  #restUntilMs = 0;
-  /** How often keys had been read or written when that rest began. */
+  #pauseUntilMs = 0;
+  /** How often keys had been read or written when that pause began. */
   #keyUses = 0;
-  /** A move has yet to begin, since its target lacks something. */
+  /** A migration cannot begin, because its target lacks definitions. */
   #isWaiting = false;
   #isStopped = false;
 
-  constructor(options: ShardMovesOptions) {
+  constructor(options: OutgoingMigrationsOptions) {
     this.#options = options;
   }
 
@@ -66,8 +66,8 @@ export class ShardMoves {
     this.#pool.close();
   }
 
-  /** To be called when entries have been applied, and now and then. Costs next to nothing while no slot is moving. */
-  look(): void {
+  /** To be called after entries have been applied, and periodically. Cheap while no slot is migrating. */
+  poll(): void {
     const shard = this.#shard;
     if (shard === null || (shard.outgoingMigrations.size === 0 && this.#drivers.size === 0)) return;
     const { member } = this.#options;
@@ -93,31 +93,31 @@ export class ShardMoves {
         this.#drop(id);
         continue;
       }
-      if (stage === "copying" && this.#waitsForNews(shard, target)) continue;
-      // The others wait for their turn: what is copied early has to be copied again.
+      if (stage === "copying" && this.#waitsForDefinitions(shard, target)) continue;
+      // The other migrations wait: keys that are copied early would have to be copied again.
       if (stage === "copying" && ++copying > copyingMax) continue;
       if (!this.#drivers.has(id)) this.#newDriver(id);
     }
   }
 
-  #waitsForNews({ table }: Shard, target: ShardId): boolean {
+  #waitsForDefinitions({ table }: Shard, target: ShardId): boolean {
     if (table.runs().some(({ owner }) => owner === target) || this.#options.isInformed(target)) return false;
     this.#isWaiting = true;
     return true;
   }
 
-  /** A slot of the command for which it has to wait until another shard has decided whose it is; undefined if there is none. */
-  closedSlotOf(request: Request): number | undefined {
-    return this.#closed.size === 0 ? undefined : this.#findClosedSlot(request);
+  /** A slot of the command that is held until another shard has decided who owns it; undefined if there is none. */
+  heldSlotOf(request: Request): number | undefined {
+    return this.#held.size === 0 ? undefined : this.#findHeldSlot(request);
   }
 
-  #findClosedSlot(request: Request): number | undefined {
+  #findHeldSlot(request: Request): number | undefined {
     const shard = this.#shard;
     if (request.command.usedKeys?.(request.args).isWhole === true)
-      return [...this.#closed].map((id) => shard?.outgoingMigrations.get(id)?.slots[0]?.first)[0];
+      return [...this.#held].map((id) => shard?.outgoingMigrations.get(id)?.slots[0]?.first)[0];
     const { pins } = this.#options.member.replica.stateMachine.keyspace;
     return slotsOfCall(this.#options.commands, request, pins).find((slot) =>
-      this.#closed.has(shard?.outgoingMigrationOf(slot)?.id ?? ""),
+      this.#held.has(shard?.outgoingMigrationOf(slot)?.id ?? ""),
     );
   }
 
@@ -126,17 +126,17 @@ export class ShardMoves {
   }
 
   #updateHeldSlots({ outgoingMigrations }: Shard): void {
-    const closed = new Set<string>();
+    const held = new Set<string>();
     for (const { id, stage } of outgoingMigrations.values()) {
-      if (stage !== "copying") this.#closing.delete(id);
-      if (stage === "fenced" || this.#closing.has(id)) closed.add(id);
+      if (stage !== "copying") this.#fencing.delete(id);
+      if (stage === "fenced" || this.#fencing.has(id)) held.add(id);
     }
-    const hasOpened = [...this.#closed].some((id) => !closed.has(id));
-    this.#closed = closed;
-    if (hasOpened) this.#options.slotsReopened();
+    const hasReleased = [...this.#held].some((id) => !held.has(id));
+    this.#held = held;
+    if (hasReleased) this.#options.slotsReopened();
   }
 
-  /** A leader of late may have yet to apply what the one before it did, and has told the target. */
+  /** A new leader may have yet to apply what its predecessor did and reported to the target. */
   #confirm(): void {
     if (this.#isConfirming) return;
     this.#dropAll();
@@ -148,7 +148,7 @@ export class ShardMoves {
       this.#isConfirming = false;
       if (isConfirmed) this.#term = currentTerm;
       this.#seenRevision = -1;
-      this.#options.clock.after(isConfirmed ? 0 : retryMs, () => this.look());
+      this.#options.clock.after(isConfirmed ? 0 : retryMs, () => this.poll());
     });
   }
 
@@ -157,7 +157,7 @@ export class ShardMoves {
     this.#term = 0;
     this.#seenRevision = -1;
     for (const id of this.#drivers.keys()) this.#drop(id);
-    this.#closing.clear();
+    this.#fencing.clear();
   }
 
   #drop(id: string): void {
@@ -184,18 +184,18 @@ export class ShardMoves {
       write: (args, done) => {
         logger.verbose(`Slots: ${args.slice(1, 3).join(" ")}`);
         askAs(ownClientOf(member), commands, { args, dbIndex: 0 }, (answer) => {
-          // The log takes nothing just now, as its disk is full or no majority answers.
+          // The log takes no entries now, because the disk is full or no majority answers.
           if (answer.kind === "error") clock.after(retryMs, later(done));
           else later(done)();
         });
       },
       tell: (outgoing, args, done) => this.#tell(outgoing, args, later(done)),
       holdSlots: (outgoing, done) => {
-        this.#closing.add(outgoing.id);
+        this.#fencing.add(outgoing.id);
         const shard = this.#shard;
         if (shard !== null) this.#updateHeldSlots(shard);
         const whenUnlocked = (): void => {
-          if (this.#shard?.hasLocksIn(outgoing.slots) === true) clock.after(lockLookMs, later(whenUnlocked));
+          if (this.#shard?.hasLocksIn(outgoing.slots) === true) clock.after(lockPollMs, later(whenUnlocked));
           else done();
         };
         confirmState(member.replica, commands, later(whenUnlocked));
@@ -207,7 +207,7 @@ export class ShardMoves {
           if (waitMs > 0) return void clock.after(waitMs, later(attempt));
           const begunMs = clock.monotonicMs();
           callback();
-          this.#restAfter(work, begunMs);
+          this.#pauseAfter(work, begunMs);
         };
         attempt();
       },
@@ -219,24 +219,24 @@ export class ShardMoves {
     this.#drivers.set(id, driver);
   }
 
-  #restAfter(work: MoveWork, begunMs: number): void {
+  #pauseAfter(work: MigrationWork, begunMs: number): void {
     const { clock, member } = this.#options;
     const { counters, revision } = member.replica.stateMachine.keyspace;
     const keyUses = revision + counters.hits + counters.misses;
     const nowMs = clock.monotonicMs();
-    this.#restUntilMs = nowMs + restMsAfter(work, nowMs - begunMs, keyUses !== this.#keyUses);
+    this.#pauseUntilMs = nowMs + pauseMsAfter(work, nowMs - begunMs, keyUses !== this.#keyUses);
     this.#keyUses = keyUses;
   }
 
-  /** How long what can wait has to, which is there since `sinceMs`. */
-  #waitMs(work: MoveWork, sinceMs: number): number {
+  /** How much longer background work has to wait that has been ready since `sinceMs`. */
+  #waitMs(work: MigrationWork, sinceMs: number): number {
     const nowMs = this.#options.clock.monotonicMs();
-    // Slots that have yet to go come first, unless they cannot.
-    if (work === "freeing" && nowMs - sinceMs < freeingDelayMsMax && this.#isCopying()) return freeingLookMs;
-    return this.#restUntilMs - nowMs;
+    // Copying has priority over freeing, unless it is blocked.
+    if (work === "freeing" && nowMs - sinceMs < freeingDelayMsMax && this.#isCopying()) return freeingPollMs;
+    return this.#pauseUntilMs - nowMs;
   }
 
-  /** A move whose target has yet to free keys of the same slots waits for that, and nothing here may wait for it in turn. */
+  /** A migration whose target has yet to free keys of the same slots does not count: the two shards would wait for each other. */
   #isCopying(): boolean {
     const outgoingMigrations = this.#shard?.outgoingMigrations;
     for (const [id, { isHeldUp }] of this.#drivers)
@@ -247,7 +247,7 @@ export class ShardMoves {
   #tell({ target }: OutgoingMigration, args: readonly string[], done: (answer: string | null) => void): void {
     const shard = this.#shard;
     assert(shard !== null, "one of several shards");
-    // It has left, with everything decided and forgotten, or is lost.
+    // The target has left the cluster after deciding all its migrations, or is lost.
     if (shard.departed.has(target) || shard.lost.has(target)) return done("gone 0 ");
     this.#options.calls.relay({ shardId: target, args, pool: this.#pool }, (answer) => {
       done(answer?.kind === "bulk" ? answer.text : null);

@@ -1,5 +1,5 @@
-// Slots on their way from one shard to another: CLUSTER MIGRATESLOTS and its kin as in Valkey 9, and CLUSTER SETSLOT, which is the whole
-// move of one slot. Where the slots are decides each shard's log (sharding/state/shard.ts).
+// Slot migration between shards: CLUSTER MIGRATESLOTS and related subcommands as in Valkey 9, and CLUSTER SETSLOT, which migrates one slot
+// completely. Each shard's log decides which slots it owns (sharding/state/shard.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -20,24 +20,24 @@ import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
-import { type JobPhase, jobsOf, moveIdsOf } from "../../sharding/state/views/migration-jobs.ts";
+import { type JobPhase, jobsOf, migrationIdsOf } from "../../sharding/state/views/migration-jobs.ts";
 import { leaderName, shardWithNode } from "../../sharding/state/views/shard-views.ts";
 
-/** Slots in a row that are asked for with one target. */
+/** Slots that are requested for one target. */
 interface Job {
   readonly slots: readonly SlotRange[];
   /** Name of a node. */
   readonly node: string;
-  /** Of the move, for a single slot whose arrival somebody waits for. */
+  /** The migration's id, when a client waits for a single slot. */
   readonly id?: string;
 }
 
-/** Slots of a large job leave so many keys at a time: nobody waits long for them then. To hand over a key takes some 2 us. */
-const keysPerMove = 4000;
-const slotsPerMoveMax = 1024;
-const moveIdDigits = 40;
-/** How often a client that waits for a move has it looked at. */
-const lookMs = 20;
+/** A large job is split into migrations of about this many keys, so that clients are held only briefly. Handing over a key takes about 2 µs. */
+const keysPerMigration = 4000;
+const slotsPerMigrationMax = 1024;
+const migrationIdDigits = 40;
+/** How often a migration is polled for a client that waits for it. */
+const pollMs = 20;
 
 const migrateSlots: LocalCommand = {
   ...steeringFacts,
@@ -88,7 +88,7 @@ function begin(
     const error = target === undefined ? shardErrors.nodeNameUnknown(node) : jobError(shard, slots, target);
     if (error !== null) return reply.error(error);
     const parts = partsOf(cluster, slots);
-    const ids = moveIdsOf(id ?? server.access.randomDigits(moveIdDigits), parts.length);
+    const ids = migrationIdsOf(id ?? server.access.randomDigits(migrationIdDigits), parts.length);
     for (const [at, part] of parts.entries()) words.push(ids[at] ?? "", target ?? "", formatSlots(part));
   }
   const done = laterOf(client);
@@ -107,7 +107,7 @@ function jobError(shard: Shard, slots: readonly SlotRange[], target: string): st
   return target === shard.id ? shardErrors.targetIsThisNode : null;
 }
 
-/** Slots of this shard, in the parts in which they leave. */
+/** Splits slots of this shard into the groups that migrate together. */
 function partsOf({ keyspace }: ClusterPort, slots: readonly SlotRange[]): readonly (readonly SlotRange[])[] {
   const shard = keyspace?.shard ?? null;
   if (keyspace === null || shard === null) return [];
@@ -115,7 +115,7 @@ function partsOf({ keyspace }: ClusterPort, slots: readonly SlotRange[]): readon
   return partsWith(keys, slots, { shard, owner: shard.id });
 }
 
-/** Slots of `owner`, which has so many keys, in groups of which each holds about as many keys as may wait at a time. */
+/** Splits slots of `owner`, which has `keys` keys, into groups of about `keysPerMigration` keys. */
 export function partsWith(
   keys: number,
   slots: readonly SlotRange[],
@@ -123,15 +123,15 @@ export function partsWith(
 ): readonly (readonly SlotRange[])[] {
   let ownSlots = 0;
   for (const run of shard.table.runs()) if (run.owner === owner) ownSlots += run.last - run.first + 1;
-  const slotsAtOnce = Math.floor((keysPerMove * ownSlots) / Math.max(1, keys));
-  const size = Math.max(1, Math.min(slotsPerMoveMax, slotsAtOnce));
+  const slotsAtOnce = Math.floor((keysPerMigration * ownSlots) / Math.max(1, keys));
+  const size = Math.max(1, Math.min(slotsPerMigrationMax, slotsAtOnce));
   const all = [...slotsOf(slots)];
   const parts = [];
   for (let from = 0; from < all.length; from += size) parts.push(rangesIn(all.slice(from, from + size)));
   return parts;
 }
 
-/** `SLOTSRANGE start end … NODE name` as often as one likes; the error reply to anything else. */
+/** Parses any number of `SLOTSRANGE start end … NODE name`; returns the error reply for anything else. */
 function jobsIn(words: readonly string[]): readonly Job[] | string {
   const jobs: Job[] = [];
   const taken = new Set<number>();
@@ -160,7 +160,7 @@ function jobsIn(words: readonly string[]): readonly Job[] | string {
   return jobs;
 }
 
-/** Valkey's words. */
+/** Valkey's names of the states. */
 const states: Readonly<Record<JobPhase, string>> = {
   waiting: "waiting-for-ack",
   sending: "snapshotting",
@@ -181,9 +181,9 @@ const getSlotMigrations: LocalCommand = {
   tips: ["nondeterministic_output"],
   run({ reply, cluster, server }) {
     const shard = cluster.keyspace?.shard ?? null;
-    const moves = shard === null ? [] : jobsOf(shard, server.wallMs());
-    reply.array(moves.length);
-    for (const { id, source, target, slots, begunMs, changedMs, phase, moveIds, doneCount } of moves) {
+    const jobs = shard === null ? [] : jobsOf(shard, server.wallMs());
+    reply.array(jobs.length);
+    for (const { id, source, target, slots, begunMs, changedMs, phase, migrationIds, doneCount } of jobs) {
       const texts: readonly (readonly [string, string | number])[] = [
         ["name", id],
         ["operation", source === shard?.id ? "EXPORT" : "IMPORT"],
@@ -196,8 +196,8 @@ const getSlotMigrations: LocalCommand = {
         ["state", states[phase]],
         ["message", ""],
         ["cow_size", 0],
-        // What Valkey does not say: its jobs go as a whole.
-        ["moves", moveIds.length],
+        // Valkey has no such fields, because it does not split jobs.
+        ["moves", migrationIds.length],
         ["moves_done", doneCount],
       ];
       reply.map(texts.length);
@@ -262,14 +262,14 @@ const setSlot: LocalCommand = {
     if (args.length !== (word === "stable" ? 4 : 5) || (!isKnown && word !== "stable"))
       return reply.error(shardErrors.setSlotInvalid);
     if (cluster.keyspace?.shard === null) return reply.error(shardErrors.notOneOfSeveral);
-    // A slot is moved as a whole: the target has nothing to prepare, and there is no half of it to take back. redis-cli looks for
-    // keys to carry after MIGRATING, and must find none.
+    // A slot migrates as a whole: the target has nothing to prepare, and there is no partial state to undo. redis-cli looks for keys to
+    // transfer after MIGRATING, and must find none.
     if (word === "importing" || word === "stable") return reply.ok();
     const node = args[4] ?? "";
     const target = shardWithNode(cluster, node);
     if (target === undefined) return reply.error(errorFor.unknownNode(node));
     if (ownerOf(cluster, slot) === target) return reply.ok();
-    const id = server.access.randomDigits(moveIdDigits);
+    const id = server.access.randomDigits(migrationIdDigits);
     const laterOf = (client: LocalContext["client"]): ((error: string | null) => void) => {
       const done = outcomeLater(client);
       return (error) =>
@@ -292,11 +292,11 @@ function beginAnywhere(context: LocalContext, job: Required<Job>, laterOf: typeo
   if (owner === shard?.id) return begin(context, [job], laterOf);
   const node = shard?.nodeFor(slot);
   if (node === undefined) return reply.error(shardErrors.slotNotServed);
-  const move = [job.id, shardWithNode(cluster, job.node) ?? "", formatSlots(job.slots)];
+  const migration = [job.id, shardWithNode(cluster, job.node) ?? "", formatSlots(job.slots)];
   const done = laterOf(client);
   cluster.calls.askOther(
     addressParts(node.address),
-    ["RAFT.RELAY", owner, migrationEntryCommand.name, "begin", ...move],
+    ["RAFT.RELAY", owner, migrationEntryCommand.name, "begin", ...migration],
     (answer) => {
       if (answer === null) done(errors.timeoutNoReply);
       else done(answer.kind === "error" ? answer.text : null);
@@ -307,21 +307,22 @@ function beginAnywhere(context: LocalContext, job: Required<Job>, laterOf: typeo
 interface Awaited extends Pick<LocalContext, "cluster" | "server"> {
   readonly slot: number;
   readonly target: string;
-  /** Of the move. */
+  /** The migration's id. */
   readonly id: string;
 }
 
-/** Calls `done` once this node knows that the slot is the target's, or that the move has been given up. */
+/** Calls `done` once this node knows that the target owns the slot, or that the migration was cancelled. */
 function awaitOwner(awaited: Awaited, done: (error: string | null) => void): void {
   const { cluster, server, slot, target, id } = awaited;
   const shard = cluster.keyspace?.shard ?? null;
   if (shard?.table.ownerOf(slot) === target && shard.outgoingMigrationOf(slot) === undefined)
     return done(null);
-  if (shard?.past.some((move) => move.id === id && !move.isDone) === true) return done(shardErrors.slotStays);
-  server.after(lookMs, () => awaitOwner(awaited, done));
+  if (shard?.past.some((migration) => migration.id === id && !migration.isDone) === true)
+    return done(shardErrors.slotStays);
+  server.after(pollMs, () => awaitOwner(awaited, done));
 }
 
-export const slotMoveCommands: readonly LocalCommand[] = [
+export const slotMigrationCommands: readonly LocalCommand[] = [
   cancelSlotMigrations,
   getSlotMigrations,
   migrateSlots,

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { restMsAfter } from "../../../src/sharding/coordination/move-pace.ts";
+import { pauseMsAfter } from "../../../src/sharding/coordination/migration-pace.ts";
 
 function shareOfCopying(tookMs: number, hasClients: boolean): number {
-  return tookMs / (tookMs + restMsAfter("copying", tookMs, hasClients));
+  return tookMs / (tookMs + pauseMsAfter("copying", tookMs, hasClients));
 }
 
 test("copying takes a fifth of the time on a slow machine, and on any without clients", () => {

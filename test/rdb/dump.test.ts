@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { HashValue } from "../../src/values/hash/hash-value.ts";
-import { appendEntries, bytesOfPack, emptyListpack } from "../../src/values/collections/listpack.ts";
+import { appendEntry, bytesOfPack, emptyListpack } from "../../src/values/collections/listpack.ts";
 import { StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import { minStreamId } from "../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
@@ -10,7 +10,7 @@ import { dumpOf, restoredValue } from "../../src/rdb/dump.ts";
 const packedVolatileHash = 25;
 
 function payloadWithDeadline(deadline: string): Buffer {
-  const pack = appendEntries(emptyListpack(), ["field", "value", deadline]);
+  const pack = ["field", "value", deadline].reduce(appendEntry, emptyListpack());
   const earliest = Buffer.alloc(8);
   const footer = Buffer.alloc(10);
   const bytes = pack.subarray(0, bytesOfPack(pack));

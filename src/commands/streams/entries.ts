@@ -198,16 +198,16 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   const { reply } = context;
   const options = readTrimOptions(args, "xadd", context);
   if (typeof options === "string") return reply.error(options);
-  const { id: given } = options;
-  const fields = args.slice(options.end);
-  if (fields.length === 0 || fields.length % 2 !== 0) return reply.error(errorFor.wrongArity("xadd"));
+  const { id: given, end: fieldsAt } = options;
+  if (fieldsAt >= args.length || (args.length - fieldsAt) % 2 !== 0)
+    return reply.error(errorFor.wrongArity("xadd"));
   if (given !== null && given.ms === 0 && given.seq === 0) return reply.error(errors.streamIdZero);
   const keyName = args[1] ?? "";
   const entry = findCollection(context, keyName, StreamValue);
   if (entry === null) return;
   if (entry === undefined && !options.createsKey) return reply.nil();
   const stream = entry?.value ?? newStream(context);
-  const message = messageOf(options, fields);
+  const message = messageOf(options, args);
   if (message !== null && given === null) {
     const known = stream.idempotency?.find(message.producer, message.messageId, context.nowMs);
     // Redis logs a duplicate with `*`, and every other call with the ID that it chose.
@@ -221,9 +221,9 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   if (next === null) return reply.error(errors.streamIdsExhausted);
   const id = idFor(given, next, context.nowMs);
   if (compareIds(id, next) < 0) return reply.error(errors.streamIdTooLow);
-  if (textBytesOf(fields) > entryBytesMax) return reply.error(errors.streamEntryTooLarge);
+  if (textBytesOf(args, fieldsAt) > entryBytesMax) return reply.error(errors.streamEntryTooLarge);
   if (context.keyspace.rules.ordersStreamEntries) stream.dropDeletedFrom(id);
-  stream.append(id, fields, context.keyspace.streamSettings);
+  stream.append(id, args, fieldsAt, context.keyspace.streamSettings);
   freeExpiredRecords(stream, context.nowMs);
   if (message !== null) recordMessage(stream, message, id);
   const removals = needsRemovals(context, options.trim) ? new StreamRemovals() : null;
@@ -233,13 +233,16 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   answerId(reply, id);
   if (!context.effects.isOn) return;
   const trim = trimmed > 0 && removals === null ? ["MAXLEN", "=", String(stream.size)] : [];
-  context.effects.add(context.dbIndex, ["XADD", keyName, ...trim, idText(id), ...fields]);
+  context.effects.add(context.dbIndex, ["XADD", keyName, ...trim, idText(id), ...args.slice(fieldsAt)]);
   if (trimmed > 0 && removals !== null) addTrim(context, keyName, stream, removals);
 }
 
-function messageOf({ idempotency }: TrimOptions, fields: readonly string[]): Message | null {
+function messageOf({ idempotency, end }: TrimOptions, args: readonly string[]): Message | null {
   return (
-    idempotency && { producer: idempotency.producer, messageId: idempotency.messageId ?? contentIdOf(fields) }
+    idempotency && {
+      producer: idempotency.producer,
+      messageId: idempotency.messageId ?? contentIdOf(args.slice(end)),
+    }
   );
 }
 

@@ -1,8 +1,9 @@
 // Entries of streams in replies: an ID and an array of fields, each followed by its value.
 
-import { idText, type StreamId } from "../../values/stream/stream-id.ts";
+import type { StreamId } from "../../values/stream/stream-id.ts";
 import type { StreamEntry } from "../../values/stream/stream-value.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { type Uint64, uint64Max } from "../../base/numbers/uint64.ts";
 
 /** Up to `count` of what comes; with a count of 0, all of it. */
 export function take<Item>(items: Iterable<Item>, count: number | bigint): Item[] {
@@ -14,9 +15,28 @@ export function take<Item>(items: Iterable<Item>, count: number | bigint): Item[
   return taken;
 }
 
-/** The ID as a bulk string. */
-export function answerId(reply: Reply, id: StreamId): void {
-  reply.bulk(idText(id));
+/** The text of the last ID that was written. Consecutive IDs mostly share their time, which is then not formatted again. */
+const idDigits = Buffer.alloc(`${uint64Max}-${uint64Max}`.length);
+let lastMs: Uint64 = -1;
+let seqAt = 0;
+
+/** The ID as a bulk string. Makes no string, which took 5 % of a pipelined XADD. */
+export function answerId(reply: Reply, { ms, seq }: StreamId): void {
+  if (ms !== lastMs) {
+    lastMs = ms;
+    seqAt = idDigits.latin1Write(`${ms}-`, 0);
+  }
+  reply.bulkSlice(idDigits, 0, writeSeq(seq));
+}
+
+/** Returns the end of the digits. */
+function writeSeq(seq: Uint64): number {
+  if (typeof seq === "bigint" || seq > 0x7fff_ffff) return seqAt + idDigits.latin1Write(String(seq), seqAt);
+  let end = seqAt + 1;
+  for (let rest = seq; rest >= 10; rest = (rest / 10) | 0) end++;
+  for (let at = end - 1, rest = seq; at >= seqAt; at--, rest = (rest / 10) | 0)
+    idDigits[at] = 0x30 + (rest % 10);
+  return end;
 }
 
 /** The ID and the fields of one entry. */

@@ -1,7 +1,6 @@
 // The options of XADD and XTRIM, which share how to trim.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import type { StreamId } from "../../values/stream/stream-id.ts";
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { StreamTrim } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
@@ -10,6 +9,7 @@ import type { ArgumentSpec } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type OpenId, parseId, parseOpenId } from "./ids.ts";
 import { isPolicy } from "./reference-policy.ts";
+import type { StreamSettings } from "../../values/stream/stream-settings.ts";
 
 /** An approximate trimming removes at most so many full nodes when the client gives no limit, and at most so many entries. */
 const limitNodes = 100;
@@ -50,12 +50,6 @@ export interface TrimOptions {
   readonly end: number;
 }
 
-interface Strategy {
-  readonly threshold: number | bigint | StreamId;
-  readonly isApproximate: boolean;
-  readonly end: number;
-}
-
 /** IDMP, or IDMPAUTO, which has no message ID. */
 interface IdempotencyOption {
   readonly producer: string;
@@ -70,8 +64,9 @@ export function readTrimOptions(
   command: "xadd" | "xtrim",
   context: TrimContext,
 ): TrimOptions | string {
-  const hasRedis8Options = context.keyspace.rules.hasRedis8Commands;
-  let strategy: Strategy | null = null;
+  const { rules, streamSettings } = context.keyspace;
+  let threshold: StreamTrim["threshold"] | null = null;
+  let isApproximate = false;
   let limit: number | bigint | null = null;
   let policy: ReferencePolicy | null = null;
   let idempotency: IdempotencyOption | null = null;
@@ -82,25 +77,27 @@ export function readTrimOptions(
     const word = args[at]!;
     if (command === "xadd" && word === "*") break;
     const hasMore = at + 1 < args.length;
-    const option = word.toLowerCase();
+    const option = keywordOf(word);
     if ((option === "maxlen" || option === "minid") && hasMore) {
-      if (strategy !== null) return errors.trimTwice;
-      const read = readStrategy(args, at, option);
+      if (threshold !== null) return errors.trimTwice;
+      const operator = at + 2 < args.length ? args[at + 1] : undefined;
+      isApproximate = operator === "~";
+      at += isApproximate || operator === "=" ? 2 : 1;
+      const read = readThreshold(args[at]!, option);
       if (typeof read === "string") return read;
-      strategy = read;
-      at = read.end - 1;
+      threshold = read;
     } else if (option === "limit" && hasMore) {
       limit = parseInteger(args[++at]!);
       if (limit === null) return errors.notAnInteger;
       if (limit < 0) return errors.trimLimitNegative;
-    } else if (hasRedis8Options && policy === null && isPolicy(option)) {
+    } else if (rules.hasRedis8Commands && policy === null && isPolicy(option)) {
       policy = option;
     } else if (command === "xtrim") {
       return errors.syntax;
     } else if (option === "nomkstream") {
       createsKey = false;
     } else if (
-      hasRedis8Options &&
+      rules.hasRedis8Commands &&
       ((option === "idmpauto" && hasMore) || (option === "idmp" && at + 2 < args.length))
     ) {
       if (idempotency !== null) return streamErrors.idempotencyTwice;
@@ -114,47 +111,48 @@ export function readTrimOptions(
       break;
     }
   }
-  const trim = trimOf({ strategy, limit, policy }, command, context);
-  return typeof trim === "string" ? trim : { trim, createsKey, id, idempotency, end: at + 1 };
+  // Redis logs an approximate trimming as the exact one that it came to, and leaves LIMIT in it.
+  if (context.isImported && rules.ignoresImportedLimit) limit = null;
+  if (threshold === null && limit !== null && limit !== 0) return errors.trimLimitAlone;
+  if (threshold === null && command === "xtrim") return errors.trimWithoutStrategy;
+  if (limit !== null && !isApproximate) return errors.trimLimitExact;
+  limit ??= isApproximate ? defaultLimit(streamSettings) : 0;
+  const trim = threshold === null ? null : { threshold, isApproximate, limit, policy: policy ?? "keepref" };
+  return { trim, createsKey, id, idempotency, end: at + 1 };
 }
 
-function readStrategy(args: readonly string[], from: number, kind: "maxlen" | "minid"): Strategy | string {
-  const operator = from + 2 < args.length ? args[from + 1] : undefined;
-  const at = operator === "~" || operator === "=" ? from + 2 : from + 1;
-  const isApproximate = operator === "~";
-  const text = args[at]!;
-  if (kind === "minid") {
-    const id = parseId(text);
-    return id === null ? errors.streamIdInvalid : { threshold: id, isApproximate, end: at + 1 };
+const keywords: readonly string[] = [
+  "maxlen",
+  "minid",
+  "limit",
+  "nomkstream",
+  "idmp",
+  "idmpauto",
+  "keepref",
+  "delref",
+  "acked",
+];
+
+/** The keyword that `word` spells in any case; "" for none. Unlike `toLowerCase`, it makes no string. */
+function keywordOf(word: string): string {
+  for (let index = 0; index < keywords.length; index++) {
+    const keyword = keywords[index]!;
+    if (keyword.length !== word.length) continue;
+    let at = 0;
+    while (at < keyword.length && (word.charCodeAt(at) | 0x20) === keyword.charCodeAt(at)) at++;
+    if (at === keyword.length) return keyword;
   }
+  return "";
+}
+
+/** The threshold, or the text of the error to answer. */
+function readThreshold(text: string, kind: "maxlen" | "minid"): StreamTrim["threshold"] | string {
+  if (kind === "minid") return parseId(text) ?? errors.streamIdInvalid;
   const length = parseInteger(text);
   if (length === null) return errors.notAnInteger;
-  return length < 0 ? errors.trimMaxLengthNegative : { threshold: length, isApproximate, end: at + 1 };
+  return length < 0 ? errors.trimMaxLengthNegative : length;
 }
 
-interface GivenTrim {
-  readonly strategy: Strategy | null;
-  readonly limit: number | bigint | null;
-  readonly policy: ReferencePolicy | null;
-}
-
-function trimOf(
-  given: GivenTrim,
-  command: "xadd" | "xtrim",
-  { keyspace, isImported }: TrimContext,
-): StreamTrim | string | null {
-  const { strategy } = given;
-  // Redis logs an approximate trimming as the exact one that it came to, and leaves LIMIT in it.
-  const limit = isImported && keyspace.rules.ignoresImportedLimit ? null : given.limit;
-  if (strategy === null) {
-    if (limit !== null && limit !== 0) return errors.trimLimitAlone;
-    if (command === "xtrim") return errors.trimWithoutStrategy;
-    return limit === null ? null : errors.trimLimitExact;
-  }
-  const { threshold, isApproximate } = strategy;
-  const policy = given.policy ?? "keepref";
-  if (!isApproximate)
-    return limit === null ? { threshold, isApproximate, limit: 0, policy } : errors.trimLimitExact;
-  const limitDefault = Math.min(limitNodes * keyspace.streamSettings.nodeEntriesMax, limitDefaultMax);
-  return { threshold, isApproximate, limit: limit ?? (limitDefault || limitOfUnlimitedNodes), policy };
+function defaultLimit({ nodeEntriesMax }: StreamSettings): number {
+  return Math.min(limitNodes * nodeEntriesMax, limitDefaultMax) || limitOfUnlimitedNodes;
 }

@@ -114,23 +114,19 @@ export function insertEntry(pack: Listpack, offset: number, text: string): Listp
   return larger;
 }
 
-/** Adds byte strings at the end, and integers, which stand for their digits. There may be any number of them. */
-export function appendEntries(pack: Listpack, elements: readonly (string | number | bigint)[]): Listpack {
-  let added = 0;
-  for (let index = 0; index < elements.length; index++) {
-    const element = elements[index]!;
-    const size = typeof element === "string" ? sizeOf(element, parseInteger(element)) : sizeOf("", element);
-    added += size + lengthBytes(size);
-  }
-  let offset = endOf(pack);
-  const larger = withRoom(pack, offset, 0, added);
-  for (let index = 0; index < elements.length; index++) {
-    const element = elements[index]!;
-    if (typeof element === "string") writeEntry(larger, offset, element, parseInteger(element));
-    else writeEntry(larger, offset, "", element);
-    offset = nextEntry(larger, offset);
-  }
-  larger.writeUInt16LE(Math.min(entryCount(larger) + elements.length, notCounted), 4);
+/** Adds a byte string at the end, or an integer, which stands for its digits. The pack may have any number of entries. */
+export function appendEntry(pack: Listpack, element: string | number | bigint): Listpack {
+  const isInteger = typeof element === "number" || typeof element === "bigint";
+  const text = isInteger ? "" : element;
+  const integer = isInteger ? element : parseInteger(element);
+  const size = sizeOf(text, integer);
+  const offset = endOf(pack);
+  const end = offset + size + lengthBytes(size);
+  const larger = end < pack.length ? pack : withRoom(pack, offset, 0, end - offset);
+  writeEntry(larger, offset, text, integer);
+  larger[end] = endMark;
+  larger.writeUInt32LE(end + endBytes, 0);
+  larger.writeUInt16LE(Math.min(entryCount(larger) + 1, notCounted), 4);
   return larger;
 }
 

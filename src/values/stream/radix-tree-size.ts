@@ -7,9 +7,10 @@
 
 import type { OrderedItems } from "./ordered-items.ts";
 import { idAfter, type StreamId } from "./stream-id.ts";
-import { uint64Of } from "../../base/numbers/uint64.ts";
+import { lowerHalfOf, uint64FromHalves, upperHalfOf } from "../../base/numbers/uint64.ts";
 
 const idBytes = 16;
+const idWords = 4;
 
 /** The nodes of a tree without IDs. */
 export const emptyRadixTreeSize = 1;
@@ -24,9 +25,8 @@ export function radixNodesFor<Item extends StreamId>(
   // Its end, and the bytes on the way there from where it parts.
   const own = parting < idBytes - 1 ? 2 : 1;
   // All that share the bytes up to there.
-  const rest = (1n << BigInt(8 * (idBytes - parting))) - 1n;
-  const low = idOf(wide(id) & ~rest);
-  const high = idOf(wide(id) | rest);
+  const low = withPrefix(id, parting, 0);
+  const high = withPrefix(id, parting, -1);
   const first = ids.atOrAfter(low);
   const last = ids.find(high) ?? ids.before(high);
   const rowEnd = first === undefined ? parting : commonBytes(last, first);
@@ -42,14 +42,25 @@ export function radixNodesFor<Item extends StreamId>(
 /** How many bytes two IDs have in common from the first on; -1 without the one. */
 function commonBytes(one: StreamId | undefined, other: StreamId): number {
   if (one === undefined) return -1;
-  const difference = wide(one) ^ wide(other);
-  return difference === 0n ? idBytes : idBytes - Math.ceil(difference.toString(16).length / 2);
+  for (let index = 0; index < idWords; index++) {
+    const difference = wordOf(one, index) ^ wordOf(other, index);
+    if (difference !== 0) return 4 * index + (Math.clz32(difference) >>> 3);
+  }
+  return idBytes;
 }
 
-function wide({ ms, seq }: StreamId): bigint {
-  return (BigInt(ms) << 64n) | BigInt(seq);
+/** The ID with the first `byteCount` bytes of `id`, and the bits of `filler` (0 or -1) in the others. */
+function withPrefix(id: StreamId, byteCount: number, filler: number): StreamId {
+  const word = (index: number): number => {
+    const keptBytes = Math.max(0, byteCount - 4 * index);
+    const filled = keptBytes >= 4 ? 0 : -1 >>> (8 * keptBytes);
+    return ((wordOf(id, index) & ~filled) | (filler & filled)) >>> 0;
+  };
+  return { ms: uint64FromHalves(word(0), word(1)), seq: uint64FromHalves(word(2), word(3)) };
 }
 
-function idOf(value: bigint): StreamId {
-  return { ms: uint64Of(value >> 64n), seq: uint64Of(value) };
+/** One of the four 32-bit words of an ID, the most significant first. */
+function wordOf({ ms, seq }: StreamId, index: number): number {
+  const part = index < 2 ? ms : seq;
+  return index % 2 === 0 ? upperHalfOf(part) : lowerHalfOf(part);
 }

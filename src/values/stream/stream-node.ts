@@ -12,7 +12,7 @@ import { addToUint64, differenceOf, type Uint64 } from "../../base/numbers/uint6
 import { integerAt, isInteger, isText, isThisInteger, textAt } from "../collections/listpack-entry.ts";
 import { nodeBytes } from "../collections/data-size.ts";
 import {
-  appendEntries,
+  appendEntry,
   bytesOfPack,
   checkedListpack,
   countedEntriesMax,
@@ -67,14 +67,14 @@ export class StreamNode implements StreamId {
     this.#pack = pack;
   }
 
-  /** A node for a first entry with these fields, each followed by its value; the entry is yet to be added. It expects to grow as large as `previous`. */
-  static for(id: StreamId, fields: readonly string[], previous?: StreamNode): StreamNode {
-    const master: (string | number)[] = [0, 0, fields.length / 2];
-    for (let at = 0; at < fields.length; at += 2) master.push(fields[at]!);
-    master.push(0);
+  /** A node for a first entry, which is yet to be added; see `append` for `texts` and `from`. It expects to grow as large as `previous`. */
+  static for(id: StreamId, texts: readonly string[], from = 0, previous?: StreamNode): StreamNode {
     const expectedBytes =
       previous === undefined ? 0 : Math.min(bytesOfPack(previous.#pack), expectedBytesMax);
-    return new StreamNode(id, appendEntries(emptyListpack(expectedBytes), master));
+    let pack = appendEntry(appendEntry(emptyListpack(expectedBytes), 0), 0);
+    pack = appendEntry(pack, (texts.length - from) / 2);
+    for (let at = from; at < texts.length; at += 2) pack = appendEntry(pack, texts[at]!);
+    return new StreamNode(id, appendEntry(pack, 0));
   }
 
   /** The node whose listpack is `bytes`; null when that has not the parts of a node. Its entries may be in any order. */
@@ -129,27 +129,24 @@ export class StreamNode implements StreamId {
     if (bytesOfPack(this.#pack) < this.#pack.length) this.#pack = copyOfPack(this.#pack);
   }
 
-  /** Adds an entry behind all others: fields, each followed by its value. */
-  append(id: StreamId, fields: readonly string[]): void {
-    const hasSameFields = this.#hasSameFields(fields);
-    const entry: (string | number | bigint)[] = [
-      hasSameFields ? hasSameFieldsFlag : 0,
-      differenceOf(id.ms, this.ms),
-      differenceOf(id.seq, this.seq),
-    ];
-    if (hasSameFields) for (let at = 1; at < fields.length; at += 2) entry.push(fields[at]!);
-    else {
-      entry.push(fields.length / 2);
-      // There may be more of them than a call takes arguments.
-      for (const text of fields) entry.push(text);
+  /** Adds an entry behind all others. Its fields, each followed by its value, are `texts` from the index `from` on. */
+  append(id: StreamId, texts: readonly string[], from = 0): void {
+    const hasSameFields = this.#hasSameFields(texts, from);
+    const fieldCount = (texts.length - from) / 2;
+    let pack = appendEntry(this.#pack, hasSameFields ? hasSameFieldsFlag : 0);
+    pack = appendEntry(pack, differenceOf(id.ms, this.ms));
+    pack = appendEntry(pack, differenceOf(id.seq, this.seq));
+    if (!hasSameFields) pack = appendEntry(pack, fieldCount);
+    for (let at = from; at < texts.length; at += 2) {
+      if (!hasSameFields) pack = appendEntry(pack, texts[at]!);
+      pack = appendEntry(pack, texts[at + 1]!);
     }
-    entry.push(entry.length);
+    this.#pack = appendEntry(pack, hasSameFields ? 3 + fieldCount : 4 + 2 * fieldCount);
     this.#index = null;
     if (this.#highestId !== null && compareIds(id, this.#highestId) > 0) this.#highestId = id;
     // An integer below 128 is its own byte.
     if (this.#pack[firstEntry]! < 127) this.#pack[firstEntry]!++;
     else this.#pack = replaceEntry(this.#pack, firstEntry, String(this.size + 1));
-    this.#pack = appendEntries(this.#pack, entry);
   }
 
   /** The first entry, deleted or not, whose ID is at least `id`. Counts the visits of a walk, also where it needs none. */
@@ -246,7 +243,7 @@ export class StreamNode implements StreamId {
       elements.push(pack[offset]!, differenceOf(ms, first.ms), differenceOf(seq, first.seq));
       copy(skip(pack, offset, 3), endOfEntry(pack, offset, fieldCount));
     }
-    return new StreamNode(first, appendEntries(emptyListpack(), elements));
+    return new StreamNode(first, elements.reduce<Listpack>(appendEntry, emptyListpack()));
   }
 
   copy(): StreamNode {
@@ -278,13 +275,13 @@ export class StreamNode implements StreamId {
     };
   }
 
-  #hasSameFields(fields: readonly string[]): boolean {
+  #hasSameFields(texts: readonly string[], from: number): boolean {
     const pack = this.#pack;
     let at = fieldCountAt(pack);
-    if (countAt(pack, at) * 2 !== fields.length) return false;
-    for (let index = 0; index < fields.length; index += 2) {
+    if (countAt(pack, at) * 2 !== texts.length - from) return false;
+    for (let index = from; index < texts.length; index += 2) {
       at = nextEntry(pack, at);
-      const field = fields[index]!;
+      const field = texts[index]!;
       const integer = parseInteger(field);
       if (!(integer === null ? isText(pack, at, field) : isThisInteger(pack, at, integer))) return false;
     }

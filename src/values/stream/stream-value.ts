@@ -124,20 +124,26 @@ export class StreamValue implements Collection {
   }
 
   /**
-   * Adds an entry, whose ID is above `lastId`: fields, each followed by its value, of at most {@link entryBytesMax}. O(1).
+   * Adds an entry, whose ID is above `lastId`. Its fields, each followed by its value, are `texts` from the index `from` on, and have
+   * at most {@link entryBytesMax}. O(1).
    */
-  append(id: StreamId, fields: readonly string[], settings: StreamSettings = defaultStreamSettings): void {
+  append(
+    id: StreamId,
+    texts: readonly string[],
+    from = 0,
+    settings: StreamSettings = defaultStreamSettings,
+  ): void {
     assert(compareIds(id, this.lastId) > 0, "a higher ID than all before");
     let node = this.#nodes.last;
-    if (node === undefined || !node.hasRoom(textBytesOf(fields), settings)) {
+    if (node === undefined || !node.hasRoom(textBytesOf(texts, from), settings)) {
       node?.close();
       // For `highestId`, which has to walk the node if it becomes the last one again.
       this.#visits.count += visitsPerClosedElement * (node?.elementCount ?? 0);
-      node = StreamNode.for(id, fields, node);
+      node = StreamNode.for(id, texts, from, node);
       this.#insertNode(node);
     }
     const oldBytes = node.dataBytes;
-    node.append(id, fields);
+    node.append(id, texts, from);
     this.#nodesBytes += node.dataBytes - oldBytes;
     this.#size += 1;
     if (this.#size === 1) this.#firstId = id;
@@ -366,10 +372,10 @@ export class StreamValue implements Collection {
   }
 }
 
-/** The length of all texts together. */
-export function textBytesOf(texts: readonly string[]): number {
+/** The length of the texts from the index `from` on. */
+export function textBytesOf(texts: readonly string[], from: number): number {
   let total = 0;
-  for (let index = 0; index < texts.length; index++) total += texts[index]!.length;
+  for (let index = from; index < texts.length; index++) total += texts[index]!.length;
   return total;
 }
 

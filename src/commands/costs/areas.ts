@@ -1,4 +1,4 @@
-// The work of searching for positions: the members in the cells around the area are all looked at, however few are inside.
+// The work of searching for positions: all members in the cells around the area are examined, however few are inside.
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { positionOf } from "../geo/geohash.ts";
@@ -21,7 +21,7 @@ export function searchesArea(form: SearchForm): Work {
     perReplyValue: 40,
     before: (call) => searchSteps(call, form),
     // Only a command that stores answers with one integer.
-    after: (call, { valueCount, lastInteger }) => (valueCount === 1 ? lastInteger * call.noted : 0),
+    after: (call, { valueCount, lastInteger }) => (valueCount === 1 ? lastInteger * call.saved : 0),
     multiplies: (args) => args.some((arg) => arg.toLowerCase() === "bypolygon"),
   });
 }
@@ -31,7 +31,7 @@ function searchSteps(call: WorkMeter, form: SearchForm): number {
   if (!(set instanceof SortedSetValue)) return 0;
   const request = new SearchReader(call.args, form, set, call.context.keyspace.level).read();
   if (typeof request === "string") return 0;
-  call.noted = 2 * stepsPerScoredInsertion + (set.dataBytes / set.size) * 4 * copiedByte;
+  call.saved = 2 * stepsPerScoredInsertion + (set.dataBytes / set.size) * 4 * copiedByte;
   const ranks = rangesOf(request.area).map(({ from, to }) => ({
     from: set.countBefore(from, ""),
     to: set.countBefore(to, ""),
@@ -54,7 +54,7 @@ function searchSteps(call: WorkMeter, form: SearchForm): number {
   return ranks.length * 4 * orderSteps(set) + candidates * stepsPerCandidate;
 }
 
-/** With ANY the command ends when it has found enough, and only the same search tells when that is. */
+/** With ANY the command ends when it has found enough, and only the same search can find that point. */
 function candidatesUntilEnough(
   set: SortedSetValue,
   { area, options }: SearchRequest,

@@ -92,7 +92,7 @@ function intersectionSteps(inputs: readonly (Input | undefined)[]): number {
   return smallest!.size * memberSteps(smallest!, others);
 }
 
-/** With LIMIT the command ends when it has found enough, and only the same search tells when that is. */
+/** With LIMIT the command ends when it has found enough, and only the same search can find that point. */
 function limitedIntersectionSteps(inputs: readonly (Input | undefined)[], call: WorkMeter): number {
   const stepsMax = intersectionSteps(inputs);
   const hasLimit = call.args.length > inputs.length + 2;

@@ -19,7 +19,7 @@ const orderedByte = 4 * scannedByte;
 /** For a score in a reply. */
 const stepsPerFormattedValue = 15;
 
-/** Every `stride` arguments behind the key name an element. */
+/** Every `stride` arguments after the key name an element. */
 function searches(stride: number, terms: Partial<Work> = {}): Work {
   return plainWith({ before: (call) => searchSteps(call, call.collectionAt(1), stride), ...terms });
 }
@@ -30,7 +30,7 @@ function insertions(stride: number, terms: Partial<Work> = {}): Work {
     perCall: 100,
     before(call) {
       const value = call.collectionAt(1);
-      if (value !== undefined && isPacked(value)) call.noted = value.size;
+      if (value !== undefined && isPacked(value)) call.saved = value.size;
       const count = Math.ceil((call.args.length - 2) / stride);
       // Each also searches those that were added before it.
       const amongNew =
@@ -42,14 +42,14 @@ function insertions(stride: number, terms: Partial<Work> = {}): Work {
   });
 }
 
-/** Each argument behind the key names an element to find. */
+/** Each argument after the key names an element to find. */
 export const findsElements = searches(1, { perArgument: 15 });
 
 /** The same, with a score or a position in the reply for each. */
 export const findsScores = searches(1, { perReplyValue: stepsPerFormattedValue });
 export const findsPositions = searches(1, { perReplyValue: 150 });
 
-/** Each argument behind the key names an element to delete, or to give or take an expiry time. */
+/** Each argument after the key names an element to delete, or to give or take an expiry time. */
 export const changesElements = plainWith({
   perCall: 60,
   perArgument: 40,
@@ -79,7 +79,7 @@ export const readsAndChangesFields = plainWith({
 /** ZREM. */
 export const removesMembers = plainWith({ ...changesElements, perArgumentByte: orderedByte });
 
-/** SADD; HSET and its kin; ZADD and ZINCRBY; GEOADD. */
+/** SADD; HSET and its variants; ZADD and ZINCRBY; GEOADD. */
 export const addsMembers = insertions(1);
 export const setsFields = insertions(2);
 export const setsExpiringFields = insertions(2, { perArgument: 40 });
@@ -92,7 +92,7 @@ export const movesMember = plainWith({
   perArgumentByte: 2 * scannedByte,
   before(call) {
     const target = call.collectionAt(2);
-    if (target !== undefined && isPacked(target)) call.noted = target.size;
+    if (target !== undefined && isPacked(target)) call.saved = target.size;
     const { length } = call.args[3]!;
     return packedSearchSteps(call.collectionAt(1), length) + packedSearchSteps(target, length);
   },
@@ -104,10 +104,10 @@ export const picksElements = plainWith({
   perReplyValue: 35,
   before(call) {
     const value = call.collectionAt(1);
-    if (value !== undefined && isPacked(value)) call.noted = value.size;
+    if (value !== undefined && isPacked(value)) call.saved = value.size;
     return 0;
   },
-  after: ({ noted: size }, { valueCount }) => (valueCount * 8 < size ? valueCount / 2 : 2) * size,
+  after: ({ saved: size }, { valueCount }) => (valueCount * 8 < size ? valueCount / 2 : 2) * size,
 });
 
 /** Ranks and ranges of the sorted set in `args[1]`. */
@@ -121,7 +121,7 @@ export const findsRange = plainWith({
 /** As {@link findsRange}, for ranks that arguments give. */
 export const popsMembers = plainWith({ perCall: 100, perReplyValue: 25, perReplyByte: scannedByte });
 
-/** ZREMRANGEBYSCORE and its kin. */
+/** ZREMRANGEBYSCORE, ZREMRANGEBYRANK and ZREMRANGEBYLEX. */
 export const removesRange = plainWith({ ...findsRange, perCounted: 20 });
 
 /** ZRANGESTORE. */
@@ -146,8 +146,8 @@ function searchSteps({ args }: WorkMeter, value: Collection | undefined, stride:
   return Math.ceil(given / stride) * packedSearchSteps(value, bytesOfArguments(args, 2) / given);
 }
 
-/** `call.noted` is the size of the collection in `args[at]` before the call, if it was packed then. */
+/** `call.saved` is the size of the collection in `args[at]` before the call, if it was packed then. */
 function unpackingSteps(call: WorkMeter, at: number): number {
-  const value = call.noted === 0 ? undefined : call.collectionAt(at);
-  return value === undefined || isPacked(value) ? 0 : call.noted * stepsPerScoredInsertion;
+  const value = call.saved === 0 ? undefined : call.collectionAt(at);
+  return value === undefined || isPacked(value) ? 0 : call.saved * stepsPerScoredInsertion;
 }

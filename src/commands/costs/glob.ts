@@ -1,6 +1,6 @@
 // An upper bound of what matching a name against a glob pattern costs (base/glob.ts), from the pattern and the name's length.
 //
-// What stands before the first star is compared once. What stands between two stars, or behind the last, is tried at each place of the
+// The part before the first star is compared once. A part between two stars, or after the last, is tried at each position of the
 // name. Several tries pass the same byte only if they began within what the first of them has matched, at a byte like its first: so
 // `*:session:*` costs a few comparisons a byte, and `*aaaaaaab` as many as it is long.
 
@@ -19,7 +19,7 @@ export function globCost(pattern: string): GlobCost {
   const firstStar = pattern.indexOf("*");
   if (firstStar < 0) return { perName, perByte: 0 };
   const tried = pattern.slice(firstStar + 1);
-  // In a class or behind a backslash, a star is no star.
+  // In a class or after a backslash, a star is a literal.
   const isLiteral = !pattern.includes("[") && !pattern.includes("\\");
   return { perName, perByte: (isLiteral ? triesPerByte(tried) : tried.length) * stepsPerComparison };
 }

@@ -5,10 +5,10 @@ import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { storesValue } from "./strings.ts";
 
-/** Elements come to an end of the list. */
+/** Elements are pushed to one end of the list. */
 export const pushesElements = plainWith({ ...storesValue, perCall: 50, perArgument: 20 });
 
-/** Elements leave one end of a list, perhaps for another list. */
+/** Elements are popped from one end of a list, and may be pushed to another list. */
 export const popsElements = plainWith({ perCall: 50, perReplyValue: 20 });
 
 /** The list in `args[1]` is walked up to an index or an element. */

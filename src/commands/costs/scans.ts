@@ -12,7 +12,7 @@ import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { lookup, scannedByte } from "../../base/step-costs.ts";
 
-/** For coming to a key or an element, with and without making a string of its name. */
+/** For visiting a key or an element, with and without making a string of its name. */
 const stepsPerName = 18;
 const stepsPerPosition = 5;
 /** For each of the two values of a member whose score is written with 17 digits. */

@@ -31,7 +31,7 @@ const stepsPerRegisterWrite = 50_000;
 /** A HyperLogLog that PFADD makes is sparse up to this length. */
 const sparseLengthMax = 3000;
 
-/** The arguments behind the key are only copied. */
+/** The arguments after the key are only copied. */
 export const storesValue = plainWith({
   perArgumentByte: copiedByte,
   before: ({ args }) => args[1]!.length * scannedByte,
@@ -75,10 +75,10 @@ export const editsString = plainWith({
   perArgumentByte: copiedByte,
   perReplyValue: 20,
   before(call) {
-    call.noted = call.lengthAt(1);
-    return call.args[1]!.length * scannedByte + 3 * shortCopySteps(call.noted);
+    call.saved = call.lengthAt(1);
+    return call.args[1]!.length * scannedByte + 3 * shortCopySteps(call.saved);
   },
-  after: (call) => Math.max(0, call.lengthAt(1) - call.noted) * allocatedByte,
+  after: (call) => Math.max(0, call.lengthAt(1) - call.saved) * allocatedByte,
 });
 
 /** A part of the string is read. */
@@ -198,7 +198,7 @@ function comparedDigestSteps(call: WorkMeter, from: number): number {
   return args.some((arg, at) => at >= from && /^ifd(eq|ne)$/i.test(arg)) ? digestSteps(call) : 0;
 }
 
-/** A short string lies in its key's record, and is copied from there for each use. */
+/** A short string is stored in its key's record, and is copied from there for each use. */
 function shortCopySteps(length: number): number {
   return length < bufferLengthMin ? length * copiedByte : 0;
 }

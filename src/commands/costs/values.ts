@@ -56,17 +56,17 @@ export const dumpsValue = plainWith({
 export const restoresValue = plainWith({
   perCall: 500,
   before(call) {
-    call.noted = call.db.peek(call.args[1]!)?.version ?? 0;
+    call.saved = call.db.peek(call.args[1]!)?.version ?? 0;
     return 0;
   },
   after: restoredSteps,
 });
 
 function restoredSteps(call: WorkMeter): number {
-  const { args, db, noted: versionBefore } = call;
+  const { args, db, saved: versionBefore } = call;
   const version = db.peek(args[1]!)?.version ?? 0;
   if (version === 0 || version === versionBefore) {
-    // The payload was refused or had expired, perhaps after all of it was read; unless the key was in the way.
+    // The payload was refused or had expired, perhaps after all of it was read; unless the key already existed.
     const isBusy = versionBefore !== 0 && !args.some((arg, at) => at > 3 && arg.toLowerCase() === "replace");
     return isBusy ? 0 : args[3]!.length * expansionMax * scannedByte;
   }

@@ -70,7 +70,7 @@ export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work
     perReplyValue: 10,
     perReplyByte: stepsPerTextByte,
     before(call: WorkMeter): number {
-      call.noted = call.db.dataBytes;
+      call.saved = call.db.dataBytes;
       let steps = 0;
       for (let at = 1; at < call.args.length; at += keyStep) {
         const bytes = call.collectionAt(at)?.dataBytes ?? 0;
@@ -78,7 +78,7 @@ export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work
       }
       return steps;
     },
-    after: (call) => call.context.budget.spentSteps + Math.abs(call.db.dataBytes - call.noted) * scannedByte,
+    after: (call) => call.context.budget.spentSteps + Math.abs(call.db.dataBytes - call.saved) * scannedByte,
   });
 }
 

@@ -34,10 +34,10 @@ const scriptStepsPerMs = 100_000;
 const timedWork = plainWith({
   perCall: 300,
   before(call: WorkMeter): number {
-    call.noted = scriptedMs;
+    call.saved = scriptedMs;
     return 0;
   },
-  after: (call) => (scriptedMs - call.noted) * scriptStepsPerMs,
+  after: (call) => (scriptedMs - call.saved) * scriptStepsPerMs,
 });
 
 /** The whole definition. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */

@@ -55,7 +55,7 @@ const xdelex = {
       if (!applyPolicy(stream, id, options.policy, removals)) reply.integer(outcomes.referenced);
       else reply.integer(deleteEntry(stream, id, removals) ? outcomes.deleted : outcomes.missing);
     }
-    noteChange(context, entry, { size, dataBytes });
+    markChanged(context, entry, { size, dataBytes });
     if (removals !== null) addRemovals(context, entry.key, removals);
   },
 } as const satisfies DataCommand;
@@ -102,7 +102,7 @@ const xackdel = {
       if (mayDelete) deleteEntry(stream, id, removals);
       reply.integer(mayDelete ? outcomes.deleted : outcomes.referenced);
     }
-    noteChange(context, entry, { size, dataBytes });
+    markChanged(context, entry, { size, dataBytes });
     if (removals !== null) addRemovals(context, entry.key, removals);
   },
 } as const satisfies DataCommand;
@@ -139,7 +139,7 @@ function deleteEntry(stream: StreamValue, id: StreamId, removals: StreamRemovals
 }
 
 /** When only pending entries were removed, the key has changed without a keyspace event. */
-function noteChange(
+function markChanged(
   { db }: DataContext,
   entry: TypedEntry<StreamValue>,
   before: Pick<StreamValue, "size" | "dataBytes">,

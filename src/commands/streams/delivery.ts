@@ -46,7 +46,7 @@ export function deliver(
   return entries;
 }
 
-/** The entries behind `lastId` that are pending with the consumer. */
+/** The entries after `lastId` that are pending with the consumer. */
 export function deliverAgain(
   { keyspace, nowMs }: DataContext,
   { stream, group, consumer }: Recipient,

@@ -108,7 +108,7 @@ function readReleaseOptions(args: readonly string[]): ReleaseOptions | string {
   return ids === null ? streamErrors.releaseIdsMissing : { mode, ids, retryCount, isForced };
 }
 
-/** SILENT takes the last delivery back, and FATAL marks the entry as one that can never be processed. */
+/** SILENT does not count the last delivery, and FATAL marks the entry as one that can never be processed. */
 function deliveryCountAfter(mode: ReleaseOptions["mode"], count: Uint64): Uint64 {
   if (mode === "fatal") return int64Max;
   return mode === "silent" && count > 0 ? addToUint64(count, -1) : count;

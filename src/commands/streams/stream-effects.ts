@@ -1,5 +1,5 @@
 // The effects of stream commands, in the commands of Redis 7.2. To be called after the change, and only while `effects.isOn`.
-// IDs are always spelled anew, because servers differ in the odd spellings that they take.
+// IDs are always written in canonical form, because servers differ in the other forms that they accept.
 
 import type { PendingEntry, StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
@@ -74,7 +74,7 @@ export function addRemovals(context: DataContext, key: string, removals: StreamR
   addDeletions(context, key, removals.entries);
 }
 
-/** Whether trimming has to record what it removes: otherwise the stream's new length tells. */
+/** Whether trimming has to record what it removes: otherwise the stream's new length is enough. */
 export function needsRemovals({ effects }: DataContext, trim: StreamTrim | null): boolean {
   return effects.isOn && (trim?.policy ?? "keepref") !== "keepref";
 }
@@ -88,7 +88,7 @@ export function addTrim(
 ): void {
   const { effects, dbIndex } = context;
   for (const [group, ids] of removals?.pending ?? []) addAcks(context, key, group, ids);
-  // With ACKED, entries are removed behind one that stays.
+  // With ACKED, entries are removed after one that stays.
   const gaps = removals?.entries.filter((id) => stream.size > 0 && compareIds(id, stream.firstId) > 0) ?? [];
   addDeletions(context, key, gaps);
   effects.add(dbIndex, ["XTRIM", key, "MAXLEN", "=", String(stream.size)]);

@@ -6,14 +6,14 @@ export interface Effect {
   readonly args: readonly string[];
 }
 
-/** Something that needs effects. Whether it does follows from replicated state alone. The arrays are lent for the call. */
+/** A consumer of effects. Whether it wants them depends on replicated state alone. The arrays are valid only during the call. */
 export interface EffectConsumer {
   /** Asked before each step. While no consumer wants effects, none are derived. */
   readonly wantsEffects: boolean;
   /** The effects of one innermost command, or of one expiry or eviction, right after its changes. A key may expire within a command. */
   changed?(effects: readonly Effect[]): void;
-  /** All effects of one atomic step, in order: a command of the log with the commands that it runs, a served waiter, or expiries. */
+  /** All effects of one atomic step, in order: a command of the log with the commands that it runs, a blocked client that is served, or expiries. */
   stepEnded?(effects: readonly Effect[]): void;
-  /** In the place of `stepEnded`, for a step with more effects than `stepBytesMax`: a copy that is kept by them must start over. */
+  /** Called instead of `stepEnded` for a step with more effects than `stepBytesMax`. A replica that is updated by effects then needs a full sync. */
   stepDropped?(): void;
 }

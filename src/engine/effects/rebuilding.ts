@@ -9,7 +9,7 @@ import { assert } from "../../base/assert.ts";
 import { collectionTypes, recordOf } from "../../values/table.ts";
 import { type Args, int64Text } from "../../values/command-text.ts";
 
-/** Of Redis 7.2. Valkey and Redis 8 have different formats for what came later. */
+/** The RDB version of Redis 7.2. Valkey and Redis 8 have different formats for what came later. */
 const sharedRdbVersionMax = 11;
 /** A larger collection might not fit into one argument. */
 const dumpedBytesMax = 128 * 1024 * 1024;

@@ -21,7 +21,7 @@ import { rebuildingCommands } from "./rebuilding.ts";
 
 /** The most that is kept for one step: twice the longest string. Beyond it, see `EffectConsumer.stepDropped`. */
 export const stepBytesMax = 1024 * 1024 * 1024;
-/** About what an argument takes beside its bytes. */
+/** The approximate memory of an argument in addition to its bytes. */
 const argumentOverheadBytes = 32;
 
 export class EffectRecorder implements ChangeSubscriber {
@@ -29,7 +29,7 @@ export class EffectRecorder implements ChangeSubscriber {
   readonly consumers: EffectConsumer[] = [];
   /** Some consumer wants the effects of the running step. */
   isOn = false;
-  /** While the home of a cross-shard transaction holds keys of other shards: tells those, which no effect may name. */
+  /** While the home of a cross-shard transaction holds keys of other shards: whether a key is one of them. No effect may name such a key. */
   isForeign: ((key: NamedKey) => boolean) | null = null;
   readonly #keyspace: Keyspace;
   readonly #commands: CommandTable;
@@ -127,7 +127,7 @@ export class EffectRecorder implements ChangeSubscriber {
     this.#deliverOwn();
   }
 
-  /** The command was interrupted by a full collection, and may have changed a part of any key that it writes. */
+  /** The command was interrupted by the size limit of a collection, and may have changed a part of any key that it writes. */
   abortCommand({ dbIndex }: DataContext, command: DataCommand, args: readonly string[]): void {
     this.#own = [];
     const keySpecs = command.keySpecs.filter(({ flags }) => flags.includes("RW"));
@@ -193,7 +193,7 @@ export class EffectRecorder implements ChangeSubscriber {
   #deliverRemoval(dbIndex: number, key: string, args: readonly string[]): void {
     if (this.isForeign?.({ dbIndex, key }) === true) return;
     const { pins, shard } = this.#keyspace;
-    // The key of a released slot lives on in its new shard.
+    // The key of a released slot still exists on its new shard.
     const hasMigrated = shard !== null && !shard.table.isOwn(slotOfKey(pins, dbIndex, key));
     if (hasMigrated) this.addToStep(dbIndex, args);
     else this.#deliver([{ dbIndex, args }]);

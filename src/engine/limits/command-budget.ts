@@ -16,7 +16,7 @@ const commandsPerScript = 40;
 const bytesMaxMin = 64 * megabyte;
 const bytesMaxWithoutMaxmemory = 1024 * megabyte;
 
-/** Those of a read, and of a logged command from feature level 15 on. */
+/** The limits of a read, and of a logged command from feature level 15 on. */
 export function budgetLimitsOf({ memoryBytes, scriptSteps }: Limits): BudgetLimits {
   return {
     stepsMax: Math.max(scriptSteps, defaultLimits.scriptSteps) / commandsPerScript,

@@ -22,10 +22,10 @@ const allowanceBytesMin = 64 * megabyte;
 /** How far over the limit eviction is left to the leader, which chooses better: a quarter of the limit, and at least this. */
 const marginBytesMin = 16 * megabyte;
 
-/** What observers take for the command while keys are evicted. */
+/** The command that observers see while keys are evicted. */
 const eviction: ChangingCommand = { name: "raft.evict", group: "raft" };
 
-/** Follows the commands of one keyspace, one after the other. To be used only while there is a limit. */
+/** Checks the commands of one keyspace, one after the other. To be used only while there is a limit. */
 export class MemoryGuard {
   readonly #keyspace: Keyspace;
   /** The size of the data when the running command began. */

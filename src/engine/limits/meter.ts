@@ -1,4 +1,4 @@
-// One call as the formulas of a `Work` see it: its arguments, and the data without a trace of having been looked at.
+// One call as the formulas of a `Work` see it: its arguments, and the data, which are read without counting as an access.
 
 import type { Collection } from "../../values/collections/collection.ts";
 import type { Database } from "../../keyspace/database.ts";
@@ -17,11 +17,11 @@ const noArguments: readonly string[] = [];
 
 /** Measures one call after the other. Only between `begin` and `end`. */
 export class WorkMeter {
-  /** A formula that has to look up many keys takes one in so many. */
+  /** A formula that has to look up many keys samples one in every `stride`. */
   readonly stride: number;
   args = noArguments;
-  /** What `Work.before` wants `Work.after` to know; 0 at first. */
-  noted = 0;
+  /** A number that `Work.before` saves for `Work.after`; 0 at first. */
+  saved = 0;
   #context: DataContext | null = null;
   #dbIndex = 0;
   #budget = noBudget;
@@ -35,7 +35,7 @@ export class WorkMeter {
   /** To be called before each call. */
   begin(context: DataContext, dbIndex: number, args: readonly string[], budget: Budget): void {
     this.args = args;
-    this.noted = 0;
+    this.saved = 0;
     this.#context = context;
     this.#dbIndex = dbIndex;
     this.#budget = budget;
@@ -76,7 +76,7 @@ export class WorkMeter {
     return entry !== undefined && entry.type === "string" ? entry.stringLength : 0;
   }
 
-  /** Has the call charged for how far it walks in `value`; once for each value. */
+  /** Charges the call for how far it walks in `value`. Call it once for each value. */
   countVisits(value: Walked): void {
     this.#walked.push(value);
     this.#visitsBefore += value.visits;

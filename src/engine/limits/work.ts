@@ -30,9 +30,9 @@ export interface Work {
   readonly perReplyByte: number;
   /** For a reply that counts what the command has worked on. */
   readonly perCounted: number;
-  /** What the data tell before the call. A script that cannot afford it is stopped in place of the call. It takes no longer than the call. */
+  /** The work that is known from the data before the call. A script that cannot afford it is stopped instead of making the call. Computing it takes no longer than the call. */
   readonly before: ((call: WorkMeter) => number) | null;
-  /** What only the reply or the changed data tell. */
+  /** The work that is known only from the reply or the changed data. */
   readonly after: ((call: WorkMeter, reply: ReplySize) => number) | null;
   /** The work is a product of sizes, so that a short request can take hours: see limit.ts. It may depend on the options. */
   readonly multiplies: boolean | ((args: readonly string[]) => boolean);

@@ -1,4 +1,4 @@
-// The hash type's row in the table of value types.
+// The hash type's record in the table of value types.
 
 import { uint64Max } from "../../base/numbers/uint64.ts";
 import { oldestLevel } from "../../base/version.ts";
@@ -64,8 +64,8 @@ function* writeHash(output: RdbOutput, hash: HashValue): Chunks {
   yield* output.length(hash.size);
   for (let at = hash.first(); at >= 0; at = hash.next(at)) {
     if (deadlines !== null) {
-      const deadlineMs = boundedDeadline(deadlines.of(hash.fieldAt(at)), output.level);
-      const offsetMs = deadlineMs === 0 ? 0 : deadlineMs - earliestMs + 1;
+      const expiryMs = boundedDeadline(deadlines.of(hash.fieldAt(at)), output.level);
+      const offsetMs = expiryMs === 0 ? 0 : expiryMs - earliestMs + 1;
       yield* output.uint64(offsetMs < 2 ** 64 ? offsetMs : uint64Max);
     }
     yield* output.string(hash.fieldAt(at));

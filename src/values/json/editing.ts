@@ -1,4 +1,4 @@
-// Changes a document at the places that a path has selected, and keeps its size right. The cost is that of the values which come and go,
+// Changes a document at the places that a path has selected, and keeps its size right. The cost is that of the added and removed values,
 // whatever the size of the document. A command checks the limits with `admit` before it changes anything.
 
 import type { Budget } from "../../base/budget.ts";
@@ -22,10 +22,10 @@ import { Size, sizeOf } from "./sizes.ts";
 const bytesPerMatch = 150;
 const stepsPerMatch = 100;
 const stepsPerLevel = 4;
-/** An array up to this length gives its spare capacity back at each removal. */
+/** An array up to this length frees its spare capacity at each removal. */
 const shortLengthMax = 32;
 
-/** The length that a longer array has had since it last gave capacity back. */
+/** The length that a longer array has had since its spare capacity was last freed. */
 const peakLengths = new WeakMap<Json[], number>();
 
 /** The changes of one command to one document. They count when `end` is called. */
@@ -34,7 +34,7 @@ export class Edit implements Tree {
   readonly #budget: Budget;
   #root: Json;
   #size: Size;
-  /** What takes back each change so far; null unless `allowUndo` was called. */
+  /** The functions that undo each change so far; null unless `allowUndo` was called. */
   #undo: (() => void)[] | null = null;
 
   constructor(document: JsonValue, budget: Budget) {
@@ -93,7 +93,7 @@ export class Edit implements Tree {
 
   /** Leaves the document as it was at `allowUndo`. */
   undo(): void {
-    for (const takeBack of this.#undo!.toReversed()) takeBack();
+    for (const revert of this.#undo!.toReversed()) revert();
   }
 
   /** `value` belongs to the document from now on. */
@@ -136,7 +136,7 @@ export class Edit implements Tree {
       array.push(copyOf(value));
     }
     for (const value of rest) array.push(value);
-    if (array.length < lengthBefore) giveCapacityBack(array, lengthBefore);
+    if (array.length < lengthBefore) freeSpareCapacity(array, lengthBefore);
   }
 
   /** Applies a merge patch (RFC 7396), which it does not keep. */
@@ -185,7 +185,7 @@ export class Edit implements Tree {
       else array[kept++] = array[at]!;
     }
     array.length = kept;
-    giveCapacityBack(array, lengthBefore);
+    freeSpareCapacity(array, lengthBefore);
   }
 
   /** What is there now: an earlier change may have replaced the value that was selected. */
@@ -197,7 +197,7 @@ export class Edit implements Tree {
 }
 
 /** The runtime moves an array into less memory only when one assignment to `length` cuts off more than half of it, and over 64 elements. */
-function giveCapacityBack(array: Json[], lengthBefore: number): void {
+function freeSpareCapacity(array: Json[], lengthBefore: number): void {
   const { length } = array;
   if (lengthBefore > shortLengthMax) {
     const peakLength = Math.max(lengthBefore, peakLengths.get(array) ?? 0);

@@ -1,4 +1,4 @@
-// The JSON type's row in the table of value types. In RDB files and DUMP payloads a document is a value of the module ReJSON-RL: its id,
+// The JSON type's record in the table of value types. In RDB files and DUMP payloads a document is a value of the module ReJSON-RL: its id,
 // one string, and an end mark. The string is JSON text in versions 2 and 3 of the module's format, and CBOR in version 4.
 
 import type { Budget } from "../../base/budget.ts";
@@ -68,7 +68,7 @@ function* writeDocument(output: RdbOutput, document: JsonValue): Chunks {
   yield* output.length(0);
 }
 
-/** Reads the value of any module. Those of others are left out, and so are documents beyond vlot's limits. */
+/** Reads the value of any module. Values of other modules are skipped, and so are documents beyond vlot's limits. */
 function* readDocument(input: RdbInput): Steps<JsonValue | LeftOut> {
   const { name, version } = yield* readModuleId(input);
   if (name !== moduleName || version < 2 || version > cborVersion) {

@@ -1,4 +1,4 @@
-// The list type's row in the table of value types.
+// The list type's record in the table of value types.
 
 import { oldestLevel } from "../../base/version.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";

@@ -1,4 +1,4 @@
-// The sorted set type's row in the table of value types.
+// The sorted set type's record in the table of value types.
 
 import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
 import { oldestLevel } from "../../base/version.ts";

@@ -15,7 +15,7 @@
 //     count of producers, each: string: name; count of messages, each: string: its own id; id
 //     count of messages added so, and of those that had been there
 //
-// Where no size is given, an id is two lengths, and a number one. stream-writer.ts writes forms 19, 26 and 27.
+// Where no size is given, an id is two lengths, and a number one. rdb-writer.ts writes forms 19, 26 and 27.
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { type Uint64, uint64FromHalves, uint64Max } from "../../base/numbers/uint64.ts";
@@ -46,7 +46,7 @@ export const redisStreamFormats: ValueFormats = {
   27: readStream(5, "counted"),
 };
 
-function readStream(version: Version, sizes: "told" | "counted" = "told"): ValueFormat {
+function readStream(version: Version, sizes: "stored" | "counted" = "stored"): ValueFormat {
   return function* (input: RdbInput): Steps<StreamValue> {
     const builder = new StreamBuilder((finding) => input.damage(`a sound stream (${finding})`));
     const nodes: StreamNode[] = [];
@@ -59,7 +59,7 @@ function readStream(version: Version, sizes: "told" | "counted" = "told"): Value
     const ordered = (rulesAt(input.level).ordersStreamEntries ? orderedNodes : legacyNodes)(nodes, lastId);
     if (ordered === null) throw input.damage("a stream whose IDs ascend up to its last ID");
     for (const node of ordered) builder.addNode(node);
-    if (sizes === "told" && size !== builder.size) throw input.damage("as many entries as the stream says");
+    if (sizes === "stored" && size !== builder.size) throw input.damage("as many entries as the stream says");
     if (version === 1) builder.setCounters({ lastId });
     else {
       // The first ID follows from the entries.

@@ -1,4 +1,4 @@
-// Writes a stream as Redis 7.0 does (form 19), or as 8.6 (26) or 8.8 (27) if it needs that. values/stream/rdb-reader.ts tells the parts.
+// Writes a stream as Redis 7.0 does (form 19), or as 8.6 (26) or 8.8 (27) if it needs that. rdb-reader.ts describes the format.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { lowerHalfOf, uint64Max, upperHalfOf } from "../../base/numbers/uint64.ts";

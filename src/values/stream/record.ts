@@ -1,4 +1,4 @@
-// The stream type's row in the table of value types.
+// The stream type's record in the table of value types.
 
 import { oldestLevel } from "../../base/version.ts";
 import type { ValueFormats } from "../rdb/value-format.ts";

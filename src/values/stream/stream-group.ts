@@ -16,7 +16,7 @@ export function compareNames(a: Named, b: Named): number {
   return a.name < b.name ? -1 : 1;
 }
 
-/** An entry that was delivered and not acknowledged. Stands in the lists of its group and of its consumer. */
+/** An entry that was delivered and not acknowledged. It is in the lists of its group and of its consumer. */
 export class PendingEntry implements StreamId {
   readonly ms: Uint64;
   readonly seq: Uint64;
@@ -50,7 +50,7 @@ function compareTimes(a: Delivery, b: Delivery): number {
   return a.deliveredMs - b.deliveredMs;
 }
 
-/** Whoever reads from a group under a name of its own. */
+/** A named reader of a group. */
 export class StreamConsumer implements Named {
   readonly name: string;
   /** When it last asked for something, milliseconds since 1970. */
@@ -75,7 +75,7 @@ export class StreamGroup implements Named {
   readonly name: string;
   /** The last entry that was delivered, or what XGROUP SETID has put in its place. */
   lastId: StreamId;
-  /** How many entries were ever added up to `lastId`; null when that cannot be told. */
+  /** How many entries were ever added up to `lastId`; null when that is unknown. */
   entriesRead: Uint64 | null;
   readonly #pending = new OrderedItems<StreamId, PendingEntry>(compareIds);
   readonly #byDelivery = new OrderedItems<Delivery, PendingEntry>(compareDeliveries);
@@ -127,7 +127,7 @@ export class StreamGroup implements Named {
     total.bytes += this.#dataBytes;
   }
 
-  /** Adds a consumer whose name is not inside, and who has no pending entries. */
+  /** Adds a consumer that has a new name and no pending entries. */
   addConsumer(consumer: StreamConsumer): void {
     this.#consumers.add(consumer);
     this.#grow(streamReaderBytes + consumer.name.length);
@@ -141,7 +141,7 @@ export class StreamGroup implements Named {
     this.#link(entry);
   }
 
-  /** Takes out an entry that is pending. */
+  /** Removes a pending entry. */
   deletePending(entry: PendingEntry): void {
     this.#pending.delete(entry);
     this.#grow(-pendingEntryBytes);
@@ -172,7 +172,7 @@ export class StreamGroup implements Named {
     return entry;
   }
 
-  /** Removes a consumer that is inside, and what is pending with it. */
+  /** Removes a consumer of this group and its pending entries. */
   deleteConsumer(consumer: StreamConsumer): void {
     for (const entry of consumer.pending.from()) {
       this.#pending.delete(entry);
@@ -198,7 +198,7 @@ export class StreamGroup implements Named {
     return copy;
   }
 
-  /** The lowest rank that puts `entry`, which is not linked, behind all entries of the same time. */
+  /** The lowest rank that puts `entry`, which is not linked, after all entries of the same time. */
   #lastRank(entry: PendingEntry): number {
     const { consumer, deliveredMs } = entry;
     const { ms, seq } = maxStreamId;

@@ -75,7 +75,7 @@ export class StreamIdempotency {
     return record === undefined || this.#isExpired(record, nowMs) ? undefined : record;
   }
 
-  /** Adds a record, in the place of one for the same message. The producer's oldest goes when it has too many. */
+  /** Adds a record, in the place of one for the same message. The producer's oldest record is removed when it has too many. */
   add(producerName: string, messageId: string, { ms, seq }: StreamId): void {
     const replaced = this.#producers.find({ name: producerName })?.records.get(messageId);
     if (replaced !== undefined) this.#delete(replaced);

@@ -1,7 +1,7 @@
 // The order of a stream's entries in a payload or file.
 //
 // XSETID may set the last ID below an entry that was deleted but is still in its node. Redis, and vlot below feature level 9, then
-// append lower IDs behind that entry, so the IDs in such a stream ascend only if deleted entries are left out.
+// append lower IDs after that entry, so the IDs in such a stream ascend only if deleted entries are left out.
 
 import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";
 import type { StreamNode } from "./stream-node.ts";

@@ -1,5 +1,5 @@
-// A stream: entries in the order of their IDs, in nodes of up to a hundred, and the consumer groups that read them. It may be
-// empty and still be there.
+// A stream: entries in the order of their IDs, in nodes of up to a hundred, and the consumer groups that read them. Its key
+// remains when it is empty.
 
 import { assert } from "../../base/assert.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
@@ -33,7 +33,7 @@ export interface StreamEntry extends StreamId {
 export interface StreamTrim {
   /** How many entries to leave, or the first ID that may stay. */
   readonly threshold: number | bigint | StreamId;
-  /** Only nodes that go as a whole. */
+  /** Only whole nodes are removed. */
   readonly isApproximate: boolean;
   /** The most entries to remove; 0 = any number. */
   readonly limit: number | bigint;
@@ -45,7 +45,7 @@ export interface StreamTrim {
 export class StreamValue implements Collection {
   readonly type = "stream";
   readonly encoding = "stream";
-  /** An entry to come has a higher ID. */
+  /** Every new entry must have a higher ID. */
   lastId = minStreamId;
   /** The highest ID that XDEL has deleted; 0-0 when it has deleted none. */
   maxDeletedId = minStreamId;
@@ -164,7 +164,7 @@ export class StreamValue implements Collection {
     }
   }
 
-  /** Adds a node behind all others, none of which has a higher ID, with the entries that it has. The counters are left to the caller. */
+  /** Adds a node with its entries at the end. No other node may have a higher ID. The counters are left to the caller. */
   appendNode(node: StreamNode): void {
     this.#countNode(node, 1);
     this.#nodes.append(node);
@@ -172,13 +172,13 @@ export class StreamValue implements Collection {
     if (node.size > 0 && this.#size === node.size) this.#findFirst();
   }
 
-  /** Adds a group whose name is not inside. */
+  /** Adds a group with a new name. */
   addGroup(group: StreamGroup): void {
     this.#groups.add(group);
     group.countIn(this.#groupsSize);
   }
 
-  /** Removes a group that is inside; it is not changed afterwards. */
+  /** Removes a group of this stream. The group must not be changed afterwards. */
   deleteGroup(group: StreamGroup): void {
     this.#groups.delete(group);
     this.#groupsSize.bytes -= group.dataBytes;
@@ -186,7 +186,7 @@ export class StreamValue implements Collection {
 
   /** The entries in `[from, to]`, in order. The stream must not change meanwhile. O(log n) to begin. */
   *entries(from = minStreamId, to = maxStreamId): Generator<StreamEntry, void, void> {
-    // Who reads on finds nothing new most of the time, and would look through the whole last node for it.
+    // A client that polls usually finds nothing new, and would otherwise scan the whole last node.
     if (compareIds(from, this.lastId) > 0) return;
     for (const node of this.#nodes.from(this.#nodeFor(from))) {
       for (const entry of node.entries(this.#visits)) {
@@ -320,17 +320,17 @@ export class StreamValue implements Collection {
 
   /** Deletes from the beginning of a node what is not to stay, and what `references` do not keep. */
   #trimWithin(node: StreamNode, threshold: StreamTrim["threshold"], references?: ReferenceWalk): void {
-    const doomed: EntryPlace[] = [];
+    const deleted: EntryPlace[] = [];
     for (const entry of node.entries(this.#visits)) {
       const stays =
         typeof threshold === "object"
           ? compareIds(entry, threshold) >= 0
-          : this.#size - doomed.length <= threshold;
+          : this.#size - deleted.length <= threshold;
       if (stays) break;
-      if (!entry.isDeleted && references?.release(entry) !== false) doomed.push(entry);
+      if (!entry.isDeleted && references?.release(entry) !== false) deleted.push(entry);
     }
-    this.#deleteFrom(node, doomed);
-    this.#size -= doomed.length;
+    this.#deleteFrom(node, deleted);
+    this.#size -= deleted.length;
   }
 
   /** Trims entry by entry, as the references of groups allow. */

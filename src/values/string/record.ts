@@ -1,4 +1,4 @@
-// The string type's row in the table of value types. Strings have no class: the keyspace stores them as text, numbers or buffers.
+// The string type's record in the table of value types. Strings have no class: the keyspace stores them as text, numbers or buffers.
 
 import { type StringValue, stringOf } from "./string-value.ts";
 import { readStoredString } from "../rdb/strings.ts";

@@ -1,10 +1,10 @@
-// Makes room when the data outgrow maxmemory and the policy lets keys go. The leader looks after every entry of the log how far the
-// data are beyond the limit, chooses keys, and has the log remove them on all nodes. Clients' writes are not held up for that: the
-// removal goes into the log with those that come next, so the data are beyond the limit by what one or two entries bring.
+// Evicts keys when the data exceed maxmemory and the policy allows it. After each applied entry the leader computes the excess,
+// chooses keys, and logs their removal, so that all nodes remove them. Clients' writes do not wait for that: the removal enters
+// the log with the next writes, so the data can exceed the limit by what one or two entries add.
 //
-// Where that is too much, the replicas evict by themselves (engine/limits/memory-guard.ts).
+// If the excess grows too large, the replicas evict on their own (engine/limits/memory-guard.ts).
 //
-// One removal is under way at a time, and the next is chosen when it has been applied: no key is chosen twice.
+// Only one removal is in flight, and the next is chosen after it has been applied, so no key is chosen twice.
 
 import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
 import { AccessFrequency } from "../keyspace/access-frequency.ts";
@@ -20,11 +20,11 @@ export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "c
   readonly member: Pick<ClusterMember, "disposition" | "level" | "replica" | "rules">;
 }
 
-/** This part of the limit becomes free beyond what has to, so that not every write of a lonely client needs a removal. */
+/** This share of the limit is freed in addition to the excess, so that not every write of a single client needs a removal. */
 const reserveShare = 1 / 256;
-/** More samples for each key change nothing that could be measured. */
+/** More samples per key make no measurable difference. */
 const samplesMax = 64;
-/** Keys that one entry removes at most: to choose them takes 60 ms. */
+/** The most keys that one entry removes; choosing them takes 60 ms. */
 const keysPerEntryMax = 10_000;
 
 export class Eviction {
@@ -40,7 +40,7 @@ export class Eviction {
     this.#followPolicy();
   }
 
-  /** Has keys removed if there has to be room. To be called when entries have been applied, and now and then. */
+  /** Evicts keys if the data exceed the limit. To be called when entries have been applied, and periodically. */
   poll(limits: Limits): void {
     const policy = this.#policy();
     if (policy === "noeviction" || this.#openCount > 0) return;
@@ -85,8 +85,8 @@ export class Eviction {
 }
 
 /**
- * How many keys one entry removes, which holds up all others: 500 at the usual tenacity of 10, 4 ms of work. As in Redis it is more
- * with each step above that. The further the data are beyond the limit the more it has to be, or clients could write faster.
+ * How many keys one entry removes, while all other commands wait: 500 (4 ms) at the default tenacity of 10, and more for each step
+ * above that, as in Redis. The count also grows with the excess, or clients could write faster than keys are evicted.
  */
 function keysAtOnce(tenacity: number, excessShare: number): number {
   const usual = tenacity <= 10 ? Math.max(20, 50 * tenacity) : 500 * 1.15 ** (tenacity - 10);

@@ -1,10 +1,10 @@
-// Memory that is written and executed. The engine puts machine code there: that of the program, ten times as fast as without, and that by
-// which it calls the system. A service can be forbidden to have any.
+// The JavaScript engine needs writable, executable memory: for compiled code, which is ten times as fast as the interpreter, and
+// for its calls to the system. A service manager can forbid such memory.
 
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
 import { platform } from "../platform/platform.ts";
 
-/** Throws ConfigError when this process may have none. */
+/** Throws ConfigError if this process may not map such memory. */
 export function demandExecutableMemory(): void {
   if (platform.mayExecuteMemory()) return;
   throw new ConfigError(

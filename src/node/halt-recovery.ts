@@ -1,12 +1,12 @@
-// How a node that has halted at a command (replica/apply-guard.ts) gets going again.
+// How a node that has halted at a command (replica/apply-guard.ts) recovers.
 //
 //   a member has applied the command   a halted leader hands over to it; halted followers ask the leader for a snapshot that covers it
-//   no member has                      an operator skips it: the leader asks all members how far they are, then appends the skip
+//   no member has                      an operator skips it: the leader asks all members for their applied index, then appends the skip
 //
 // A node whose snapshot has values that cannot be decoded recovers in the same ways: see replica/undecodable-values.ts.
 //
 // No acknowledged write is lost by the skip of a command. A write is acknowledged only by a node that has applied it, and the skip is refused if any
-// member has applied the command or may have. The commands behind it were committed and never answered: they are applied now.
+// member has applied the command or may have. The commands after it were committed and never answered: they are applied now.
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
@@ -43,7 +43,7 @@ export interface HaltRecoveryOptions {
   >;
 }
 
-/** A member and what it has answered; `state` is null when it has not. */
+/** A member and its answer; `state` is null if it has not answered. */
 export interface MemberState {
   readonly member: Member;
   readonly state: ApplyState | null;

@@ -1,5 +1,5 @@
-// Keeps search indexes from killing their node. Above a limit, indexes are suspended: they give their memory back, and fail queries with an
-// error that says why. The limit is `search-max-memory`, or what the machine has left; it is lowered after two deaths in a row in a build.
+// Keeps search indexes from killing their node. Above a limit, indexes are suspended: they free their memory, and fail queries with an
+// error that says why. The limit is `search-max-memory`, or what the machine has left; it is lowered after two consecutive crashes during a build.
 
 import type { Logger } from "../base/logger.ts";
 import { escapedBytes } from "../base/byte-strings.ts";
@@ -24,7 +24,7 @@ const processBytes = 128 * megabyte;
 /** Smaller indexes are never the cause of a lack of memory. */
 const harmlessBytes = 16 * megabyte;
 const deathsMax = 2;
-/** Of the size at which the node has died. */
+/** The share of the indexes' size at the crash that becomes the new limit. */
 const survivableShare = 3 / 4;
 /** With more vectors that wait for their graph, an index counts as being built. */
 const graphBacklogMax = 10_000;
@@ -46,7 +46,7 @@ export class IndexMemory {
     this.#survivableBytes = this.#deathCount < deathsMax ? Infinity : found!.indexBytes * survivableShare;
   }
 
-  /** The node stops in order. */
+  /** To be called on a clean shutdown. */
   stop(): void {
     this.#options.indexMarker?.remove();
   }

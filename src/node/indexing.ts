@@ -20,7 +20,7 @@ import type { Request, Requester } from "./requests/request.ts";
 export interface IndexingOptions extends IndexMemoryOptions {
   readonly clock: Clock;
   readonly commands: CommandTable;
-  /** The one that is in use. */
+  /** The current keyspace. */
   readonly keyspace: () => Keyspace;
   /** Offers all commands that are held again. */
   readonly offerHeld: () => void;
@@ -35,16 +35,16 @@ const none: readonly string[] = [];
 
 /** One for each member. */
 export class Indexing {
-  /** The command that `holds` was last asked about is held here. That wait has its own limit, and ends without an error. */
+  /** Whether the last call of `holds` held its command. That wait has its own limit, and ends without an error. */
   isHolding = false;
   readonly #options: IndexingOptions;
   readonly #memory: IndexMemory;
   readonly #heldSinceMs = new WeakMap<Requester, number>();
   #timer: Timer | null = null;
-  /** Some index existed at the last look. */
+  /** Whether any index existed at the last poll. */
   #isActive = false;
   #isAwaited = false;
-  /** Writes that were let through since the last look, and may not have been applied. */
+  /** Writes that were let through since the last poll, and may not have been applied. */
   #admittedCount = 0;
   /** Indexes take turns. */
   #turn = 0;
@@ -63,7 +63,7 @@ export class Indexing {
     this.#memory.stop();
   }
 
-  /** To be called when entries have been applied, and now and then. */
+  /** To be called when entries have been applied, and periodically. */
   poll(): void {
     if (!this.#isActive && !this.#isAwaited && this.#options.keyspace().definitions.count("index") === 0)
       return;
@@ -71,7 +71,7 @@ export class Indexing {
     this.#continue();
   }
 
-  /** Whether a leader has to hold the request back. Not for so long that a follower that has passed it on would give up. */
+  /** Whether a leader must hold the request. The wait ends before a follower that has forwarded the request would time out. */
   holds(request: Request): boolean {
     this.isHolding = false;
     if (!this.#isActive && request.command.queriedIndex === undefined) return false;

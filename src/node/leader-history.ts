@@ -1,4 +1,4 @@
-// Who has led the cluster lately, as this node saw it: how operators tell a calm cluster from one whose leader wanders.
+// The recent leaders as this node saw them, so that operators can tell a stable cluster from one with frequent elections.
 
 import type { NodeId, Term } from "../raft/types.ts";
 import { noNode } from "../raft/types.ts";
@@ -15,10 +15,10 @@ const changesMax = 20;
 export class LeaderHistory {
   /** The newest last. */
   readonly changes: LeaderChange[] = [];
-  /** All there were since the process began. */
+  /** All changes since the process started. */
   count = 0;
 
-  /** To be called whenever it may have changed; knows by itself whether it has. */
+  /** To be called whenever the leader may have changed; does nothing if it has not. */
   record(term: Term, leaderId: NodeId, wallMs: number): void {
     if (leaderId === noNode || this.changes.at(-1)?.term === term) return;
     this.changes.push({ atSeconds: Math.floor(wallMs / 1000), term, leaderId });

@@ -23,9 +23,9 @@ export class LeaderLimits {
   readonly #eviction: Eviction;
   readonly #streamSettings: LeaderStreamSettings;
   #configured: Limits;
-  /** The newest limits on their way through the log; null when none are. */
+  /** The newest limits that are proposed but not yet applied; null if there are none. */
   #proposed: Limits | null = null;
-  /** What the node's log said last, and when it may say something else. */
+  /** Whether the last log line reported full memory, and when the next line is allowed. */
   #isReportedFull = false;
   #nextReportMs = 0;
 

@@ -21,7 +21,7 @@ const optionNames = [
 export class LeaderStreamSettings {
   readonly #options: Pick<EvictionOptions, "config" | "member">;
   #configured: StreamSettings;
-  /** The newest settings on their way through the log; null when none are. */
+  /** The newest settings that are proposed but not yet applied; null if there are none. */
   #proposed: StreamSettings | null = null;
 
   constructor(options: Pick<EvictionOptions, "config" | "member">) {

@@ -15,10 +15,10 @@ import { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
-/** Numbers of requests begin below this, which leaves enough for any life of a node. */
+/** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;
 
-/** Requeues elements that were popped for clients which have gone. */
+/** Requeues elements that were popped for clients which have disconnected. */
 export function newUnheardAnswers(member: ClusterMember): UnheardAnswers {
   return new UnheardAnswers({
     mayRequeue: () => member.rules.requeuesElements,

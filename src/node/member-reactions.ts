@@ -73,7 +73,7 @@ export class MemberReactions {
     this.#member.settle();
   }
 
-  /** The snapshot gets no checksum, so it is sent to nobody before a new one has replaced it. */
+  /** The snapshot gets no checksum, so it is not sent to any node before a new one has replaced it. */
   #dropValues(values: UndecodableValues): void {
     this.#undecodable = null;
     const error = failureOf(() => values.save());

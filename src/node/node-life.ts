@@ -1,16 +1,17 @@
-// One node's life: empty, joining, a member, gone. What a member does is in `cluster-member.ts`, and what the rest of the server sees
+// The life cycle of a node: uninitialized, joining, a member, removed. What a member does
+// is in `cluster-member.ts`, and what the rest of the server sees
 // of the cluster in `cluster-node.ts`.
 //
 //    uninitialized ──INIT──► up            (the first node)
 //         │  ▲
 //        JOIN └──failed──┐
 //         ▼              │
-//      joining ──────────┴──added──► up ──removed──► files archived, process ends
+//      joining ──────────┴──added──► up ──removed──► files archived, process exits
 //                                    ▲                          ▲
 //      replacing ────replaced by a new node                     │
-//   (damaged files) ──────removed meanwhile─────────────────────┘
+//   (corrupt files) ──────removed meanwhile─────────────────────┘
 //
-// A node that leaves because it was asked to itself is uninitialized again, once its files are archived.
+// A node that leaves at its own client's request is uninitialized again, once its files are archived.
 
 import { LeaderHistory } from "./leader-history.ts";
 import { assert } from "../base/assert.ts";
@@ -37,11 +38,11 @@ import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
 import type { NodeState } from "./status.ts";
 import type { LifePort } from "../engine/ports/life-port.ts";
 
-/** How long JOIN waits for this node to vote before it answers all the same. */
+/** How long JOIN waits for this node to become a voter before it answers anyway. */
 const joinSettleMs = 2000;
 const leaveDelayMs = 300;
 
-/** The names of a cluster that there may be, and of its first node. */
+/** The ids that a cluster bootstrapped by this node would have. */
 export interface Prospect {
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -51,23 +52,23 @@ export interface Prospect {
 export class NodeLife implements LifePort {
   readonly leaders = new LeaderHistory();
   readonly #options: ClusterNodeOptions;
-  /** Drawn at start: tells this process that it is talking to itself. */
+  /** Random for each start, so that this process can recognize a connection to itself. */
   readonly #nonce: string;
   #directory: DataDirectory | null = null;
   #member: ClusterMember | null = null;
   #state: NodeState = "uninitialized";
-  /** Drawn when somebody asks. */
+  /** Chosen at the first request. */
   #prospect: Prospect | null = null;
   #joiner: Joiner | null = null;
   #bootstrap: Bootstrap | null = null;
   #replacement: Replacement | null = null;
-  /** Who waits for JOIN's answer. */
+  /** Answers the pending JOIN. */
   #joined: Done | null = null;
   #lastJoinFailure = "";
   isLeaving = false;
-  /** Who has asked this node to leave, and waits for that; null when the process is to end with it. */
+  /** Answers the pending request to leave; null if the process is to exit after its removal. */
   #left: Done | null = null;
-  /** The member hears of no option any more. */
+  /** Unsubscribes the member from changes of options. */
   #forgetOptions: () => void = () => undefined;
 
   constructor(options: ClusterNodeOptions) {
@@ -75,7 +76,7 @@ export class NodeLife implements LifePort {
     this.#nonce = randomHex(options.random, 32);
   }
 
-  /** The member at work; null before this node is one and after. */
+  /** The running member; null before this node joins and after it leaves. */
   get member(): ClusterMember | null {
     return this.#member;
   }
@@ -104,8 +105,8 @@ export class NodeLife implements LifePort {
   // ── Start and stop ──────────────────────────────────────────────────────────────────────────────────────────────
 
   /**
-   * Opens the directory and takes up the node's place in its cluster, has it replaced if its files are damaged, or
-   * follows the flags if it has none. Throws StorageError or DiskError when the directory cannot be used.
+   * Opens the directory and resumes the node's membership. A node with corrupt files has itself replaced, and a node without files
+   * follows the flags. Throws StorageError or DiskError if the directory cannot be used.
    */
   start(): void {
     const { disk, directory: path, config, logger } = this.#options;
@@ -157,7 +158,7 @@ export class NodeLife implements LifePort {
     });
   }
 
-  /** Stops all work and closes all files; the process may end. */
+  /** Stops all work and closes all files; the process may exit. */
   stop(): void {
     this.#bootstrap?.stop();
     this.#joiner?.cancel();
@@ -240,7 +241,7 @@ export class NodeLife implements LifePort {
     const next = this.#left === null ? "it exits" : "it can join another cluster";
     logger.warning(`This node is no longer a member of its cluster: its files are archived, then ${next}`);
     const hasOthers = (this.#member?.members.length ?? 0) > 1;
-    // Replies to the command that removed it, and the commit index for the others, leave first.
+    // Wait so that the reply to the removing command, and the commit index for the other members, are sent first.
     clock.after(hasOthers || this.#left === null ? leaveDelayMs : 0, () => {
       this.#member?.stop();
       this.#member = null;
@@ -256,7 +257,7 @@ export class NodeLife implements LifePort {
   #startOver(done: Done): void {
     const { config, events } = this.#options;
     this.#forgetOptions();
-    // It would keep the member, and all data with that.
+    // The old closure would keep the member, and all its data, in memory.
     this.#forgetOptions = () => undefined;
     config.markPartOfCluster(false);
     config.follow(new Map());
@@ -268,7 +269,7 @@ export class NodeLife implements LifePort {
     done(null);
   }
 
-  // ── Making way for a new node ───────────────────────────────────────────────────────────────────────────────────
+  // ── Replacing a corrupt node ───────────────────────────────────────────────────────────────────────────────────
 
   #startReplacement(directory: DataDirectory): void {
     this.#options.config.markPartOfCluster();
@@ -308,7 +309,7 @@ export class NodeLife implements LifePort {
     return { clusterId: this.#bootstrapCluster(clusterId, slots) };
   }
 
-  /** Under what names this node will found a cluster, if it is told none; null once it belongs to one, or is about to. */
+  /** The ids with which this node will bootstrap a cluster unless it is given others; null once it is joining or a member. */
   get prospect(): Prospect | null {
     if (this.#state !== "uninitialized") return null;
     this.#prospect ??= { clusterId: randomHex(this.#options.random, 32), nodeId: newNodeId(this.#options) };
@@ -357,7 +358,10 @@ export class NodeLife implements LifePort {
     });
   }
 
-  /** A founder's cluster begins at the feature level of this build, unless it is held; who joins hears of it from the leader. */
+  /**
+   * A new cluster starts at this build's feature level, unless `max-feature-level` is lower. A joining node learns the level from
+   * the leader.
+   */
   #becomeMember(identity: Identity, slots: readonly SlotRange[] | null = null): void {
     const level = identity.founder === null ? 1 : bootstrapLevel(this.#options);
     this.#useDisk(() => {
@@ -366,7 +370,7 @@ export class NodeLife implements LifePort {
     });
   }
 
-  /** A disk that refuses ends the node: what it has promised, or belongs to, would be in doubt. */
+  /** A disk error stops the node, because its bootstrap vote or its membership would be uncertain. */
   #useDisk(work: () => void): void {
     try {
       work();
@@ -376,7 +380,7 @@ export class NodeLife implements LifePort {
     }
   }
 
-  /** JOIN is answered when this node votes, or after a while: a large log takes its time. */
+  /** JOIN is answered when this node is a voter, or after `joinSettleMs`, because a large log takes long to copy. */
   #answerJoin(): void {
     const done = this.#joined;
     this.#joined = null;
@@ -401,7 +405,7 @@ export class NodeLife implements LifePort {
     });
   }
 
-  /** Tried again every round, so each reason for failing is told once. */
+  /** Retried in every round, so each reason for a failure is logged only once. */
   #joinFromBootstrap(members: readonly Address[]): void {
     if (this.#state !== "uninitialized") return;
     const failed = (reason: string): void => {
@@ -417,7 +421,7 @@ export class NodeLife implements LifePort {
 
   #bootstrapState(): BootstrapState {
     return {
-      // A node that waits to be replaced belongs to a cluster: nobody is to found another with it.
+      // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
       member: this.#member !== null || this.#state === "replacing",
       isNonVoting: !this.#options.config.get("voting"),
       address: formatAddress(this.#options.advertised(null)),

@@ -32,7 +32,7 @@ export class OwnSettings {
   readonly #options: OwnSettingsOptions;
   /** By name; "" is the same as none. */
   readonly #wanted = new Map<string, string>();
-  /** Infinity while a write is under way. */
+  /** Infinity while a write is in flight. */
   #nextWriteMs = 0;
 
   constructor(options: OwnSettingsOptions) {
@@ -60,7 +60,7 @@ export class OwnSettings {
     this.poll();
   }
 
-  /** To be called now and then. */
+  /** To be called periodically. */
   poll(): void {
     const { clock, commands, member } = this.#options;
     if (member.isStopped || member.isLoading || member.disposition === "wait") return;

@@ -70,7 +70,7 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
       events.repliesWritten();
     },
     removedFromCluster: (by, index) => {
-      // Each of the others says so, again and again.
+      // Every other member repeats this notice.
       if (!isRemovalLogged)
         logger.notice(`Node ${by} says that this node was removed from the cluster (index ${index})`);
       isRemovalLogged = true;
@@ -91,11 +91,11 @@ function linkOpened({ events, member }: PeerListenerOptions, id: NodeId, channel
   const { raft, replica, transport } = member;
   member.wake();
   if (channel === "bulk") raft.peerReachable(id);
-  // It could not be reached when it was removed.
+  // The peer was unreachable when it was removed, so it may not know.
   if (channel === "control" && membershipStateOf(raft, id) === "removed")
     transport.sendRemovedNotice(id, raft.commitIndex);
   replica.settle();
-  // Commands that could not be passed on are held for this.
+  // Commands that could not be forwarded wait for this link.
   if (channel === "proxy") events.changed();
 }
 

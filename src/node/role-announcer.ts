@@ -42,7 +42,7 @@ export class RoleAnnouncer {
     const isTermDurable = member.replica.hardStateWriter.durableTerm === currentTerm;
     if (isSame && isFull === last.isFull && isTermDurable === last.isTermDurable) return;
     this.#announced = { role, leaderId, currentTerm, isFull, isTermDurable };
-    // The heartbeat thread must not speak in a term that a crash could undo.
+    // The heartbeat thread must not send heartbeats in a term that a crash could undo.
     member.transport.setStanding(isTermDurable ? { term: currentTerm, leaderId, isFull } : noStanding);
     if (isSame) return;
     member.wake();

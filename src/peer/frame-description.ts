@@ -1,5 +1,5 @@
-// A frame between two nodes in words, for people who read a log or a trace: what kind of message it is, and the few numbers that matter.
-// Entries are `index@term`. Of clients it tells how many commands are on their way, never what they say or whose they are.
+// Describes a frame between two nodes for a log or trace: the kind of message and its main numbers. Entries are shown as
+// `index@term`. For forwarded commands it shows only the count, never their contents or their clients.
 
 import { unreachable } from "../base/assert.ts";
 import type { AppendEntriesResponse, Term } from "../raft/types.ts";

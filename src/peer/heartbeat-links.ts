@@ -1,5 +1,5 @@
-// The links of the heartbeat thread itself, one beside each encrypted control link. They are opened as every other link, with the same
-// certificates, the same proof of who answers, and the same hello. Nothing is heard on them, and nothing said but heartbeats of a node that is busy.
+// The heartbeat thread's own links, one beside each encrypted control link. They are opened like any other link, with the same
+// certificates, authentication and hello. They carry only the heartbeats of a busy node, and nothing is read from them.
 
 import { assert } from "../base/assert.ts";
 import type { Clock, Timer } from "../base/clock.ts";
@@ -11,7 +11,7 @@ import type { LinkOrder, WantedLink } from "./heartbeats/heartbeat-thread.ts";
 import { BunNetwork } from "./sockets/bun-network.ts";
 import { HostNames } from "./sockets/host-names.ts";
 
-/** Before the next attempt; doubles with each that fails. */
+/** The delay before the next attempt; it doubles with each failure. */
 const pauseMsMin = 100;
 const pauseMsMax = 60_000;
 
@@ -38,7 +38,7 @@ export class HeartbeatLinks {
     return this.#links.size;
   }
 
-  /** Opens a link, and again whenever it ends; or closes it for good. */
+  /** Opens a link and keeps reopening it, closes one permanently, or sets the encryption. */
   obey(order: LinkOrder): void {
     if (order.kind === "encrypt") {
       this.#exit = { upgrade: makeUpgrade(order.encryption) };
@@ -89,7 +89,7 @@ class HeartbeatLink implements HandshakeOwner, ConnectionHandlers {
     return this.#handshake !== null;
   }
 
-  /** Closes it for good. */
+  /** Closes the link permanently. */
   end(): void {
     this.#hasEnded = true;
     this.#retry?.cancel();
@@ -101,7 +101,7 @@ class HeartbeatLink implements HandshakeOwner, ConnectionHandlers {
 
   send(frame: Uint8Array): void {
     const taken = this.#connection?.write(frame) ?? frame.length;
-    // Half a frame would garble what follows: the link is made anew.
+    // A partial frame would corrupt the stream, so the link is reopened.
     if (taken !== 0 && taken !== frame.length) this.#connection?.close();
   }
 
@@ -127,11 +127,11 @@ class HeartbeatLink implements HandshakeOwner, ConnectionHandlers {
   }
 
   data(): void {
-    // Nothing is said here that would matter.
+    // Incoming data are ignored.
   }
 
   drain(): void {
-    // What was not taken is not sent again: the next heartbeat says the same.
+    // An unsent frame is not retried: the next heartbeat has the same contents.
   }
 
   closed(): void {

@@ -1,5 +1,5 @@
-// Large messages of entries that are on their way. Whoever asks for an answer again while one is still being written, or stored at the
-// other end, would have it all sent twice: none gets lost on a link.
+// Tracks large AppendEntries messages in flight. A retry while such a message is still being written, or stored by the receiver,
+// would only send it twice, because a link loses no message.
 
 import type { Clock } from "../base/clock.ts";
 import type { AppendEntries, AppendEntriesResponse, LogIndex, NodeId, Term } from "../raft/types.ts";
@@ -27,14 +27,14 @@ export class LargeMessages {
     this.#clock = clock;
   }
 
-  /** `message` has left on `link`, where it takes so many bytes. */
+  /** `message` was sent on `link`, and has `sizeBytes`. */
   sent(link: Link, { to, term, prevLogIndex, lastEntryIndex }: AppendEntries, sizeBytes: number): void {
     if (sizeBytes < largeMessageBytes) return;
     const dueMs = this.#clock.monotonicMs() + sizeBytes / slowBytesPerMs;
     this.#newest.set(to, { link, term, prevLogIndex, lastEntryIndex, dueMs });
   }
 
-  /** Whether the first entry of the message is in one that is on its way. */
+  /** Whether the first entry of the message is part of a large message in flight. */
   isUnderWay(link: Link, { to, term, prevLogIndex }: AppendEntries): boolean {
     const large = this.#newest.get(to);
     return (
@@ -47,7 +47,7 @@ export class LargeMessages {
     );
   }
 
-  /** What is refused may be wanted again at once. An answer to something earlier, which a busy node repeats, says nothing of it. */
+  /** A rejected message may be resent at once. A busy node repeats its answer to an earlier message, which is ignored. */
   answered({ from, success, matchIndex, rejectedIndex, full }: AppendEntriesResponse): void {
     const large = this.#newest.get(from);
     if (large === undefined) return;
@@ -56,7 +56,7 @@ export class LargeMessages {
     if (isAccepted || isRefused) this.#newest.delete(from);
   }
 
-  /** Whatever is on its way may be sent again. */
+  /** Allows all messages in flight to be sent again. */
   clear(): void {
     this.#newest.clear();
   }

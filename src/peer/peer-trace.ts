@@ -1,6 +1,6 @@
-// What this node and another say to each other, a line for each message, for those who set the log level to debug: that which passes on the
-// links that one of the two has opened, its requests and their answers. Heartbeats would drown everything else, so they are left out, and
-// so is an answer that says nothing but that its sender is still there.
+// Logs one line for each message between this node and a peer, at log level debug. A trace covers the links that one of the two
+// has opened, with its requests and their answers. Heartbeats, and answers that report nothing new, are left out, because they
+// would drown the rest.
 
 import type { Logger } from "../base/logger.ts";
 import type { AppendEntriesResponse, LogIndex, NodeId, Term } from "../raft/types.ts";
@@ -25,7 +25,7 @@ export class PeerTrace {
     this.#peer = peer;
   }
 
-  /** Whether anybody reads it. To be asked before each frame is told, so that an unread trace costs no more than that. */
+  /** Whether debug lines are logged. Check it before each frame, so that a disabled trace costs nothing else. */
   get isRead(): boolean {
     return this.#logger.showsDebug;
   }

@@ -1,10 +1,10 @@
-// Links between nodes of different shards, on which one passes clients' commands on to the other. They carry the frames of the proxy link within a
-// cluster, and begin with the same hello, which names the cluster that is meant.
+// Links between nodes of different shards, over which one node forwards clients' commands to the other. They carry the same frames
+// as the proxy link within a cluster, and begin with the same hello, which names the target cluster.
 //
-//   our link, opened when a client first wants a key of theirs     clients' commands ──►     ◄── replies
+//   our link, opened when a client first uses a key of that shard     clients' commands ──►     ◄── replies
 //
-// Whoever is connected to is chosen anew with every command, as shards change their leaders. So a link has no member behind it: it is
-// opened when it is wanted, and closed when nobody has wanted it for a while.
+// The target node is chosen for each command, because shards change their leaders. So a link is not tied to a member: it is opened
+// on demand, and closed when it has been idle for a while.
 
 import { remoteShardLinksLevel } from "../base/version.ts";
 import type { Timer } from "../base/clock.ts";
@@ -35,14 +35,14 @@ import type { LinkEnvironment } from "./transport-options.ts";
 
 /** A node of another shard. */
 export interface RemoteShardNode extends PeerAddress {
-  /** Of the cluster that is that shard. */
+  /** The id of that shard's Raft group. */
   readonly clusterId: string;
   readonly id: NodeId;
 }
 
 /** Nothing is called from inside a call into the links. */
 export interface RemoteShardListener {
-  /** A link is open, or may be tried again: what could not go may go now. */
+  /** A link has opened, or may be retried, so requests that could not be sent may be sent now. */
   changed(): void;
   /** As `TransportListener.proxyResponses`, of the node behind link `from`. */
   responses(from: number, responses: readonly ProxyResponse[]): void;
@@ -51,17 +51,20 @@ export interface RemoteShardListener {
   /** As `TransportListener.proxyRequests`. */
   requests(session: ProxySession, items: readonly ProxyRequestItem[]): void;
   sessionClosed(session: ProxySession): void;
-  /** No answer is open on any link. */
+  /** Whether no answer is outstanding on any link. */
   isQuiet(): boolean;
 }
 
-/** A link that nobody has wanted for so long is closed. */
+/** A link that is unused for this long is closed. */
 const idleMsMax = 60_000;
-/** A link is dropped after this many response timeouts of silence. On an encrypted one nobody speaks for a node that is busy. */
+/**
+ * A link is dropped after this many response timeouts of silence. An encrypted link gets longer, because a busy node sends no
+ * heartbeats on it.
+ */
 const silenceFactor = 2;
 const encryptedSilenceFactor = 10;
 const pollsPerTimeout = 2;
-/** Before a node is tried again that could not be reached. */
+/** The delay before an unreachable node is tried again. */
 const pauseMs = 100;
 
 /** All links of one node to and from other shards. */
@@ -103,7 +106,7 @@ export class RemoteShardLinks {
     return outgoing.number;
   }
 
-  /** Whether there is a link of that number: those that were closed have none any more. */
+  /** Whether a link has that number; closed links lose theirs. */
   has(number: number): boolean {
     return this.#byNumber.has(number);
   }
@@ -118,7 +121,7 @@ export class RemoteShardLinks {
     return this.#byNumber.get(to)?.level ?? 0;
   }
 
-  /** False when the request surely was not and will not be sent; the link is opened then if it was not. */
+  /** False if the request was certainly not sent and will not be; the link is then opened if necessary. */
   send(to: number, request: ProxyRequest): boolean {
     return this.#byNumber.get(to)?.send(request) === true;
   }
@@ -162,7 +165,7 @@ export class RemoteShardLinks {
   #poll(): void {
     const { clock, options } = this.#environment;
     const nowMs = clock.monotonicMs();
-    // If this process itself stood still, what the others said meanwhile has yet to be read.
+    // If this process has stalled, the peers' messages from that time are still unread.
     const hasStalled = nowMs - this.#nextPollMs >= options.responseTimeoutMs / pollsPerTimeout;
     this.#pollTimer = null;
     if (this.#listener.isQuiet()) this.#closeUnused(nowMs - idleMsMax);
@@ -186,13 +189,13 @@ export class RemoteShardLinks {
   }
 }
 
-/** Our link to one node, while it is wanted. */
+/** Our link to one node, while it is in use. */
 class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   readonly number: number;
   sender: ProxySender | null = null;
   link: Link | null = null;
   isTooOld = false;
-  /** When somebody wanted to send something last. */
+  /** The time of the last attempt to send. */
   usedMs: number;
   readonly #node: RemoteShardNode;
   readonly #environment: LinkEnvironment;

@@ -1,70 +1,70 @@
-// What a follower owes a leader that reads by lease (lease.ts): so long after it heard the question, by its own clock, it helps nobody to
-// power in a later term, itself included. It is asked for this before every vote, and outlives whatever the follower forgets otherwise: a
-// lost link, a term, a campaign, and the process. Of that the disk knows only how long promises were; so a node that starts waits for
-// as long before it votes.
+// A follower's lease grant to a leader that reads by lease (lease.ts): for `promiseMs` after it received the request, by its own
+// clock, the follower votes for no candidate of a later term, including itself. The grant is checked before every vote, and
+// survives a lost link, a new term, a campaign and a restart. Only the length of grants is persisted, so a restarted node waits
+// that long before it votes.
 //
-// A promise ends early in two cases: a later leader was elected, which no lease outlives; or its own leader has given it back, to let
-// another take over.
+// A grant ends early in two cases: a later leader was elected, which no lease outlives; or the leader has released the grant to
+// transfer leadership.
 
 import type { Term } from "./types.ts";
 
-/** What a leader asks for; both in milliseconds. */
+/** A leader's request for a grant. Times are in milliseconds. */
 export interface GrantRequest {
   readonly term: Term;
   readonly promiseMs: number;
-  /** When the lease ends that the leader takes it for, by that one's clock. */
+  /** The end of the lease that the leader bases on this grant, by the leader's clock. */
   readonly leaseEndMs: number;
 }
 
 export class LeaseGrant {
-  /** Of the leader that has it. */
+  /** The term of the leader that holds the grant. */
   #term: Term = 0;
   #endMs = -Infinity;
   #leaseEndMs = 0;
-  /** The longest of this life, and the length that the disk knows of. */
+  /** The longest grant since this process started, and the persisted length. */
   #longestMs = 0;
   #storedMs: number;
-  /** Until then those may bind that earlier lives of this node have given, in terms up to this one. */
+  /** Grants from before the restart, in terms up to `#earlierTerm`, may bind this node until `#earlierEndMs`. */
   readonly #earlierTerm: Term;
   #earlierEndMs: number;
 
-  /** `storedMs`: as `toStore` gave it last. */
+  /** `storedMs` is the last result of `toStore`. */
   constructor(storedMs: number, currentTerm: Term, nowMs: number) {
     this.#storedMs = storedMs;
     this.#earlierTerm = currentTerm;
     this.#earlierEndMs = storedMs > 0 ? nowMs + storedMs : -Infinity;
   }
 
-  /** When this node is free for sure; a time that has passed if it is. */
+  /** When all grants have certainly ended; in the past if none binds this node. */
   get endMs(): number {
     return Math.max(this.#endMs, this.#earlierEndMs);
   }
 
-  /** The leader of the current term asks for a promise, and gets it. True when the disk has to know before the leader does. */
+  /** Gives the leader of the current term a grant. True if its length must be persisted before the leader is answered. */
   give({ term, promiseMs, leaseEndMs }: GrantRequest, nowMs: number): boolean {
     if (term > this.#term) this.#leaseEndMs = 0;
     this.#term = term;
-    // What was sent earlier may come later.
+    // Requests may arrive out of order.
     this.#endMs = Math.max(this.#endMs, nowMs + promiseMs);
     this.#leaseEndMs = Math.max(this.#leaseEndMs, leaseEndMs);
     this.#longestMs = Math.max(this.#longestMs, promiseMs);
     return this.#longestMs > this.#storedMs;
   }
 
-  /** For the leader of `term`: the end of its lease, as far as this node is concerned; 0 when it has promised that one nothing. */
+  /** The end of the lease that this node has granted to the leader of `term`; 0 if it has granted none. */
   leaseEndIn(term: Term): number {
     return term === this.#term ? this.#leaseEndMs : 0;
   }
 
-  /** There is or was a leader of `term`: the leases of those before it had ended by then. */
+  /** A leader of `term` was elected, so the leases of all earlier leaders have ended. */
   leaderElected(term: Term): void {
     if (term > this.#term) this.#endMs = -Infinity;
     if (term > this.#earlierTerm) this.#earlierEndMs = -Infinity;
   }
 
   /**
-   * Whether this node may not vote in `term` yet. `releasedMs`: the leader of the term before wants this election, and has given back
-   * all promises for leases that end by then.
+   * Whether a grant still forbids this node to vote in `term`. A `releasedMs` above 0 means that the leader of the previous term
+   * wants this election, and has released all grants for leases that end by then.
    */
   binds(term: Term, nowMs: number, releasedMs = 0): boolean {
     if (nowMs < this.#earlierEndMs) return true;
@@ -73,7 +73,7 @@ export class LeaseGrant {
     return !isReleased;
   }
 
-  /** The length that the disk shall know, in milliseconds; 0 when no promise can bind the next life. */
+  /** The length to persist, in milliseconds; 0 if no grant can bind the node after a restart. */
   toStore(nowMs: number): number {
     const earlierMs = nowMs < this.#earlierEndMs ? this.#storedMs : 0;
     this.#storedMs = Math.max(this.#longestMs, earlierMs);

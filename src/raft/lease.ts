@@ -1,58 +1,62 @@
-// Reads by lease (dissertation §6.4.1): a leader answers reads without asking anybody, while a majority has promised to elect nobody else.
+// Reads by lease (dissertation §6.4.1): a leader answers reads on its own while a majority has granted it a lease, that is, has
+// agreed to elect no other node. With grants of length p:
 //
 //   leader     asks at s, by its clock ─────────────────► reads until s + 0.8 p ┊
 //                    ╲                      ╱
 //   follower          hears it at r ── answers ─────────────────────► votes for nobody until r + p, by its clock
 //
-// Why no read is stale. A later leader has the votes of a majority, and that shares a node with the majority whose promises make the lease;
-// configurations that could both be in use differ by one voter (membership.ts). That node heard the question after it was sent, voted after
-// its promise had ended, and never hears a question of this term once it has voted in a later one. As long as no clock goes a quarter
-// faster than another, r + p on its clock is later than s + 0.8 p on the leader's. So when the leader looks at its clock and the lease has
-// not ended, there is no later leader yet, all that was ever acknowledged was committed here, and the commit index of that moment covers it.
+// Why no read is stale. A later leader has the votes of a majority, which shares a node with the majority whose grants make the
+// lease; configurations that could both be in use differ by one voter (membership.ts). That node received the request after it was
+// sent, voted after its grant had ended, and accepts no request of this term once it has voted in a later one. As long as no clock
+// runs a quarter faster than another, r + p on its clock is later than s + 0.8 p on the leader's. So if the leader reads its clock
+// and the lease has not ended, there is no later leader yet, every acknowledged write was committed here, and the commit index of
+// that moment covers it.
 //
-// The clock is read after a request has arrived. That is the moment at which its read takes effect; how long this process stands still
-// between that and the reply changes nothing: what others write meanwhile is written while the read is under way.
+// The clock is read after a client's request has arrived, and the read takes effect at that moment. A stall of this process
+// between that moment and the reply does no harm: writes in that time are concurrent with the read.
 //
-// The lease is for whoever reads: it is asked for with the messages that leave within the length of a promise after a read, and renewed in
-// time while reads go on. Without reads nobody is bound, and a dead leader is replaced at once.
+// Leases are requested only while clients read: with the messages that are sent within one grant's length after a read, and
+// renewed in time while reads continue. Without reads no follower is bound, and a failed leader is replaced at once.
 //
-// With reads it is missed for as long as the promises last. So these are as short as the answers allow: when reads find that a lease has
-// ended before the next one came, the next promises are twice as long, and each lease that lasts makes them a little shorter.
+// With reads, a failover waits until the grants have ended. So grants are as short as the followers' answers allow: when a read
+// finds that a lease has ended before its renewal, the length doubles, and each lease that is renewed in time shortens it a
+// little.
 //
-// Who is to take over must not be held up by promises, and must not come to power while a lease lasts. So TimeoutNow says which of them
-// the leader gives back, all so far; the candidate tells the voters. The leader counts on none of those again, however long TimeoutNow takes.
+// The target of a leadership transfer must not wait for grants, and must not be elected while a lease lasts. So the leader
+// releases all grants so far in TimeoutNow, and the candidate tells the voters. The leader never relies on those grants again,
+// however long TimeoutNow takes.
 
 import type { RaftTuning } from "./options.ts";
 import type { RaftState } from "./state.ts";
 import type { AppendEntries } from "./types.ts";
 
-/** One clock may go so much faster than another. */
+/** The largest assumed ratio between the rates of two clocks. */
 const rateRatioMax = 1.25;
-/** So many promises make an election timeout, when they are longest and when they are shortest. */
+/** How many of the longest, and of the shortest, grants fit in an election timeout. */
 const longGrantsPerTimeout = 10;
 const shortGrantsPerTimeout = 40;
 const shorteningPart = 1 / 64;
-/** So much of a promise passes before the next one is asked for. */
+/** The share of a grant that passes before the next one is requested. */
 const renewalPart = 0.4;
-/** Longest promise, in milliseconds: whoever asks for more is not believed. */
+/** The longest valid grant, in milliseconds. */
 export const grantMsMax = 10_000;
 
-/** What a leader knows of its lease, but for the promises themselves (`Progress.leaseEndMs`). */
+/** The leader's state of its lease, apart from the grants themselves (`Progress.leaseEndMs`). */
 export class Lease {
-  /** Promises are asked for until then. */
+  /** Grants are requested until this time. */
   wantedUntilMs = -Infinity;
-  /** When all were asked last. */
+  /** When all voters were last asked. */
   askedMs = -Infinity;
-  /** How long promises are that are asked for, in milliseconds. */
+  /** The length of the requested grants, in milliseconds. */
   grantMs = 0;
   /** The latest end that was asked for in this term. */
   latestEndMs = 0;
-  /** Promises for leases that end by then are given back. */
+  /** Grants for leases that end by this time are released. */
   releasedMs = 0;
-  /** None is asked for before: another node is to take over. */
+  /** No grant is requested before this time, because leadership is being transferred. */
   resumesMs = -Infinity;
 
-  /** Another term, or another leader. */
+  /** To be called when the term or the leader changes. */
   reset(): void {
     this.wantedUntilMs = -Infinity;
     this.askedMs = -Infinity;
@@ -62,13 +66,13 @@ export class Lease {
   }
 }
 
-/** Until when this leader may answer by itself, by its clock; 0 when it may not. */
+/** Until when this leader may answer reads on its own, by its clock; 0 if it has no lease. */
 export function leaseEndOf({ lease, peers }: RaftState): number {
   const endMs = peers.majorityLeaseEndMs();
   return endMs > lease.releasedMs ? endMs : 0;
 }
 
-/** Somebody reads, so promises are wanted from now on; true when it is time to ask all voters for the next ones. */
+/** To be called for a read, after which grants are wanted. True if it is time to ask all voters for the next ones. */
 export function wantsGrants(state: RaftState): boolean {
   const { lease, nowMs } = state;
   if (state.memberships.selfIsOnlyVoter) return false;
@@ -83,7 +87,7 @@ export function wantsGrants(state: RaftState): boolean {
   return isDue;
 }
 
-/** `request`, which leaves now, with the question for a promise while that is wanted. */
+/** Adds the request for a grant to an outgoing AppendEntries, while grants are wanted. */
 export function withGrantRequest(state: RaftState, request: AppendEntries): AppendEntries {
   const { lease, nowMs } = state;
   if (nowMs >= lease.wantedUntilMs || nowMs < lease.resumesMs) return request;
@@ -93,7 +97,7 @@ export function withGrantRequest(state: RaftState, request: AppendEntries): Appe
   return { ...request, promiseMs, leaseEndMs };
 }
 
-/** Gives back all promises so far, to let another take over; what TimeoutNow says of that. */
+/** Releases all grants so far, for a leadership transfer. Returns the fields for TimeoutNow. */
 export function releaseGrants({ lease, nowMs, tuning }: RaftState): { readonly releasedMs?: number } {
   lease.releasedMs = lease.latestEndMs;
   lease.resumesMs = nowMs + tuning.electionTimeoutMs;

@@ -66,7 +66,7 @@ export class ArchiveProgress {
     this.oldestRestorableMs = null;
   }
 
-  /** Takes over what a listing says. */
+  /** Updates the progress from a listing of the archive. */
   listed(catalog: Catalog): void {
     const newest = catalog.snapshots.at(-1);
     this.loggedIndex = catalog.lastIndex;
@@ -94,7 +94,7 @@ export class ArchiveProgress {
       this.#logger.notice("Archive: working again");
   }
 
-  /** The node no longer does this. */
+  /** The node has stopped this activity. */
   ended(activity: Activity): void {
     this.#errors.delete(activity);
   }

@@ -1,4 +1,4 @@
-// Where the other nodes and the clients reach this one, when the operator has not said so.
+// The address at which other nodes and clients reach this node, if the operator has not configured one.
 
 import { isIpAddress } from "../../base/ip-address.ts";
 import type { Config } from "../../config/config.ts";
@@ -7,17 +7,17 @@ import type { OwnAddress } from "../../platform/platform.ts";
 import { type AddressFamily, outsideAddress, ownAddresses } from "./own-addresses.ts";
 
 export interface Machine {
-  /** What is listened on, in the words of `bind`: that may be less. */
+  /** The addresses that are actually bound, in the syntax of `bind`; they may be fewer than configured. */
   readonly bound?: readonly string[];
   readonly own?: () => readonly OwnAddress[];
 }
 
 /**
- * `addr`, else cluster-announce-*, else an address of `bind`, else the best of this machine for others to reach it at.
- * While protected mode lets nobody in from outside, only the loopback address can be reached, so that one it is.
+ * `addr`, else cluster-announce-*, else an address of `bind`, else this machine's best external address. In protected mode only
+ * the loopback address is reachable, so that address is used.
  *
- * A member was reached at `before` until now, which is null for a node without cluster. Without a word of the options its
- * host stays the same as long as it may lead here: of several that do, none is better than the one that all others know.
+ * `before` is a member's previous address, and null for a node without a cluster. Unless an option says otherwise, the previous
+ * host is kept while it may still lead to this machine, because all other nodes know it.
  */
 export function advertisedAddress(
   config: Config,
@@ -66,12 +66,12 @@ class BoundHosts {
   }
 
   bestAfter(before: string): string {
-    // Where a name leads is the business of those who look it up.
+    // A host name is kept: only the nodes that resolve it can tell where it leads.
     if (!isIpAddress(before)) return before;
     if (this.#families.size === 0) return this.#bound.includes(before) ? before : this.best;
     const own = this.#own();
     const [address] = before.split("%");
-    // At the start of the machine an interface may be late: then there is nothing better yet.
+    // After a boot an interface may come up late; the old address is kept until a better one exists.
     if (isLoopback(before) || own.some((known) => known.address === address)) return before;
     return outsideAddress(own, this.#families) ?? before;
   }

@@ -1,4 +1,4 @@
-// The members as cluster clients are shown them.
+// The members as they are shown to cluster clients.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
@@ -11,10 +11,10 @@ import type { Onlooker } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";
 import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
-/** A member, as far as clients are shown what it knows. */
+/** The state of a member from which the view is made. */
 export interface ViewedMember extends Onlooker {
   readonly raft: Raft;
-  /** The leader of now, or the last one known. */
+  /** The current leader, or the last known one. */
   readonly lastLeaderId: NodeId;
   /** As `ClusterMember` has it. */
   tlsPortOf(id: NodeId): number;
@@ -29,9 +29,9 @@ interface Surroundings {
 }
 
 /**
- * All members, the leader first; while none is known the one that led last if it is there, else this node: a cluster
- * client that is shown nobody gives up, and one that cannot reach the first waits for it. Either holds commands until
- * there is a leader to go to. `advertised` tells where this node is before it is a member.
+ * All members, the leader first. Without a known leader, the last leader comes first if it is connected, or else this node: a
+ * cluster client gives up on an empty list, and waits for a first node that it cannot reach. Either node holds commands until
+ * there is a leader. `advertised` gives this node's address before it is a member.
  */
 export function clusterNodeViews(
   member: ViewedMember | null,
@@ -82,7 +82,7 @@ export function clusterNodeViews(
   return views.sort((a, b) => Number(b === first) - Number(a === first));
 }
 
-/** A member as the log names it. */
+/** A member as log lines name it. */
 export function describeMember({ id, host, port, voting, staysLearner }: Member): string {
   const role = staysLearner === true ? " (non-voting)" : " (learner)";
   return `${id} at ${formatAddress({ host, port })}${voting ? "" : role}`;

@@ -1,8 +1,8 @@
-// How a cluster of several builds stays of one mind (base/version.ts says what the levels are): it runs at the level of the
-// least able member, and the leader raises it once the last one has been upgraded.
+// Keeps a cluster of different builds consistent (base/version.ts lists the levels): the cluster runs at the lowest feature level
+// of its members, and the leader raises the level once the last member has been upgraded.
 //
-// A member with `max-feature-level` opens its control links as a build of that level would. So it holds the cluster under any leader,
-// and nothing about the hold enters the log.
+// A member with `max-feature-level` opens its control links as a build of that level would. So it holds the cluster at that level
+// under any leader, and nothing about the hold enters the log.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -16,7 +16,7 @@ export interface LevelOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly logger: Logger;
-  /** What this build can do. */
+  /** The highest feature level of this build. */
   readonly featureLevel: number;
 }
 
@@ -30,14 +30,14 @@ export interface LevelRaiser {
 }
 
 /**
- * Lets the cluster rise to what all of its members can do, learners too; nothing happens while one of them is away or
- * another change is under way. To be called now and then. O(members).
+ * Raises the cluster to the highest level that all members support, including learners. Does nothing while a member is unreachable
+ * or another membership change is in progress. To be called periodically. O(members).
  */
 export function raiseLevel(member: LevelRaiser, options: LevelOptions): void {
   const { clock, logger, featureLevel } = options;
   const { raft, transport } = member;
   if (member.level >= featureLevel) return;
-  // A leader keeps its links: its followers would take their end for its death.
+  // A leader does not reopen its links: its followers would take the disconnect for its failure.
   if (raft.role !== "leader") return transport.renewOffers();
   let level = allowedLevel(options);
   for (const { id } of raft.membership.members)

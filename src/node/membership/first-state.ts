@@ -1,8 +1,8 @@
-// What a cluster begins with: the users that the configuration of its founder speaks of, and the slots if it does not own them all, as a
-// state that is there before the log, so that nobody gets in between. Any other cluster has users of its own, and where they differ that
-// is told once.
+// The initial state of a cluster: the users in the bootstrap node's configuration, and the slots if the cluster does not own all.
+// The state precedes the log, so no command can run before it is in place. An existing cluster has its own users; if they differ
+// from the configured ones, one warning is logged.
 //
-// Whoever starts with the configuration of a Redis names the directory of its data, too. Those need an import.
+// A Redis configuration also names the directory of Redis' data, so a warning says that those data need an import.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -24,11 +24,11 @@ interface FirstStateOptions {
   readonly logger: Logger;
   readonly disk: Pick<Disk, "list">;
   readonly directory: string;
-  /** Those that the cluster owns; null for all. */
+  /** The slots that the cluster owns; null for all. */
   readonly slots?: readonly SlotRange[] | null;
 }
 
-/** The state in which a cluster begins; null for nothing, and for a node that joins one. */
+/** The initial state of a new cluster; null if it is empty, and for a node that joins a cluster. */
 export function firstState(identity: Identity, options: FirstStateOptions): FoundingState | null {
   const { config, clock, logger, slots = null } = options;
   const { definitions: users, notes } = config.firstUsers;
@@ -54,14 +54,14 @@ function warnOfRedisData({ logger, disk, directory }: FirstStateOptions): void {
   );
 }
 
-/** Who may log in before there is a cluster. */
+/** The users that may log in before the node belongs to a cluster. */
 export function usersBeforeCluster({ firstUsers }: Config): Definitions {
   const definitions = new Definitions();
   define(firstUsers.definitions, definitions);
   return definitions;
 }
 
-/** What to tell when the cluster does not go by the users of the configuration; null when it does. */
+/** The warning for a cluster whose users differ from the configured ones; null if they agree. */
 export function usersOverruled({ firstUsers }: Config, definitions: Definitions): string | null {
   if (firstUsers.definitions.every(([name, rules]) => definitions.get("user", name) === rules)) return null;
   const how = "Configured users apply only when a cluster is bootstrapped; after that, use ACL SETUSER";

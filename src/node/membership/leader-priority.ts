@@ -84,7 +84,7 @@ export class LeaderPriority {
     this.#options = options;
   }
 
-  /** The node is shutting down, and asks no more. */
+  /** The node is shutting down, and no longer asks for leadership. */
   withdraw(): void {
     this.#isWithdrawn = true;
   }

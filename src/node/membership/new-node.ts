@@ -1,4 +1,4 @@
-// What a node needs to begin its life: a place for its files, an id, and if it joins others the command that asks them to take it in.
+// What a new node needs: a directory for its files, an id, and the command by which it asks to join a cluster.
 
 import type { Random } from "../../base/random.ts";
 import type { Config } from "../../config/config.ts";
@@ -16,21 +16,21 @@ interface Place {
   readonly directory: string;
 }
 
-/** In the place of a cluster's id, for a node that takes another's place and knows none. */
+/** Sent as the cluster id by a node that replaces another and does not know the id. */
 const anyCluster = "";
 
-/** Why none is to begin in that directory, which has no node: its data seem to be elsewhere. Null when one may. */
+/** The reason not to create a node in this empty directory, if its data seem to be in a nearby one; otherwise null. */
 export function placeProblem({ config, disk, directory }: Place): StorageError | null {
   return config.get("new-beside-data") ? null : nearbyData(disk, directory);
 }
 
-/** The configured id, or one that is drawn. */
+/** The configured id, or a random one. */
 export function newNodeId({ config, random }: { readonly config: Config; readonly random: Random }): NodeId {
   const configured = config.get("id");
   return configured === 0 ? drawNodeId(random) : configured;
 }
 
-/** Asks for a place for `nodeId`, which is reached at `self`: a new one, or that of `replacedId` unless that is `noNode`. */
+/** The command that adds `nodeId` with the address `self`, in place of `replacedId` unless that is `noNode`. */
 export function placeRequest(config: Config, nodeId: NodeId, self: Address, replacedId: NodeId): string[] {
   const place = [String(nodeId), formatAddress(self)];
   const suffix = config.get("voting") ? "" : "-NONVOTING";

@@ -1,12 +1,12 @@
-// The IP addresses of this machine, and which of them other machines can reach. The runtime asks the system by a socket that a service may
-// be forbidden (systemd's RestrictAddressFamilies without AF_NETLINK): then they are found in the ways that were there before it.
+// The IP addresses of this machine, and which of them other machines can reach. The runtime lists them through a netlink socket,
+// which a service may be forbidden (systemd's RestrictAddressFamilies without AF_NETLINK). Older system interfaces are used then.
 
 import { networkInterfaces } from "node:os";
 import { type OwnAddress, platform } from "../../platform/platform.ts";
 
 export type AddressFamily = "ipv4" | "ipv6";
 
-/** Of all network interfaces that are up, in their order; IPv6 in its shortest form. */
+/** The addresses of all network interfaces that are up, in their order; IPv6 in its shortest form. */
 export function ownAddresses(): readonly OwnAddress[] {
   try {
     const found = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
@@ -17,8 +17,8 @@ export function ownAddresses(): readonly OwnAddress[] {
 }
 
 /**
- * One of `own` at which other machines reach this one by one of `families`: the first of IPv4, else the first of IPv6 that is
- * good everywhere, else one that is good within an organization. Never one that only a single link knows.
+ * The address in `own` at which other machines best reach this one by one of `families`: the first IPv4 address, else the first
+ * global IPv6 address, else a unique local one. Never a link-local address.
  */
 export function outsideAddress(
   own: readonly OwnAddress[],

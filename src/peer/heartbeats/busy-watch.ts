@@ -1,25 +1,29 @@
-// When the heartbeat thread speaks for the main one: while that computes, at the pace of heartbeats. Not for more than half a minute
-// without a sign that it gets on, for who works longer may never end; and not for long while it hangs: whatever holds it up, a disk, a
-// pipe or a lock, the others have to elect another leader.
+// Decides when the heartbeat thread sends heartbeats for the main thread: at the heartbeat interval while the main thread is busy.
+// It stops after half a minute without a sign of progress, because such work may never end. It stops much sooner if the main
+// thread is blocked, on a disk, a pipe or a lock, so that the other nodes elect a new leader.
 //
-// A thread that is ready to run gets no processor for seconds on an overloaded machine: it is at work, though its time stands still. And
-// one that sleeps may be waiting for the garbage collector's threads: then their time grows. Who hangs does neither. Measured in a process
-// whose main thread hung: 0.1 % of a core at most; amid garbage collections of 1.5 s it is one core and more.
+// On an overloaded machine a runnable thread may get no CPU for seconds: it counts as busy, although its CPU time does not grow. A
+// sleeping thread may be waiting for the garbage collector's threads, whose CPU time then grows. A blocked thread shows neither
+// sign. Measured: at most 0.1 % of a core while the main thread was blocked, and one core or more during garbage collections of
+// 1.5 s.
 
 import type { HeartbeatBoard } from "./heartbeat-board.ts";
 
 /** What can be seen of the main thread from another one. */
 export interface ClientView {
-  /** Whether it runs or is ready to. True too when nobody can tell. */
+  /** Whether the main thread is running or runnable; also true if that is unknown. */
   isRunning(): boolean;
-  /** Processor time that it and those who may work for it have taken so far. */
+  /** The CPU time so far of the main thread and the threads that may work for it. */
   workMs(): number;
 }
 
 const busyMsMax = 30_000;
-/** So many intervals it may hang: two election timeouts, as they are set at first. */
+/** How many intervals the main thread may be blocked: two election timeouts with the default options. */
 const hangIntervalsMax = 10;
-/** Processor time since it was last seen at work that shows it there again: this share of one core, and so much at least. */
+/**
+ * The CPU time that shows that the main thread is busy again: this share of one core since it was last busy, and at least
+ * `workMsMin`.
+ */
 const workShareMin = 0.01;
 const workMsMin = 5;
 
@@ -29,9 +33,9 @@ export class BusyWatch {
   #turns: number;
   #turnedMs: number;
   #signs: number;
-  /** Of the last turn or sign. */
+  /** The time of the last turn or sign of progress. */
   #gotOnMs: number;
-  /** When it was last seen at work, and the processor time by then. */
+  /** When the main thread was last seen busy, and the CPU time at that moment. */
   #workedMs: number;
   #workMs: number;
   #saidMs = 0;

@@ -1,12 +1,12 @@
-// Signs of life while this process is at work for long: a script, a command on a huge key, a value of 512 MB. None of that can be
-// interrupted, and a leader that is silent meanwhile would be replaced by another, which has the same work before it. So a second
-// thread (../heartbeat-worker.ts) speaks for the main one as long as that is busy: on each link it sends, again and again, the one
-// frame that was prepared for it (busy-messages.ts).
+// Sends heartbeats while this process is busy for a long time: with a script, a command on a huge key, or a value of 512 MB. Such
+// work cannot be interrupted, and a silent leader would be replaced by another node, which then has to do the same work. So a
+// second thread (../heartbeat-worker.ts) repeats one prepared frame (busy-messages.ts) on each link while the main thread is busy.
 //
-// On an encrypted link only the main thread can write, as it has the keys. So beside each of these the second thread opens a link of its
-// own (../heartbeat-links.ts), and closes it when the other one ends.
+// Only the main thread can write to an encrypted link, because it has the keys. So beside each encrypted link the second thread
+// opens its own (../heartbeat-links.ts), and closes it when the main link closes.
 //
-// It sleeps while the node rests, takes 3 MB and as much again for links of its own, and nothing of it is there before the first link is open.
+// The thread starts when the first link opens, and sleeps while the node is idle. It takes 3 MB, and another 3 MB with its own
+// links.
 
 import { closeSync } from "node:fs";
 import { platform } from "../../platform/platform.ts";
@@ -20,7 +20,7 @@ const linkNumberMax = 2 ** 31 - 1;
 
 /** A link that the thread is to keep open. */
 export interface WantedLink {
-  /** Where the other node is called so, which is what its certificate has to prove. */
+  /** The peer's host name, which its certificate must match. */
   readonly host: string;
   /** The host's IP address. */
   readonly address: string;
@@ -30,7 +30,7 @@ export interface WantedLink {
   readonly timeoutMs: number;
 }
 
-/** What the thread is told of its links. The board knows each by its number, which is negative. */
+/** An order to the thread about its own links. The board identifies each of them by a negative number. */
 export type LinkOrder =
   | { readonly kind: "open"; readonly number: number; readonly link: WantedLink }
   | { readonly kind: "end"; readonly number: number }
@@ -38,20 +38,20 @@ export type LinkOrder =
   | { readonly kind: "encrypt"; readonly encryption: ContextOptions };
 
 export interface HeartbeatThreadMeans {
-  /** Begins the thread, which is given the memory of its board. */
+  /** Starts the thread with the shared memory of its board. */
   readonly start: (memory: SharedArrayBuffer) => { postMessage(order: LinkOrder): void };
   /** How links to other nodes are encrypted now; null when they are not. */
   readonly encryption?: () => ContextOptions | null;
 }
 
-/** The thread as the main one sees it. */
+/** The main thread's handle to the heartbeat thread. */
 export class HeartbeatThread {
   readonly #board = new HeartbeatBoard();
   readonly #means: HeartbeatThreadMeans;
   /** Null until the first link opens, and on a platform that has no such thread. */
   #thread: { postMessage(order: LinkOrder): void } | null = null;
   #lastLinkNumber = 0;
-  /** As the thread knows it. */
+  /** The encryption settings that were last sent to the thread. */
   #encryption: ContextOptions | null = null;
   #isResting = false;
 
@@ -59,27 +59,27 @@ export class HeartbeatThread {
     this.#means = means;
   }
 
-  /** The node has looked at its clocks, and will send a heartbeat every `intervalMs` if it is the leader. */
+  /** The node has checked its timers, and will send a heartbeat every `intervalMs` if it is the leader. */
   turned(intervalMs: number): void {
     this.#board.turned(intervalMs);
   }
 
   /**
-   * The node gets on with work that takes long, and will end: it is spoken for until half a minute after the last such sign. Cheap
-   * enough for every step of that work.
+   * Reports progress in long work that will end. Heartbeats continue for half a minute after the last report. Cheap enough to call
+   * at every step of that work.
    */
   progressed(): void {
     this.#board.progressed();
   }
 
-  /** The thread sleeps while the node rests. */
+  /** The thread sleeps while the node is idle. */
   setResting(isResting: boolean): void {
     if (isResting === this.#isResting) return;
     this.#isResting = isResting;
     this.#board.setResting(isResting);
   }
 
-  /** What is said on `connection`, on which nothing but whole frames have left; null where that cannot be. */
+  /** Lets the thread send heartbeats on `connection`, on which only whole frames have been written; null if that is not possible. */
   speakerOn({ fd }: Connection): Speaker | null {
     if (fd === undefined) return null;
     this.#begin();
@@ -91,7 +91,7 @@ export class HeartbeatThread {
     return null;
   }
 
-  /** Has the thread open a link of its own beside an encrypted one; null where that cannot be. */
+  /** Has the thread open its own link beside an encrypted one; null if that is not possible. */
   speakerBeside(link: WantedLink): Speaker | null {
     this.#begin();
     this.encryptionChanged();
@@ -104,7 +104,7 @@ export class HeartbeatThread {
     return new SpeakerBesideLink(this.#board, place, () => this.#order({ kind: "end", number }));
   }
 
-  /** The links that are open stay; those that come after them, or in their place, are encrypted anew. */
+  /** Open links keep their encryption; links that are opened or reopened later use the new settings. */
   encryptionChanged(): void {
     const encryption = this.#means.encryption?.() ?? null;
     if (this.#thread === null || encryption === null || encryption === this.#encryption) return;
@@ -115,7 +115,7 @@ export class HeartbeatThread {
   #order(order: LinkOrder): void {
     this.#thread?.postMessage(order);
     this.#board.ordered();
-    // It hears of it when it wakes.
+    // The thread reads the order when it wakes.
     this.setResting(false);
   }
 
@@ -124,13 +124,13 @@ export class HeartbeatThread {
   }
 }
 
-/** One link's part of it. */
+/** The heartbeat thread's access to one link. */
 export interface Speaker {
   /** To be called before anything is written. */
   take(): void;
-  /** To be called when whole frames only have left. */
+  /** To be called when no frame is partly written. */
   free(): void;
-  /** Sets what is said, while it is taken. */
+  /** Sets the frame that the thread sends. To be called between `take` and `free`. */
   setFrame(frame: Uint8Array): void;
   /** The link ends. To be called before its connection is closed, which would stay open otherwise. */
   end(): void;
@@ -140,7 +140,7 @@ export interface Speaker {
 class SpeakerOnLink implements Speaker {
   readonly #board: HeartbeatBoard;
   readonly #link: number;
-  /** A descriptor of its own: its number cannot come to mean another file while the thread writes to it. */
+  /** A duplicate descriptor, so that its number cannot be reused for another file while the thread writes to it. */
   readonly #socket: number;
   #isOpen = true;
 
@@ -170,7 +170,7 @@ class SpeakerOnLink implements Speaker {
   }
 }
 
-/** The thread has a socket for itself: whatever is written on the link, it need not wait. */
+/** The thread has its own socket, so it never waits for writes to the main link. */
 class SpeakerBesideLink implements Speaker {
   readonly #board: HeartbeatBoard;
   readonly #link: number;
@@ -184,11 +184,11 @@ class SpeakerBesideLink implements Speaker {
   }
 
   take(): void {
-    // Nobody else writes there.
+    // The main thread does not write to this socket.
   }
 
   free(): void {
-    // It always is.
+    // The socket is always free.
   }
 
   setFrame(frame: Uint8Array): void {

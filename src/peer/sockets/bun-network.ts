@@ -1,6 +1,6 @@
-// The real network: TCP sockets of Bun. A name is looked up anew for every attempt, for a node may have moved, and its
-// addresses are tried one after the other within the time given. Where the host was when it last answered is tried when the
-// name has no address now, or its lookup takes long: nodes find each other while no name server answers.
+// The real network, on Bun's TCP sockets. A name is resolved again for every attempt, because a node may have moved, and its
+// addresses are tried in turn within the timeout. If the lookup fails or is slow, the host's last working address is tried, so
+// nodes reach each other while no name server answers.
 
 import type { Socket, SocketHandler } from "bun";
 import type { Clock, Timer } from "../../base/clock.ts";
@@ -14,7 +14,7 @@ import { keepAlive } from "./keep-alive.ts";
 import { OpeningSocket } from "./opening-socket.ts";
 
 const keepAliveSeconds = 30;
-/** For a lookup, before an address known from before is tried; a quarter of the whole attempt at most. */
+/** How long to wait for a lookup before the last working address is tried; at most a quarter of the whole timeout. */
 const lookupTimeoutMs = 200;
 
 /** A socket of Bun as a connection; also for those that a listener accepted. */
@@ -34,7 +34,7 @@ export class SocketConnection implements Connection {
     keepAlive(socket, keepAliveSeconds);
   }
 
-  /** Nobody else may write to one that is encrypted. */
+  /** Undefined for an encrypted socket, to which no other thread may write. */
   get fd(): number | undefined {
     return this.isEncrypted ? undefined : this.#socket.fd;
   }
@@ -92,7 +92,7 @@ class BunDial implements Dial {
   /** Its handshake is under way. */
   #encrypting: Socket<unknown> | null = null;
   #attemptTimer: Timer | null = null;
-  /** The last one. */
+  /** The last failure. */
   #problem = "no address";
 
   constructor(clock: Clock, names: HostNames, target: Target, handlers: DialHandlers) {
@@ -133,7 +133,7 @@ class BunDial implements Dial {
     return address === undefined ? [] : [address];
   }
 
-  /** Goes on with these addresses, and no others; none is tried twice. */
+  /** Continues with only these addresses; none is tried twice. */
   #use(addresses: readonly string[]): void {
     this.#waiting = addresses.filter((address) => !this.#tried.has(address));
     if (this.#address !== null && addresses.includes(this.#address)) this.#limitAttempt();
@@ -164,7 +164,7 @@ class BunDial implements Dial {
   #open(address: string, exit = this.#target.exit): void {
     const events: SocketHandler<unknown> = {
       open: (socket) => (exit === null ? this.#opened(socket, false) : this.#encrypt(socket, address, exit)),
-      // Of an encrypted connection the raw packets, which the runtime reads itself.
+      // On an encrypted connection these are the raw packets, which the runtime reads itself.
       data: (_socket, chunk) => (exit === null ? this.#handlers.data(chunk) : undefined),
       drain: () => this.#handlers.drain(),
       end: (socket) => void socket.end(),
@@ -242,7 +242,7 @@ class BunDial implements Dial {
   }
 }
 
-/** Bun hands an exception out of a handler to `error`; it is one of ours, and must end the process like any other. */
+/** Bun passes an exception from a handler to `error`. It is our own bug, and must end the process like any other. */
 function rethrow(error: unknown): void {
   queueMicrotask(() => {
     throw error;

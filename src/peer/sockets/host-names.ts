@@ -1,19 +1,19 @@
-// The addresses of host names, found without holding up the disk. The system's own resolver waits for name servers in one of the few
-// threads that also put the log on disk, two on two cores: with two names on their way and a server that does not answer, a sync took ten
-// seconds. So names are looked up by c-ares, which is part of Bun and waits in no thread at all: with a hundred of them syncs took what
-// they always take. It reads /etc/hosts and asks name servers; what it does not find may still be known to the system, from mDNS or
-// whatever else nsswitch.conf names. That is asked for one name at a time in the whole process, which leaves the disk the other threads.
+// Resolves host names without delaying disk syncs. The system's resolver blocks one of the few threads that also sync the log (two
+// on two cores): with two lookups pending and a silent name server, a sync took ten seconds. So names are resolved by c-ares,
+// which is part of Bun and blocks no thread: with a hundred lookups pending, syncs were as fast as ever. c-ares reads /etc/hosts
+// and asks name servers. A name that it does not find may still be known to the system, from mDNS or another source in
+// nsswitch.conf. The process asks the system for only one name at a time, which leaves the other threads to the disk.
 
 import { messageOf } from "../../base/message-of.ts";
 
 /** At least one address, the best first; or why there is none. */
 export type Addresses = readonly string[] | string;
 
-/** What c-ares says when name servers are silent or in trouble: the system would wait for the same ones. */
+/** The errors of c-ares for silent or failing name servers. The system's resolver would wait for the same servers. */
 const serversFailed: ReadonlySet<string> = new Set(["ETIMEOUT", "ESERVFAIL"]);
 const rememberedMax = 1000;
 
-/** Looks names up, and remembers where their hosts were. */
+/** Resolves names, and remembers the last working address of each. */
 export class HostNames {
   /** Never rejects. May take half a minute. */
   readonly lookUp: (name: string) => Promise<Addresses>;
@@ -23,7 +23,7 @@ export class HostNames {
     this.lookUp = lookUp;
   }
 
-  /** Where the host of that name was when it last answered. */
+  /** The address at which the host last answered. */
   lastReached(name: string): string | undefined {
     return this.#reached.get(name);
   }
@@ -41,7 +41,7 @@ export class HostNames {
 
 const underWay = new Map<string, Promise<Addresses>>();
 
-/** All who want to know a name at the same time share one answer. */
+/** Concurrent lookups of a name share one answer. */
 function lookUpAnywhere(name: string): Promise<Addresses> {
   followNameServers();
   let answer = underWay.get(name);
@@ -53,8 +53,8 @@ function lookUpAnywhere(name: string): Promise<Addresses> {
 }
 
 /**
- * c-ares reads only once who the name servers are. A new resolver reads it anew, in 0.1 ms; when they have changed, also what is under
- * way is asked of the new ones.
+ * c-ares reads the list of name servers only once. A new resolver reads it again, in 0.1 ms. If the list has changed, pending
+ * lookups also go to the new servers.
  */
 function followNameServers(): void {
   const { getServers, Resolver, setServers } = process.getBuiltinModule("node:dns");
@@ -67,7 +67,7 @@ async function ask(name: string): Promise<Addresses> {
   return typeof answer === "string" && !serversFailed.has(answer) ? askSystem(name) : answer;
 }
 
-/** The answer to the last question for the system. */
+/** The latest lookup by the system's resolver, for which the next one waits. */
 let systemsLast: Promise<unknown> = Promise.resolve();
 
 function askSystem(name: string): Promise<Addresses> {

@@ -1,6 +1,6 @@
-// Probes on a silent connection, spaced as Redis has them: the first after some time without traffic, then two more, a third of that
-// time apart. Bun sets the time before the first alone, and then sends ten, one a second: a client that is out of reach for longer,
-// behind a network that comes back, would lose its connection.
+// TCP keepalive probes, spaced as in Redis: the first after the idle time, then two more at intervals of a third of that time. Bun
+// sets only the idle time, and then sends ten probes a second apart, so a client would lose its connection in a longer network
+// outage.
 
 import { type OpenSocket, setTcpOption } from "./tcp-option.ts";
 

@@ -1,7 +1,7 @@
-// A socket that can be closed while it is still connecting. `Bun.connect` gives nothing to close until it is open, and the kernel goes on
-// trying for two minutes: with a peer that does not answer, descriptors piled up until there were none left. A socket of Node's can be
-// destroyed at any time. Inside it is one of Bun's, which is taken over when it opens: Node's own keeps what it could not write, and
-// links have to know.
+// A socket that can be closed while it is still connecting. `Bun.connect` returns nothing to close until the socket is open, and
+// the kernel retries for two minutes, so a silent peer used up all descriptors. A Node socket can be destroyed at any time. It
+// wraps a Bun socket, which is taken over once it opens, because the Node socket buffers what it could not write, and links must
+// know what was written.
 
 import type { Socket, SocketHandler } from "bun";
 import type { Socket as NodeSocket } from "node:net";
@@ -22,7 +22,7 @@ export class OpeningSocket {
     handler: SocketHandler<unknown>,
     failed: (error: unknown) => void,
   ) {
-    // Loaded here, for Node's streams take 8 ms and 4 MB, which a node without others does without.
+    // Loaded lazily: Node's streams take 8 ms and 4 MB, which a single node does not need.
     const { Socket } = process.getBuiltinModule("node:net");
     this.#socket = new Socket();
     this.#socket.once("error", (error) => {
@@ -36,7 +36,7 @@ export class OpeningSocket {
     try {
       this.#socket.connect({ host: address, port });
     } catch (error) {
-      // An impossible port, which is told like any other failure.
+      // An invalid port, which is reported like any other failure.
       this.#socket.destroy(error instanceof Error ? error : new Error(String(error)));
     }
   }

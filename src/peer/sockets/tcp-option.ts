@@ -12,8 +12,8 @@ export function setTcpOption({ fd }: OpenSocket, option: TcpOption, wanted: numb
 }
 
 /**
- * Acknowledges what has come so far now. Otherwise that goes with the next answer, or after 40 ms; who has yet to get it may hold back what it
- * wants to say next (Nagle's algorithm).
+ * Acknowledges the received data now. Otherwise the ACK goes with the next reply or after 40 ms, and until then the sender may
+ * hold back its next data (Nagle's algorithm).
  */
 export function acknowledgeNow(socket: OpenSocket): void {
   setTcpOption(socket, "quickAcknowledgement", 1);

@@ -1,7 +1,7 @@
-// The entries by which all shards come to the same users, function libraries and change feeds (keyspace/definition-versions.ts).
+// The entries that give all shards the same users, function libraries and change feeds (keyspace/definition-versions.ts).
 //
-//   RAFT.DEFINE begin                                                   from here on this shard notes which changes are the newest
-//   RAFT.DEFINE hear { kind name time shard present text } …            what another shard has; older than what is here, it is void
+//   RAFT.DEFINE begin                                                   this shard starts to record a version for each definition
+//   RAFT.DEFINE hear { kind name time shard present text } …            another shard's definitions; older ones than the local are ignored
 //
 // Once a database has been pinned, each `hear` begins with `pins epoch:mask`, for shards that own no slots and so took no part in that.
 

@@ -1,14 +1,14 @@
 // How often keys are used, for the policies that evict what is used least: Redis' counter of 8 bits, which grows with the logarithm
-// of the accesses and shrinks with the minutes without any. It needs no room of its own: it is the fraction of the time of the
-// last access, whose whole part stays what it is.
+// of the accesses and shrinks with the minutes without any. It needs no memory of its own:
+// it is stored in the fractional part of the time of the last access.
 //
 //   accessedMs   1790000000000.  01100100        41 bits of milliseconds, then the counter; the 53 of a double last until the year 3084
 //
-// As that time, it is each node's own: chance decides whether an access counts.
+// Like that time, it is not replicated: whether an access counts is random.
 
 import { SeededRandom } from "../base/random.ts";
 
-/** Of a new key: it has to have a chance to be used again. */
+/** The counter of a new key, so that it is not evicted before it can be used again. */
 const frequencyOfNew = 5;
 const frequencyMax = 255;
 const scale = 256;
@@ -17,7 +17,7 @@ const minuteMs = 60_000;
 export interface FrequencyOptions {
   /** The higher, the more accesses the counter tells apart, and the slower it grows. */
   readonly logFactor: () => number;
-  /** Minutes without access after which it loses one; 0 for never. */
+  /** The idle minutes after which the counter drops by one; 0 for never. */
   readonly decayMinutes: () => number;
 }
 

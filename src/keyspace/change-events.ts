@@ -4,9 +4,9 @@
 import type { ValueType } from "../values/value.ts";
 
 /**
- * `changed` is a change of the value, `emptied` one that took the last element, and the key with it; `removed` is what DEL does,
- * `evicted` what makes room.
- * `expired` comes when the key is freed, which may be after a later command of the same entry.
+ * `changed`: the value has changed. `emptied`: the last element was removed, and the key with it. `removed`: deleted, as by DEL.
+ * `evicted`: deleted to free memory. `expired` is announced when the key is freed, which may be after a later command of the same
+ * entry.
  */
 export type KeyChange =
   "created" | "changed" | "emptied" | "removed" | "expired" | "evicted" | "deadlineSet" | "deadlineCleared";
@@ -27,7 +27,10 @@ export class ChangeEvent {
   change: KeyChange = "changed";
   dbIndex = 0;
   key = "";
-  /** What notifications call it, where neither the kind of change nor the command tells; "" for a change that has no name. */
+  /**
+   * The name of the keyspace notification, if neither the kind of change nor the command determines it; "" for a change without
+   * one.
+   */
   event: string | undefined = undefined;
   origin: ChangeOrigin = "command";
   /** The type of the value, if a command has created the key or has deleted it first (`Database.setAnew`). */

@@ -1,4 +1,4 @@
 // How many databases a keyspace has.
 
-/** The same on all nodes, as whatever decides what a logged command does must be. */
+/** The same on all nodes, because the result of a logged command depends on it. */
 export const databaseCount = 16;

@@ -1,13 +1,14 @@
-// Which change of each user and each function library is the newest, where several shards have them in common. Each shard notes that of its
-// own changes, and of those that it hears of. The higher edition wins, so all shards come to the same whatever comes late, twice or in another order:
+// The version of each definition that the shards share, such as a user or a function library. Each shard records the versions of
+// its own changes, and of those that it learns from other shards. The higher version wins, so all shards converge even if gossip
+// arrives late, twice or out of order. Versions are ordered by:
 //
-//   the time of the log in which it was made, but later than what it changed      then, of two at once, the name of the shard
+//   the log time of the change, raised above that of the version it replaces      then, on a tie, the id of the shard
 //
-// What is gone has an edition too, for good: else a message from before would bring it back.
+// A deleted definition keeps its version forever, or an older message would bring it back.
 
 import type { DefinitionKind } from "./definitions.ts";
 
-/** Those that all shards have in common: scripts are told to each by its clients. */
+/** The kinds of definition that all shards share. Scripts are not among them: clients load those on each shard. */
 export const sharedKinds = [
   "library",
   "user",
@@ -15,18 +16,18 @@ export const sharedKinds = [
   "index",
   "alias",
 ] as const satisfies readonly DefinitionKind[];
-/** One of them. */
+/** A kind of definition that all shards share. */
 export type SharedKind = (typeof sharedKinds)[number];
 
-/** What orders two changes of the same. */
+/** Orders two changes of the same definition. */
 export interface DefinitionVersion {
   /** Milliseconds since 1970. */
   readonly atMs: number;
-  /** Id of the shard in whose log it was made. */
+  /** The shard in whose log the change was made. */
   readonly shardId: string;
 }
 
-/** A change with the name of what it has changed. */
+/** A version with the kind and name of its definition. */
 export interface NamedVersion extends DefinitionVersion {
   readonly kind: SharedKind;
   readonly name: string;
@@ -39,18 +40,18 @@ export function isShared(kind: string): kind is SharedKind {
   return sharedKinds.some((shared) => shared === kind);
 }
 
-/** All operations are O(1) but `after`. */
+/** All operations except `after` are O(1). */
 export class DefinitionVersions {
   /** The newest last. */
   readonly #versions = new Map<string, NamedVersion>();
-  /** Moves with every change; of this node alone. */
+  /** Rises with every change. Not replicated. */
   revision = 0;
 
   get size(): number {
     return this.#versions.size;
   }
 
-  /** Something is changed by an entry of the shard's own log, at `nowMs` by its clock. */
+  /** Records a change by an entry of this shard's own log, at `nowMs` by the log's clock. */
   changed(kind: SharedKind, name: string, nowMs: number, shardId: string): void {
     const known = this.#versions.get(`${kind} ${name}`);
     this.take(kind, name, { atMs: Math.max(nowMs, (known?.atMs ?? 0) + 1), shardId });
@@ -60,21 +61,21 @@ export class DefinitionVersions {
     return this.#versions.get(`${kind} ${name}`);
   }
 
-  /** Whether a change is newer than what is here. */
+  /** Whether the version is newer than the local one. */
   isNewer(kind: SharedKind, name: string, { atMs, shardId }: DefinitionVersion): boolean {
     const known = this.#versions.get(`${kind} ${name}`);
     if (known === undefined) return true;
     return atMs === known.atMs ? shardId > known.shardId : atMs > known.atMs;
   }
 
-  /** What is here is of this edition from now on. */
+  /** Sets the local version of a definition. */
   take(kind: SharedKind, name: string, { atMs, shardId }: DefinitionVersion): void {
     const key = `${kind} ${name}`;
     this.#versions.delete(key);
     this.#versions.set(key, { kind, name, atMs, shardId, revision: ++this.revision });
   }
 
-  /** What has changed behind `revision`, oldest first. */
+  /** The versions that were set after `revision`, oldest first. */
   *after(revision: number): Generator<NamedVersion, void, undefined> {
     if (revision === this.revision) return;
     for (const version of this.#versions.values()) if (version.revision > revision) yield version;

@@ -1,9 +1,9 @@
-// Which keys are to go when memory runs out. As in Redis a sample decides: of so many keys drawn for each that has to go, the
-// worst ones go, which takes the same time however many there are. They are judged in groups and not one by one:
-// so no key goes that is not among the worst of a fair number.
+// Chooses the keys to evict. As in Redis, it samples a number of keys for each key to evict and takes the worst, so the time does
+// not depend on the number of keys. Keys are compared in groups rather than one by one, so every evicted key is among the worst of
+// a large sample.
 //
-// Only the leader chooses, by the times of access that it knows. What it has chosen it writes to the log by name, and every
-// replica removes that.
+// Only the leader chooses, by the access times that it knows. It writes the names of the chosen keys to the log, and every replica
+// removes them.
 
 import type { Random } from "../base/random.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
@@ -11,7 +11,7 @@ import type { KeyEntry } from "./key-entry.ts";
 import { sizeOfKey } from "./key-memory.ts";
 import type { Keyspace } from "./keyspace.ts";
 
-/** Redis' words. */
+/** The policies, as Redis names them. */
 export type EvictionPolicy =
   | "volatile-lru"
   | "volatile-lfu"
@@ -23,17 +23,17 @@ export type EvictionPolicy =
 
 export interface EvictionRequest {
   readonly policy: EvictionPolicy;
-  /** Keys looked at for each that goes, at least 1. */
+  /** The keys sampled for each evicted key, at least 1. */
   readonly samples: number;
   readonly random: Random;
   /** Wall clock, for access frequencies. */
   readonly nowMs: number;
-  /** So much memory is to become free, at the cost of `countMax` keys at most. */
+  /** The memory to free, by evicting at most `countMax` keys. */
   readonly bytes: number;
   readonly countMax: number;
 }
 
-/** Keys of one database that are to go. */
+/** The keys to evict from one database. */
 export interface Victims {
   readonly dbIndex: number;
   readonly keys: string[];
@@ -42,16 +42,16 @@ export interface Victims {
 interface Candidate {
   readonly dbIndex: number;
   readonly entry: KeyEntry;
-  /** The lowest goes first. */
+  /** The key with the lowest worth is evicted first. */
   readonly worth: number;
 }
 
-/** How many keys go at most after one comparison. */
+/** The most keys that are chosen from one sample. */
 const groupSize = 32;
 /** Above any time in milliseconds that a clock will show. */
 const frequencyWeight = 2 ** 42;
 
-/** The keys that are to go, by database; none when the policy leaves nothing to evict. 6 µs a key with a million of them, on two busy cores. */
+/** The keys to evict, by database; none if the policy allows none. 6 µs a key with a million keys, on two busy cores. */
 export function chooseVictims(keyspace: Keyspace, request: EvictionRequest): Victims[] {
   const isVolatile = request.policy.startsWith("volatile");
   const sizes = keyspace.databases.map((database) => (isVolatile ? database.volatileSize : database.size));
@@ -67,7 +67,7 @@ export function chooseVictims(keyspace: Keyspace, request: EvictionRequest): Vic
     const countMax = Math.min(request.countMax, before + groupMax);
     for (let at = 0; at < candidates.length && chosen.size < countMax && bytes < request.bytes; at++) {
       const { dbIndex, entry } = candidates[at]!;
-      // Drawn twice, or before.
+      // Already chosen from this sample or an earlier one.
       if (chosen.has(entry.id)) continue;
       chosen.add(entry.id);
       bytes += sizeOfKey(entry);
@@ -79,7 +79,7 @@ export function chooseVictims(keyspace: Keyspace, request: EvictionRequest): Vic
   return [...victims.values()];
 }
 
-/** Keys drawn evenly from those that the policy is about, of which each database has as many as `sizes` says. */
+/** A uniform sample of the keys that the policy may evict; `sizes` has their count in each database. */
 function drawCandidates(
   { databases, feeds, frequency }: Keyspace,
   request: EvictionRequest,
@@ -107,6 +107,6 @@ function worthOf(
   if (policy.endsWith("lru")) return accessedMs;
   if (policy.endsWith("ttl")) return expireAtMs;
   if (policy.endsWith("random") || frequency === null) return 0;
-  // Of those that are used as rarely, the one that was used longer ago.
+  // Among keys with the same frequency, the least recently used is evicted first.
   return frequency.at(accessedMs, nowMs) * frequencyWeight + accessedMs;
 }

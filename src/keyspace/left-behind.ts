@@ -1,22 +1,22 @@
-// How much of the runtime's own memory keys have let go of: objects and long texts. Blocks and tables are given back by the
-// keyspace, but this only by a full collection, for which the runtime sees no reason in a process that shrinks. Like that memory the count
-// is the whole process's, and nothing that replicas share depends on it.
+// Counts the heap memory (objects and long strings) that keys no longer use. The keyspace frees its blocks and tables itself, but
+// heap memory is freed only by a full collection, which the runtime does not start in a shrinking process. The count is for the
+// whole process, and no replicated state depends on it.
 
 import { dataBytesOf, overheadBytesOf, type Value } from "../values/value.ts";
 
 let totalBytes = 0;
 
-/** About so many since the process began. */
+/** The approximate total since the process started. */
 export function bytesLeftBehind(): number {
   return totalBytes;
 }
 
-/** A value that lay in no block is its key's no more. */
+/** Counts a value on the heap that its key no longer holds. */
 export function leaveValue(value: Value): void {
   totalBytes += dataBytesOf(value) + overheadBytesOf(value);
 }
 
-/** A command has used so much temporary memory. */
+/** Counts the temporary memory that a command has used. */
 export function leaveBytes(bytes: number): void {
   totalBytes += bytes;
 }

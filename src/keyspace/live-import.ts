@@ -1,11 +1,11 @@
-// The keyspace of a cluster that takes over the data of another server while that one goes on serving: its commands alone say
-// what happens, also when keys end. A deadline that comes here while they are still on their way must end nothing, as one of them may
-// prolong it.
+// The state of a live import, in which the cluster copies the data of another server that continues to serve. Only that server's
+// commands change the data, and that includes expiry: a key whose TTL runs out here must stay, because a command in transit may
+// extend the TTL.
 
-/** How far the data have followed. Part of the state, so that data and position agree whatever is interrupted. */
+/** The progress of the import. It is replicated state, so the data and the position agree after any interruption. */
 export interface LiveImport {
-  /** Who may bring commands; changes with each connection of the import, so that nothing comes late from an earlier one. */
+  /** Who may send commands. It changes with each connection of the import, so late commands of an earlier one are refused. */
   readonly importer: string;
-  /** Where the import stands, in its own words; "" when the data are not those of any moment, and must come anew. */
+  /** The position, in the importer's own format; "" if the data are inconsistent and must be loaded again. */
   readonly position: string;
 }

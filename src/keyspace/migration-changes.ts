@@ -5,7 +5,10 @@ import type { Timeline } from "./timeline.ts";
 
 /** Subscribed while the keyspace is one of several shards. */
 export class MigrationChanges implements ChangeSubscriber {
-  /** By the id of an outgoing stepwise migration that this node drives; each hears of its own keys. No replicated state may depend on them. */
+  /**
+   * By the id of an outgoing stepwise migration that this node drives; each gets the changes of its own keys. No replicated state
+   * may depend on them.
+   */
   readonly watchers = new Map<string, ChangeSubscriber>();
   readonly #timeline: Timeline;
 

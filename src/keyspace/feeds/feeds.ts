@@ -71,7 +71,7 @@ export class Feeds implements ChangeSubscriber {
     this.named = [];
   }
 
-  /** To be called when keys have entered database 0 without being noted. */
+  /** To be called when keys have entered database 0 without a change event. */
   forgetStreamKeys(): void {
     this.#streamKeys.clear();
   }

@@ -1,22 +1,22 @@
-// Keys as they were before they changed, until a snapshot has come to them. Under load those are millions, so they lie in blocks as live
-// ones do: as objects they had the node stand still for a quarter of a second at a time.
+// The old values of keys that have changed before a snapshot in progress reached them. Under load there are millions, so they are
+// stored in blocks like live keys: as objects they stalled the node for a quarter of a second at a time.
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { KeyEntry, type WrittenKey } from "../key-entry.ts";
 import { KeyStore } from "../table/key-store.ts";
 import type { NewValue, Value } from "../../values/value.ts";
 
-/** Keys with different names, which come in any order and leave oldest first. */
+/** Keys with different names, which are added in any order and taken oldest first. */
 export class KeptKeys {
   /**
-   * To be discarded in the end. Its order of creation is empty: rows stand in the heap by their sequence in the place of a deadline, and
-   * have that in the place of their last access.
+   * To be discarded at the end. Its creation order is unused: the expiry heap orders the rows by their sequence, and a row's
+   * access time holds its expiry time.
    */
   readonly store = new KeyStore();
   /** The row of the key that was taken last, whose long text may still be read; 0 before the first. */
   #takenRow = 0;
 
-  /** Of the oldest; Infinity when there is none. */
+  /** The sequence of the oldest key; Infinity if there is none. */
   get firstSequence(): number {
     return this.store.deadlines.firstMs;
   }
@@ -25,7 +25,7 @@ export class KeptKeys {
     return this.store.table.rowOf(key) !== 0;
   }
 
-  /** Keeps `entry` as it is, with a `value` that nobody changes any more. */
+  /** Keeps `entry` as it is, with a `value` that is no longer changed. */
   add(entry: KeyEntry, value: NewValue): void {
     const { deadlines, records, rows, table } = this.store;
     const row = rows.add(entry.version, entry.sequence, entry.expireAtMs);
@@ -35,7 +35,7 @@ export class KeptKeys {
     deadlines.push(row, entry.sequence);
   }
 
-  /** Takes out the oldest; there is one. The result is valid until the next call. */
+  /** Removes and returns the oldest key, which must exist. The result is valid until the next call. */
   takeFirst(): WrittenKey {
     const { deadlines, records, rows, table } = this.store;
     if (this.#takenRow !== 0) {

@@ -1,4 +1,4 @@
-// Whose slots a snapshot has, without its keys.
+// Reads a snapshot's shard, pins and definitions without loading its keys.
 
 import type { Pins } from "../../sharding/state/pins.ts";
 import type { PartSteps } from "../../values/collections/collection.ts";
@@ -7,7 +7,7 @@ import { Keyspace } from "../keyspace.ts";
 import { stateParts } from "./part-table.ts";
 import { ChunkReader, LongTexts } from "./snapshot-chunk.ts";
 
-/** What the state of these chunks knows of slots and cross-shard transactions; null where its cluster has all slots. Throws a SnapshotFormatError. */
+/** The shard state in these chunks, with its cross-shard transactions; null for an unsharded cluster. Throws a SnapshotFormatError. */
 export function shardIn(chunks: Iterable<Uint8Array>): Shard | null {
   return withParts(chunks, ["shard", "transactions"]).shard;
 }

@@ -1,4 +1,5 @@
-// What a shard knows of its slots and of their moves, as numbers and texts for snapshots and digests; see sharding/state/shard.ts.
+// A shard's slot table, remote shards and slot migrations, as numbers and texts for snapshots and digests; see
+// sharding/state/shard.ts.
 
 import { ChangeRecord } from "../../sharding/state/change-record.ts";
 import type { IncomingStage, OutgoingStage } from "../../sharding/state/migration.ts";
@@ -10,13 +11,16 @@ import { anyInteger, more } from "../../values/collections/collection.ts";
 import type { Keyspace } from "../keyspace.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
-/** A shard that has left stands among the others, with gossip that nothing can be newer than. So does a lost one, with its successor after its id. */
+/**
+ * A shard that has left is written among the remote shards, with the highest possible `asOf`. So is a lost shard, with its
+ * successor after its id.
+ */
 const departedAge = MAX_SAFE_INTEGER;
 const nowhere = "0/0/-:0";
 const outgoingStages: readonly OutgoingStage[] = ["copying", "fenced", "released", "cancelled"];
 const incomingStages: readonly IncomingStage[] = ["staging", "accepted", "refused"];
 
-/** Writes what there is only where there are several shards. Pauses after every few texts. */
+/** Writes nothing for an unsharded cluster. Pauses after every few texts. */
 export function* writeShard({ shard }: Keyspace, writer: PartWriter): Generator<void, void, void> {
   if (shard === null) return;
   writer.text(shard.id);
@@ -121,7 +125,7 @@ function* writeIncoming({ incomingMigrations }: Shard, writer: PartWriter): Gene
   }
 }
 
-/** Reads what `writeShard` wrote into a keyspace that is all of its cluster. */
+/** Reads what `writeShard` wrote into a keyspace without a shard. */
 export function* readShard(begin: PartReader, keyspace: Keyspace): PartSteps<void> {
   const shard = new Shard(begin.text(), begin.text());
   let reader = begin;

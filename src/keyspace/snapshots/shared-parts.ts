@@ -1,5 +1,5 @@
-// Definitions, settings, waiting commands and whom the data follow as numbers and texts, for snapshots and digests: what replicas share beside the keys.
-// Each is written only when there are any, so that builds that do not know it can read what they need.
+// Definitions, settings, limits, blocked commands and the live import, as numbers and texts for snapshots and digests. Each part
+// is written only if it is present, so that a build that does not know a part can read every state without it.
 
 import type { PartReader, PartSteps, PartWriter } from "../../values/collections/collection.ts";
 import { anyInteger, more } from "../../values/collections/collection.ts";
@@ -95,14 +95,14 @@ export function* readSettings(first: PartReader, { settings }: Keyspace): PartSt
   }
 }
 
-/** Writes what there is only while the data follow another server's. */
+/** Writes the importer and the position of a live import. */
 export function* writeLiveImport({ following }: Keyspace, writer: PartWriter): Generator<void, void, void> {
   writer.text(following?.importer ?? "");
   writer.text(following?.position ?? "");
   yield;
 }
 
-/** Reads what `writeLiveImport` wrote into a keyspace that follows nobody. */
+/** Reads what `writeLiveImport` wrote into a keyspace without a live import. */
 export function* readLiveImport(first: PartReader, keyspace: Keyspace): PartSteps<void> {
   const reader = yield* more(first);
   keyspace.following = { importer: reader.text(), position: reader.text() };
@@ -174,7 +174,7 @@ export function* writeWaiters({ waiters }: Keyspace, writer: PartWriter): Genera
     writer.number(valueTypeNames.indexOf(wait.type));
     writer.number(wait.group === null ? 0 : 1);
     writer.text(wait.group ?? "");
-    // Without an end: -1.
+    // -1 for no timeout.
     writer.number(wait.deadlineMs === Infinity ? -1 : wait.deadlineMs);
     for (const texts of [wait.keys, wait.args]) {
       writer.number(texts.length);
@@ -186,13 +186,13 @@ export function* writeWaiters({ waiters }: Keyspace, writer: PartWriter): Genera
   }
 }
 
-/** Reads what `writeWaiters` wrote into a keyspace in which nobody waits. */
+/** Reads what `writeWaiters` wrote into a keyspace without blocked clients. */
 export function* readWaiters(first: PartReader, { waiters }: Keyspace): PartSteps<void> {
   waiters.term = first.integer("term of a waiter", 0, MAX_SAFE_INTEGER);
   let reader = first;
   for (let count = first.integer("count of waiters", 0, MAX_SAFE_INTEGER); count > 0; count--) {
     reader = yield* more(reader);
-    // Below feature level 9 ids pass 2^53 at log index 2^33, and neighbours are rounded to the same.
+    // Below feature level 9 ids pass 2^53 at log index 2^33, and adjacent ids are rounded to the same number.
     const id = reader.integer("number of a waiter", 1, Number.MAX_VALUE);
     const dbIndex = reader.integer("database", 0, databaseCount - 1);
     const noMemory = reader.integer("flag", 0, 1) === 1;

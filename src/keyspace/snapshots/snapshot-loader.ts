@@ -28,10 +28,10 @@ const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
   ...typeRecords.map(({ snapshot }) => snapshot.layouts),
 );
 
-/** Who gets the keys of one database. */
+/** Receives the keys of one database. */
 export interface KeyReceiver {
   readonly index: number;
-  /** Of the keys so far. */
+  /** The highest sequence of the keys so far. */
   readonly lastSequence: number;
   /** False when the key is there already. */
   restore(key: StoredKey, accessedMs: number): boolean;
@@ -55,8 +55,8 @@ interface Head {
 }
 
 /**
- * Fills an empty keyspace from the chunks, one call a chunk so that other work can go on between them. The keyspace is of
- * use after `finish` and not before; after a {@link SnapshotFormatError}, never.
+ * Fills an empty keyspace from the chunks, one chunk per call, so that other work can run in between. The keyspace is usable only
+ * after `finish`, and never after a {@link SnapshotFormatError}.
  */
 export class KeyspaceLoader {
   /** Set it before the first chunk, and values that cannot be decoded go there instead of ending the load. That is slower. */
@@ -67,13 +67,13 @@ export class KeyspaceLoader {
   readonly #longTexts = new LongTexts();
   #head: Head | null = null;
   #partial: PartialKey | null = null;
-  /** What is being read beside the keys, if its chunks go on. */
+  /** The part other than keys that is being read, if it continues in the next chunk. */
   #part: { readonly kind: string; readonly steps: PartSteps<void> } | null = null;
   readonly #partsRead = new Set<string>();
   #chunkCount = 0;
   #hasEnded = false;
 
-  /** `databases` get the keys, if it is not the keyspace that wants them. */
+  /** `databases` receive the keys instead of the keyspace, if given. */
   constructor(
     keyspace: Keyspace,
     parts: readonly StatePart[],
@@ -167,7 +167,7 @@ export class KeyspaceLoader {
     }
   }
 
-  /** Restores the key with its value; false when the chunk ends in its midst. */
+  /** Restores the key with its value; false if the value continues in the next chunk. */
   #readCollection(form: number, loading: LoadingKey, reader: ChunkReader): boolean {
     const read = collectionReaders[form];
     if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
@@ -178,7 +178,7 @@ export class KeyspaceLoader {
     return step.done === true;
   }
 
-  /** Reads on in the next chunk; false when that ends in the midst of the collection as well. */
+  /** Continues the value in the next chunk; false if it does not end there either. */
   #completePartial(partial: PartialKey, reader: ChunkReader): boolean {
     const step = namingKey(partial, () => partial.steps.next(reader));
     if (step.done !== true) return false;

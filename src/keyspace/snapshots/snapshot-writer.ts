@@ -27,7 +27,7 @@ export interface KeySource {
   readonly isStable?: true;
   /** The next key, oldest first; undefined after the last. */
   next(): WrittenKey | undefined;
-  /** The value of `key`, which came last, is written in several steps; null when it has been. */
+  /** Called with the last key while its value is written in several steps, and with null when that is done. */
   hold(key: StoredKey | null): void;
 }
 
@@ -52,7 +52,7 @@ export function* chunksOfState(
   }
 }
 
-/** Keys of a keyspace as if there were no others, and nothing beside them. It must not change meanwhile. */
+/** Writes a snapshot of only these keys, without any other state. The keys must not change meanwhile. */
 export function* chunksOfKeys(
   keyspace: Pick<Keyspace, "clockMs" | "revision">,
   databases: readonly KeySource[],
@@ -89,7 +89,7 @@ function* contentChunks(
   writer: ChunkWriter,
 ): Generator<Uint8Array, void, undefined> {
   const first = [...headChunks(keyspace, databases, writer)];
-  // These go last, but they are not kept when they change.
+  // These parts come last, but are encoded or frozen now, because their old contents are not kept when they change.
   const last: Iterable<Uint8Array>[] = [];
   const begun: Generator<void, void, void>[] = [];
   try {
@@ -121,7 +121,7 @@ function* partChunks(
 function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Array, void, undefined> {
   let before: StoredKey | null = null;
   for (let entry = database.next(); entry !== undefined; entry = database.next()) {
-    // The bytes of a text go from where they lie into the chunk.
+    // A string's bytes are copied straight from its record into the chunk.
     const value = entry.isText ? "" : entry.value;
     if (before === null) writer.number(database.index);
     writeHead(writer, entry, value, before);
@@ -148,7 +148,7 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
   if (!writer.isEmpty) yield* writer.take("keys");
 }
 
-/** All but the value. */
+/** Writes everything about a key except its value. */
 function writeHead(writer: ChunkWriter, entry: WrittenKey, value: Value, before: StoredKey | null): void {
   const { expireAtMs } = entry;
   const form = recordOf(value).snapshot.formOf(value);

@@ -15,7 +15,7 @@ export interface StatePart {
   readonly freezes?: true;
   isPresent(keyspace: Keyspace): boolean;
   write(keyspace: Keyspace, writer: PartWriter, parts: readonly StatePart[]): Generator<void, void, void>;
-  /** What a digest covers in the place of `write`, which may be at work for a snapshot. */
+  /** Used for a digest instead of `write`, which may be in use for a snapshot. */
   digest?(keyspace: Keyspace, writer: PartWriter, parts: readonly StatePart[]): void;
   read(reader: PartReader, keyspace: Keyspace, parts: readonly StatePart[]): PartSteps<void>;
 }

@@ -48,7 +48,7 @@ export interface Prospect {
   readonly nodeId: NodeId;
 }
 
-/** From the start of the process to its end; a node is a member of one cluster at a time. */
+/** Lives as long as the process; a node is a member of one cluster at a time. */
 export class NodeLife implements LifePort {
   readonly leaders = new LeaderHistory();
   readonly #options: ClusterNodeOptions;
@@ -88,7 +88,7 @@ export class NodeLife implements LifePort {
     return this.#member;
   }
 
-  /** Whether a member has its data is not known here. */
+  /** Does not tell whether a member has loaded its data. */
   get state(): NodeState {
     return this.#state;
   }
@@ -221,7 +221,7 @@ export class NodeLife implements LifePort {
     this.#options.events.changed();
   }
 
-  /** As `MembershipPort.leave`; `remove` has the others take this node out, if there are any. */
+  /** As `MembershipPort.leave`; `remove` has the other members, if there are any, remove this node. */
   leave(remove: (done: Done) => void, done: Done): void {
     const member = this.#member;
     if (member === null || this.isLeaving || this.#left !== null) return done(errors.leavingAlready);

@@ -1,4 +1,4 @@
-// Listens for connections, decides whether there is room for each, and passes socket events on to its client.
+// Listens for connections, admits each one within `maxclients`, and passes socket events on to its client.
 
 import type { Socket, SocketHandler } from "bun";
 import { freedBytesMin, freeBytes } from "../base/free-bytes.ts";
@@ -106,7 +106,7 @@ export class Acceptor {
     socket.data = this.#server.adopt(accepted, refusal);
   }
 
-  /** Clients, and connections that are about to become some. */
+  /** Clients, and connections that are still in their TLS handshake. */
   get #placesTaken(): number {
     return this.#server.clientCount + (this.entrance?.newcomerCount ?? 0);
   }
@@ -115,7 +115,7 @@ export class Acceptor {
     return Math.min(this.#options.config.get("maxclients"), this.#options.clientsPossible);
   }
 
-  /** A handler threw, or the system reports a failed connection: the client goes, a mistake of ours is not hidden. */
+  /** A failed connection closes its client. An exception from one of our handlers is a bug, and is rethrown. */
   #socketFailed(socket: Socket<Client | null>, error: Error): void {
     if ("syscall" in error) {
       this.#server.logger.verbose(

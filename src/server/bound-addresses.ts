@@ -1,4 +1,4 @@
-// The addresses of `bind`, each listened on by a socket of its own, all at one port. What listens is its user's business.
+// Opens one listening socket for each address of `bind`, all on the same port. The caller supplies the kind of socket.
 
 import { isIpAddress } from "../base/ip-address.ts";
 import type { Logger } from "../base/logger.ts";
@@ -9,7 +9,7 @@ export class ListenError extends Error {
   override readonly name = "ListenError";
   readonly code: string;
 
-  /** `place` is what kind of socket it is to be, and where. */
+  /** `place` names the kind of socket and its address. */
   constructor(place: string, cause: unknown) {
     const code = codeOf(cause) ?? messageOf(cause);
     super(`Could not create server ${place}: ${code}`, { cause });
@@ -17,9 +17,9 @@ export class ListenError extends Error {
   }
 }
 
-/** What a machine answers that does not have the address. */
+/** The error for an address that this machine does not have. */
 const notAvailable = "EADDRNOTAVAIL";
-/** What it would answer when it does not speak the protocol, as Redis takes it; the runtime gives such an error no code. */
+/** Redis' error for an unsupported address family; the runtime gives that error no code. */
 const notSpoken = "EAFNOSUPPORT";
 /** With port 0 the kernel picks one for the first address; it may be taken on another. */
 const pickAttemptsMax = 10;
@@ -30,7 +30,7 @@ export interface BoundSocket {
 }
 
 export interface BindOptions<Socket extends BoundSocket> {
-  /** Redis' notation: `*` and `::*` are all addresses of a protocol, a leading `-` means "if there is such a one". */
+  /** Redis' notation: `*` and `::*` are all addresses of a protocol, a leading `-` means "if the address exists". */
   readonly bind: readonly string[];
   /** 0 lets the kernel pick one. */
   readonly port: number;
@@ -39,7 +39,7 @@ export interface BindOptions<Socket extends BoundSocket> {
   readonly open: (hostname: string, port: number) => Socket;
 }
 
-/** Listens on all of them, or throws ListenError and listens on none. Returns the sockets by their words in `bind`. */
+/** Listens on all addresses, or throws ListenError and listens on none. Returns the sockets by their words in `bind`. */
 export function listenOnAll<Socket extends BoundSocket>(options: BindOptions<Socket>): Map<string, Socket> {
   for (let attempt = 1; ; attempt++) {
     const opened = new Map<string, Socket>();
@@ -62,7 +62,7 @@ export function listenOnAll<Socket extends BoundSocket>(options: BindOptions<Soc
   }
 }
 
-/** Null when the address may be missing and is, or the machine does not speak its protocol. */
+/** Null if an optional address is missing, or the machine does not support its address family. */
 function listenOn<Socket extends BoundSocket>(
   word: string,
   port: number,

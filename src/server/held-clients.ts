@@ -37,7 +37,7 @@ export class HeldClients {
     return true;
   }
 
-  /** The client's command was taken, or the client has gone. The next time that it is held counts anew. */
+  /** The client's command was taken, or the client has disconnected. Its next wait gets the full timeout. */
   release(client: Client): void {
     if (this.#sinceMs.size > 0) this.#sinceMs.delete(client);
   }

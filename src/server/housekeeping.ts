@@ -10,11 +10,11 @@ import type { Server } from "./server.ts";
 
 /** Between two rounds of housekeeping: idle clients, soft limits, samples for rates. */
 const housekeepingMs = 250;
-/** The same while nobody wants anything: each round wakes the process and opens files, which takes 0.5 ms then. */
+/** The interval while the node is idle: each round wakes the process and opens files, which then takes 0.5 ms. */
 const restMs = 5000;
-/** More of its files than this a node that nobody uses does not keep in memory. It works with 20 MB. */
+/** An idle node releases its mapped files if more than this is resident. It needs 20 MB to work. */
 const idleFileBytesMax = 32 * 1024 * 1024;
-/** From here on that counts for little, and to tell what it has of them the system looks at all of its pages: 60 ms for 4 GB. */
+/** In a larger process mapped files matter little, and measuring them makes the system scan all pages: 60 ms for 4 GB. */
 const largeProcessBytes = 512 * 1024 * 1024;
 
 export interface HousekeepingOptions extends ServerOptions {

@@ -1,4 +1,4 @@
-// Everything that this process listens on, as the options say: the port, the one for encrypted connections, the unix socket.
+// All sockets on which this process listens, as configured: the plain port, the TLS port and the unix socket.
 
 import type { SocketHandler } from "bun";
 import type { Logger } from "../base/logger.ts";
@@ -9,7 +9,7 @@ export interface ListenersOptions<Data> {
   readonly config: Config;
   readonly logger: Logger;
   readonly handlers: SocketHandler<Data>;
-  /** For connections that begin with a handshake; null where no certificate is. */
+  /** For the TLS port; null without a certificate. */
   readonly encrypted: SocketHandler<Data> | null;
 }
 
@@ -18,7 +18,7 @@ export class Listeners<Data> {
   readonly #plain: Listener<Data>;
   readonly #encrypted: Listener<Data> | null;
 
-  /** Listens on all of it, or throws ListenError and ends no better than a process that is about to end. */
+  /** Opens all sockets, or throws ListenError. Sockets that are already open then stay open, so the process must exit. */
   constructor({ config, logger, handlers, encrypted }: ListenersOptions<Data>) {
     const bind = config.get("bind");
     const port = config.get("port");
@@ -38,7 +38,7 @@ export class Listeners<Data> {
       : null;
   }
 
-  /** The port for everybody; that for encrypted connections when there is no other. */
+  /** The plain port, or the TLS port if there is no plain one. */
   get port(): number {
     return this.#plain.port === 0 ? this.tlsPort : this.#plain.port;
   }
@@ -53,7 +53,7 @@ export class Listeners<Data> {
     return (this.#encrypted ?? this.#plain).bound;
   }
 
-  /** Accepts no more; what is connected stays. */
+  /** Stops accepting; open connections stay. */
   stop(): void {
     this.#plain.stop();
     this.#encrypted?.stop();

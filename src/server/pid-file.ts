@@ -1,4 +1,4 @@
-// The file that holds the process id while the node runs. A node serves without it, and ends as it should when it cannot be removed.
+// The file that holds the process id while the node runs. A failure to write or remove it is only logged.
 
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -6,7 +6,7 @@ import type { Logger } from "../base/logger.ts";
 import { messageOf } from "../base/message-of.ts";
 import type { Config } from "../config/config.ts";
 
-/** Where a process in the background is looked for when `pidfile` does not say. */
+/** The pid file of a background process without `pidfile`. */
 const pathDefault = "/var/run/vlot.pid";
 
 /** "" for none. */
@@ -37,7 +37,7 @@ export class PidFile {
     }
   }
 
-  /** Leaves one alone that another process has written since. */
+  /** Keeps the file if another process has overwritten it. */
   remove(): void {
     if (!this.#isWritten || !existsSync(this.#path)) return;
     try {

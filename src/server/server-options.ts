@@ -26,37 +26,37 @@ export interface ServerOptions {
   readonly cluster: ClusterPort;
   readonly status: StatusSource;
   readonly dispatcher: Dispatcher;
-  /** Has `observer` hear what happens to keys; null for nobody. */
+  /** Sets the observer of changes to keys; null for none. */
   readonly observe: (observer: KeyspaceObserver | null) => void;
-  /** Lets the other nodes hear at once what is committed. */
+  /** Sends the commit index to the other nodes at once. */
   readonly announce: () => void;
   /** What is applied now happened before this process began. */
   readonly appliesPastEntries: () => boolean;
-  /** The client is gone: what it has under way needs no answer. */
+  /** The client has disconnected, so its pending commands need no answer. */
   readonly forget: (client: Client) => void;
   /** Ends the waiting of the client's command; see `ServerPort.unblockClient`. */
   readonly unblock: (client: Client, how: "timeout" | "error", done: (hasWaited: boolean) => void) => void;
   readonly pause: Pause;
   /** Takes a connection over as a link between nodes; null when it must be closed. */
   readonly acceptPeer: (connection: PeerConnection, hello: PeerHello) => ConnectionHandlers | null;
-  /** Sends all data on it as an RDB file, and ends it. */
+  /** Sends all data over the connection as an RDB file, and closes it. */
   readonly sendRdb: (connection: PeerConnection) => ConnectionHandlers;
   readonly shutdown: Shutdown;
   /** That of this process when left out. */
   readonly memory?: Memory;
   /** The one that this process runs on when left out. */
   readonly machine?: Machine;
-  /** Memory in which there is what files hold too. */
+  /** The resident pages of mapped files. */
   readonly mappedFiles: {
     release(): void;
-    /** Keeps the program's code there until the next `release`. Cheap while it does. */
+    /** Keeps the program's code resident until the next `release`. Cheap when repeated. */
     keepProgram(): void;
   };
   /** Lines of the log that could not be written. */
   readonly lostLogLines: () => number;
-  /** As INFO names who supervises the process. */
+  /** The process's supervisor, as INFO names it. */
   readonly supervisor: string;
-  /** Clients that the system has room for, whatever maxclients says. */
+  /** The most clients that the system's limits allow, regardless of maxclients. */
   readonly clientsPossible: number;
   /** CONFIG REWRITE: an error reply, or null when done. */
   readonly rewriteConfig: () => string | null;

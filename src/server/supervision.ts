@@ -1,15 +1,15 @@
-// What a supervisor hears of the node: systemd of a unit with Type=notify, how it is and when it serves; upstart of a job with `expect
-// stop`, the latter alone. A node serves when it has its data and knows its leader, or when it belongs to no cluster yet: then clients
-// can found one, or have it join.
+// Notifies the process's supervisor. systemd (Type=notify) gets the node's status and its readiness; upstart (`expect stop`) gets
+// only the readiness. A node is ready when it has loaded its data and knows its leader, or when it belongs to no cluster yet, so
+// that clients can bootstrap one or make it join.
 //
-// That may take as long as the others are away, or as there are data. systemd would end the service after a while: as long as the node
-// lives, it asks for more time.
+// That can take long, if other nodes are down or the data are large. systemd would stop the service after its timeout, so the node
+// keeps extending the timeout.
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { RaftStatus } from "../node/status.ts";
 
-/** `host`: the process that runs this node beside others (host/host.ts), and hears what systemd would. */
+/** `host`: the process that runs this node beside others (host/host.ts), which gets the same notifications as systemd. */
 export type Supervisor = "systemd" | "upstart" | "host";
 
 type ServiceManager = Exclude<Supervisor, "host">;
@@ -19,7 +19,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** What a supervisor leaves in the environment. */
 export const supervisorVariables = { systemd: "NOTIFY_SOCKET", upstart: "UPSTART_JOB" } as const;
 
-/** Who of those that `supervised` names has started this process, going by the environment; null for nobody. */
+/** The supervisor allowed by `supervised` that has started this process, judging by the environment; null for none. */
 export function supervisorOf(
   supervised: ServiceManager | "auto" | "no",
   env: Environment,
@@ -31,7 +31,7 @@ export function supervisorOf(
 }
 
 const pollIntervalMs = 100;
-/** For so long systemd is asked to wait for the next word. */
+/** The extension of systemd's timeout that is requested each time. */
 const timeoutMs = 60_000;
 
 export interface SupervisionOptions {
@@ -41,14 +41,14 @@ export interface SupervisionOptions {
   readonly status: () => RaftStatus;
   /** Sends lines to systemd; false when they were not taken. */
   readonly notify: (text: string) => boolean;
-  /** Stops this process until upstart lets it go on. */
+  /** Stops this process until upstart continues it. */
   readonly pause: () => void;
 }
 
-/** Speaks for one process, from the moment at which it listens to its end. */
+/** Sends the notifications of one process, from when it listens until it exits. */
 export class Supervision {
   readonly #options: SupervisionOptions;
-  /** Has begun, and waits for nothing. */
+  /** The node is ready and the supervisor knows it, so polling has stopped. */
   #isIdle = false;
   #isReady = false;
   #told = "";
@@ -73,7 +73,7 @@ export class Supervision {
     if (this.#options.supervisor === "systemd") this.#options.notify("STOPPING=1\n");
   }
 
-  /** Looks again until the node serves: some of what that takes comes without anybody saying so. */
+  /** Polls until the node is ready, because not every step towards that raises an event. */
   #poll(): void {
     const { clock, logger, supervisor, pause } = this.#options;
     const status = this.#options.status();
@@ -87,7 +87,7 @@ export class Supervision {
     if (supervisor === "upstart") pause();
   }
 
-  /** Tells systemd what is new; false when that was not taken. */
+  /** Sends systemd any change of status; false if sending failed. */
   #tell(status: RaftStatus, serves: boolean): boolean {
     const state = describe(status);
     const fields = this.#isReady ? [] : serves ? ["READY=1"] : this.#extension();

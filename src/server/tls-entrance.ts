@@ -1,5 +1,5 @@
-// Where encrypted connections come in. Each has a moment for its handshake and counts as a client meanwhile; what does not come through it
-// costs nobody else anything, and leaves a line in the log with its address and the reason.
+// Accepts TLS connections. Each has a short time for its handshake, and counts as a client meanwhile. A failed handshake affects
+// no other connection, and is logged with the address and the reason.
 
 import type { X509Certificate } from "node:crypto";
 import type { Socket, SocketHandler } from "bun";
@@ -17,7 +17,7 @@ type ClientConnection = Socket<Client | null>;
 
 /** How long a handshake may take. */
 const handshakeMsMax = 5000;
-/** Lines about refused connections in one second; of more only their number is told. */
+/** The most log lines about refused connections per second; further ones are only counted. */
 const linesPerSecondMax = 5;
 
 export interface EntranceOptions {
@@ -26,7 +26,7 @@ export interface EntranceOptions {
   readonly security: Security;
   /** What happens on a connection that has come in. */
   readonly handlers: SocketHandler<Client | null>;
-  /** Whether there is room for one more. */
+  /** Whether another connection may be accepted. */
   readonly hasCapacity: () => boolean;
   /** The handshake is done: the connection can be used. */
   readonly opened: (socket: ClientConnection, encryption: Encryption) => void;
@@ -42,7 +42,7 @@ export class TlsEntrance {
   readonly #handlers: SocketHandler<Client | null>;
   /** Those whose handshake is under way. */
   readonly #newcomers = new Map<ClientConnection, Newcomer>();
-  /** Of the second that began then. */
+  /** The start of the current second, and the lines in it. */
   #linesSinceMs = 0;
   #lines = 0;
 
@@ -65,20 +65,20 @@ export class TlsEntrance {
     };
   }
 
-  /** For the port on which nothing else is spoken. */
+  /** For the TLS-only port. */
   get listenerHandlers(): SocketHandler<Client | null> {
     return { open: (socket) => this.accept(socket), data: () => undefined };
   }
 
-  /** How many connections have yet to come through their handshake. */
+  /** How many connections are still in their handshake. */
   get newcomerCount(): number {
     return this.#newcomers.size;
   }
 
-  /** Begins with the handshake on a connection that has just been accepted, or of which `received` has come already. */
+  /** Starts the handshake on a connection that was just accepted, or whose first bytes are `received`. */
   accept(socket: ClientConnection, received: Uint8Array | null = null): void {
     const { clock, security, hasCapacity } = this.#options;
-    // Bun's types do not say it: who has gone has no address.
+    // Contrary to Bun's types, a closed socket has no address.
     const host: string | undefined = socket.remoteAddress;
     const upgrade = security.entrance;
     socket.data = null;
@@ -95,7 +95,10 @@ export class TlsEntrance {
     this.#newcomers.set(encrypted, { address, timer });
   }
 
-  /** A handshake has begun on the port for everybody. What was received is told to the handlers; null when it is not taken. */
+  /**
+   * Takes over a connection that has begun a handshake on the plain port. The returned handlers get the received bytes; null if
+   * TLS is not allowed there.
+   */
   takeOver(socket: ClientSocket): ConnectionHandlers | null {
     if (this.#options.security.isForEveryPort && isTcpSocket(socket)) {
       let hasBegun = false;
@@ -120,14 +123,14 @@ export class TlsEntrance {
       return;
     }
     this.#drop(socket, null);
-    // The handshake ends with the client's word, to which nothing is answered before its first command.
+    // The client sends the last message of the handshake, and no reply would carry its ACK before the first command.
     acknowledgeNow(socket);
     const isCertified = certificate !== undefined && socket.authorized;
     const userNames = isCertified ? this.#options.security.usersNamedBy(certificate) : [];
     this.#options.opened(socket, { isCertified, userNames });
   }
 
-  /** What is said on it cannot be read, or one of our handlers threw. */
+  /** A TLS error on the connection, or an exception from one of our handlers. */
   #failed(socket: ClientConnection, error: Error): void {
     if (!isTlsFault(error)) {
       void this.#options.handlers.error?.(socket, error);
@@ -139,7 +142,7 @@ export class TlsEntrance {
     socket.data?.connection.close();
   }
 
-  /** The connection is no newcomer any more; with a `reason` it is refused. */
+  /** Ends the connection's handshake phase; a `reason` is logged as a refusal. */
   #drop(socket: ClientConnection, reason: string | null): void {
     const newcomer = this.#newcomers.get(socket);
     if (newcomer === undefined) return;

@@ -1,14 +1,17 @@
-// Something that takes lines and never keeps the process waiting for who reads them: a line is taken whole, or not at all. Files, pipes,
-// named pipes, terminals and sockets will do.
+// An output for lines that never blocks the process on a slow reader: a line is accepted whole, or not at all. It works with
+// files, pipes, named pipes, terminals and sockets.
 //
-// What a process finds as its standard output it shares with those who started it, so it must not make that non-blocking: they would
-// not expect it. Pipes and terminals are opened anew for that. What cannot be, as the socket of systemd's journal or a pipe of
-// another user, is asked before each write whether it takes something.
+// Standard output is shared with the parent process, so it must not be made non-blocking. Pipes and terminals are therefore
+// reopened. An output that cannot be reopened, such as the socket of systemd's journal or another user's pipe, is polled before
+// each write.
 
 import { closeSync, constants, fstatSync, openSync, statSync, writeSync } from "node:fs";
 import { platform } from "../../platform/platform.ts";
 
-/** Who may read a named pipe as well needs no other reader: neither to open it, nor to write. The system keeps some lines for the next. */
+/**
+ * A named pipe that is opened for reading too can be opened and written without another reader. The system buffers some lines for
+ * the next one.
+ */
 const withoutWaiting = constants.O_RDWR | constants.O_NONBLOCK | constants.O_NOCTTY;
 
 const nothing = Buffer.alloc(0);
@@ -16,9 +19,9 @@ const nothing = Buffer.alloc(0);
 export class LineOutput {
   readonly #fd: number;
   readonly #isShared: boolean;
-  /** What is still to be written of a line that was taken. */
+  /** The unwritten rest of an accepted line. */
   #rest: Buffer = nothing;
-  /** Why the last line was not taken, as the system says it. */
+  /** The system's error code for the last line that was not accepted. */
   refusal = "";
 
   private constructor(fd: number, isShared: boolean) {
@@ -26,7 +29,7 @@ export class LineOutput {
     this.#isShared = isShared;
   }
 
-  /** Appends to a file, which is made if need be. Throws what the system says. */
+  /** Appends to a file, which is created if necessary. Throws the system's error. */
   static toFile(path: string): LineOutput {
     return new LineOutput(openSync(path, isRead(path) ? withoutWaiting : "a"), false);
   }
@@ -42,14 +45,14 @@ export class LineOutput {
     return new LineOutput(fd, true);
   }
 
-  /** Whether `path` still leads to what this writes to. Throws what the system says when it does not say that. */
+  /** Whether `path` still names the file being written. Throws the system's error if that cannot be determined. */
   isAt(path: string): boolean {
     const there = statSync(path, { throwIfNoEntry: false });
     const here = fstatSync(this.#fd);
     return there?.ino === here.ino && there.dev === here.dev;
   }
 
-  /** Writes `line`, or at least its beginning, before that of any other; false when it takes nothing now. */
+  /** Writes `line`, or its beginning and the rest before any later line. False if nothing can be written now. */
   write(line: string): boolean {
     if (!this.finish()) return false;
     const bytes = Buffer.from(line);
@@ -59,7 +62,7 @@ export class LineOutput {
     return false;
   }
 
-  /** Whether there is room for more than a few characters, or a write would fail at once. True too when nobody can tell. */
+  /** Whether a write would not block: there is space for more than a few bytes, or it would fail at once. Also true if unknown. */
   get hasCapacity(): boolean {
     return platform.isWritable(this.#fd);
   }
@@ -102,7 +105,7 @@ export class LineOutput {
   }
 }
 
-/** Whether what is written to `path` has to be read by somebody before long. */
+/** Whether `path` is a pipe or terminal, whose writes block unless another process reads them. */
 function isRead(path: string): boolean {
   const status = statSync(path, { throwIfNoEntry: false });
   return status !== undefined && (status.isFIFO() || status.isCharacterDevice());

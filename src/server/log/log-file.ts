@@ -1,7 +1,8 @@
-// Where diagnostics go: standard output, or a file that logrotate may move away at any time. SIGHUP reopens it; where nobody sends that,
-// it is noticed with one of the next lines. Each line is written at once, as the last words before a crash count most. But nobody waits
-// for it: while nobody reads the log, or its disk is full, lines are lost, and once there is room again a line says how many. While the
-// end of the file is being fetched from the disk they are held, until the process ends at the latest.
+// The output for diagnostics: standard output, or a file that logrotate may move at any time. SIGHUP reopens the file; without the
+// signal, the move is detected at one of the next lines. Each line is written at once, because the last lines before a crash
+// matter most. But the node never waits for the output: while the reader is stuck or the disk is full, lines are dropped, and a
+// later line says how many. While the end of the file is being read from disk, lines are held, at the latest until the process
+// exits.
 
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
@@ -11,9 +12,12 @@ import type { StandardError } from "./standard-error.ts";
 
 const standardOutput = 1;
 const retryMs = 1000;
-/** A look at where the file is takes 14 µs. Until the next one its old place may be written to. */
+/** Checking whether the file has moved takes 14 µs. Until the next check, lines may go to the moved file. */
 const pollIntervalMs = 100;
-/** Lines that are held are tried so often, for two seconds; they are written in any case then, or when they are so many. */
+/**
+ * Held lines are retried at this interval, for two seconds. After that, or at `heldLinesMax`, they are written even if that
+ * blocks.
+ */
 const heldRetryMs = 2;
 const heldRetriesMax = 1000;
 const heldLinesMax = 1000;
@@ -22,9 +26,9 @@ export interface LogFileOptions {
   /** "" is standard output. */
   readonly path: string;
   readonly clock: Pick<Clock, "after" | "monotonicMs">;
-  /** A line that says how many are missing, and what the system said to that. */
+  /** Makes the line that reports the number of dropped lines and the system's error. */
   readonly lossLine: (count: number, reason: string) => string;
-  /** Mute while nobody reads the log: who reads the one reads the other, as a rule. */
+  /** Muted while the log is not being read, because both usually have the same reader. */
   readonly standardError: Pick<StandardError, "mute" | "unmute">;
 }
 
@@ -38,13 +42,13 @@ export class LogFile {
   /** Since the start. */
   lostLines = 0;
 
-  /** Throws what the system says when the file cannot be opened. */
+  /** Throws the system's error if the file cannot be opened. */
   constructor(options: LogFileOptions) {
     this.#options = options;
     this.#output = open(options.path);
   }
 
-  /** The file that is open goes on being written to when this throws. */
+  /** If this throws, the open file remains in use. */
   reopen(): void {
     const { path } = this.#options;
     if (path === "") return;
@@ -81,7 +85,7 @@ export class LogFile {
     if (!isTaken || this.#output.isBehind) this.#tryLater();
   }
 
-  /** Looks at the file, unless it has a moment ago; true when its end has to be fetched. */
+  /** Checks the file, at most once in `pollIntervalMs`. True if its end must be read from disk. */
   #pollFindsEndUncached(): boolean {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#polledAtMs < pollIntervalMs) return false;
@@ -90,7 +94,7 @@ export class LogFile {
     return this.#output.fetchEnd();
   }
 
-  /** Goes on in a new file when the old one was moved. One that cannot be opened is tried again. */
+  /** Continues in a new file if the old one was moved. A failure to open it is retried at the next check. */
   #follow(): void {
     const { path } = this.#options;
     if (path === "") return;
@@ -101,7 +105,7 @@ export class LogFile {
     }
   }
 
-  /** Whether nothing is missing that could be written now. */
+  /** Writes the rest of the last line, and the report of dropped lines. False if that is not possible now. */
   #hasCaughtUp(): boolean {
     if (!this.#output.finish()) return false;
     if (this.#unreported === 0) return true;

@@ -1,4 +1,4 @@
-// The log of a process that serves, or runs others that do: its lines, and where they go.
+// The logger and the log file of a node's or a supervisor's process.
 
 import type { Clock } from "../../base/clock.ts";
 import { LineLogger } from "../../base/line-logger.ts";
@@ -16,7 +16,7 @@ export interface ProcessLogOptions {
   readonly isInBackground: boolean;
 }
 
-/** Where lines of a process in the background go when `logfile` does not say. */
+/** The log file of a background process without `logfile`. */
 const nowhere = "/dev/null";
 
 /** Opens the log file, or throws ConfigError. */

@@ -1,5 +1,5 @@
-// The standard error of the process, to which the runtime writes when it dies of a fault of its own. While nobody reads there the process
-// could not end, and would keep its port and its directory from the next: so what is written meanwhile goes nowhere.
+// The process's standard error, to which the runtime writes when it crashes. If nothing reads it, the write would block, and the
+// process would keep its port and directory from its successor. So it is redirected to /dev/null while it has no reader.
 
 import { closeSync, openSync } from "node:fs";
 import { platform } from "../../platform/platform.ts";
@@ -7,10 +7,10 @@ import { platform } from "../../platform/platform.ts";
 const standardError = 2;
 
 export class StandardError {
-  /** The real one while it is mute; -1 while it is not. */
+  /** A duplicate of the real descriptor while muted; otherwise -1. */
   #kept = -1;
 
-  /** Does nothing where that cannot be, as when the process may open no more files. */
+  /** Does nothing if that is not possible, as when the process may open no more files. */
   mute(): void {
     if (this.#kept >= 0) return;
     const nowhere = openNowhere();
@@ -20,7 +20,7 @@ export class StandardError {
     closeSync(nowhere);
   }
 
-  /** For good: who reads there wants to go on without this process. */
+  /** Detaches permanently, so that the reader does not wait for this process. */
   leave(): void {
     this.mute();
     if (this.#kept >= 0) closeSync(this.#kept);

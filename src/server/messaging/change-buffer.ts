@@ -13,8 +13,8 @@ export interface ChangeBufferOptions {
   readonly runId: string;
   readonly revision: () => number;
   /**
-   * Given if changes are added also while nobody reads: the revision after which that began. A reader that comes from another process
-   * then misses only the changes up to that revision, and those that were dropped.
+   * Given if changes are also added while there is no reader: the revision after which that began. A reader that switches from
+   * another process then misses only the changes up to that revision, and those that were dropped.
    */
   readonly filledAfter?: () => number;
   /** `isRead` has changed. */

@@ -36,12 +36,12 @@ const retryMs = { step: 20, max: 1000 } as const;
 
 /** One for each kind of changes. */
 export class ChangePollers {
-  /** Every change of another shard's keys from now on will be heard, or `missed` will be called. */
+  /** Whether every future change of another shard's keys will be received, or else `missed` will be called. */
   hearsAll = false;
   readonly #options: ChangePollersOptions;
   readonly #readers = new Map<string, Reader>();
   readonly #waiting: (() => void)[] = [];
-  /** Of the slots' owners, when they were looked at last. */
+  /** The slot table's revision at the last poll. */
   #tableRevision = 0;
   #isStopped = false;
 
@@ -57,7 +57,7 @@ export class ChangePollers {
     if (shard === null && this.#readers.size === 0) return;
     const hasMigrated = this.#readers.size > 0 && shard?.table.revision !== this.#tableRevision;
     this.#tableRevision = shard?.table.revision ?? 0;
-    // A key of this shard may have gone to one that is not heard.
+    // A key of this shard may have migrated to a shard whose changes are not being received.
     if (hasMigrated && !this.hearsAll) missed();
     for (const id of this.#readers.keys()) {
       if (shard?.remoteShards.has(id) === true) continue;

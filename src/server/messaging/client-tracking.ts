@@ -1,9 +1,10 @@
-// What one client wants to be told of the keys in its cache, and the reads that it has under way.
+// One client's tracking options, and its reads in flight.
 //
-// A read may be answered by the leader while this node lags behind it, or is ahead of the answer's way here: a change that the
-// answer has yet to show may have been applied, and told of, before the answer arrives. So a read notes when it began, and
-// what has changed since is told of once more, behind the answer. So are keys of other shards whose changes this node does not hear of.
-// What scripts, transactions and SORT_RO have read is in their reports; without one the client has to empty its cache.
+// The leader may answer a read while this node lags behind it, or this node may get ahead while the answer is in transit. So a
+// change that the answer does not show yet may be applied and invalidated before the answer arrives. Each read therefore records
+// when it began, and keys that have changed since are invalidated again after the answer. So are keys of other shards whose
+// changes this node does not receive. Scripts, transactions and SORT_RO report the keys that they have read; without a report the
+// client must flush its cache.
 
 import { CallReport, readsIndirectly, type ReportedReads } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
@@ -25,7 +26,7 @@ export class ClientTracking implements TrackingPort {
   isCachingGiven = false;
   readonly #client: TrackingClient;
   readonly #tracking: Tracking;
-  /** Each read under way that the client may keep the answer of, and when it began. */
+  /** Each read in flight whose answer the client may cache, and when it began. */
   readonly #reads = new Map<Request, number>();
   /** Reads that came back unexecuted and begin again: CLIENT CACHING may have been meant for them. */
   #returned = 0;
@@ -35,7 +36,7 @@ export class ClientTracking implements TrackingPort {
     this.#tracking = tracking;
   }
 
-  /** Takes on new options; prefixes come on top of those that there are. */
+  /** Applies new options; prefixes are added to the existing ones. */
   configure(options: TrackingOptions): void {
     this.redirectId = options.redirectId;
     this.isBroadcast = options.isBroadcast;
@@ -44,7 +45,7 @@ export class ClientTracking implements TrackingPort {
     this.noLoop = options.noLoop;
     this.isRedirectBroken = false;
     if (!options.isBroadcast) return;
-    // Every key begins with nothing.
+    // The empty prefix matches every key.
     const added = options.prefixes.length > 0 || this.prefixes.length > 0 ? options.prefixes : [""];
     this.prefixes = [...this.prefixes, ...added].sort();
   }
@@ -65,7 +66,7 @@ export class ClientTracking implements TrackingPort {
     if (beganAt === undefined) return;
     this.#reads.delete(request);
     const reads = readsOf(request);
-    // This node hears of every change in its own shard, and such a client is told of them whatever it has read.
+    // This node sees every change in its own shard, and a broadcast client is told of those whatever it has read.
     if (this.isBroadcast && isFromHere) return;
     if (reads === null) this.#tracking.tell(this.#client, null);
     else {
@@ -88,7 +89,7 @@ export class ClientTracking implements TrackingPort {
     return [...stale].filter((key) => !this.isBroadcast || this.#coversKey(key));
   }
 
-  /** The request was not executed, and is about to begin anew. */
+  /** The request was not executed, and is about to be retried. */
   cameBack(request: Request): void {
     if (this.#reads.delete(request)) this.#returned++;
   }

@@ -1,5 +1,5 @@
-// All that this node tells its clients unasked, and from whom it hears of it: messages and changes of keys from the log, in its
-// order; commands from the other clients. What a command causes is handed on when its reply is written.
+// Everything that this node pushes to its clients: messages and changes of keys from the log, in log order, and other clients'
+// commands for MONITOR. The pushes that a command causes are sent after its reply has been written.
 
 import type { Clock } from "../../base/clock.ts";
 import { keySlot } from "../../base/key-slot.ts";
@@ -26,11 +26,11 @@ export interface MessagingOptions {
   readonly runId: string;
   /** By id. */
   readonly clients: ReadonlyMap<number, ClientPort & { readonly inbox: TrackingClient }>;
-  /** Has `observer` hear what happens to keys; null for nobody. */
+  /** Sets the observer of changes to keys; null for none. */
   readonly observe: (observer: KeyspaceObserver | null) => void;
-  /** Lets the other nodes hear at once how far they may apply: their subscribers wait for the same message. */
+  /** Sends the commit index to the other nodes at once, because their subscribers wait for the same message. */
   readonly announce: () => void;
-  /** What is applied now happened before this process began: nobody is to hear of it again. */
+  /** Whether the entries being applied are from before this process started. Their messages are not delivered again. */
   readonly appliesPastEntries: () => boolean;
 }
 
@@ -94,7 +94,7 @@ export class Messaging {
     });
     this.#sentinelEvents = new SentinelEvents({
       ...options,
-      // Not by way of the log, where messages of clients come from.
+      // Sentinel events do not go through the log, unlike clients' messages.
       publish: (channel, messageFor) => this.subscriptions.publishToEach(channel, messageFor),
     });
     this.#shardChannels = new ShardChannels({
@@ -105,20 +105,20 @@ export class Messaging {
     config.onChange("notify-keyspace-events", () => this.watchKeys());
   }
 
-  /** Hands a message to the subscribers of this node when the command that runs is done; how many will get it. */
+  /** Queues a message for this node's subscribers, to be sent when the running command is done. Returns their number. */
   publish(channel: string, message: string, isSharded: boolean): number {
     this.#options.announce();
     if (this.#options.appliesPastEntries()) return 0;
     return this.subscriptions.publish(channel, message, isSharded);
   }
 
-  /** Hands on what commands of the log have caused; to be called when the reply to one has been written. */
+  /** Sends the pushes that logged commands have caused; to be called after a command's reply has been written. */
   send(): void {
     this.#keyWatch.tellAll();
     this.#outbox.send();
   }
 
-  /** As `send`, for what no client here waits for, and what is told once a turn. */
+  /** As `send`, and also sends the pushes that no local reply triggers and those that are batched once a turn. */
   endTurn(): void {
     this.#shardChannels.poll();
     this.#gaps.poll();
@@ -128,14 +128,14 @@ export class Messaging {
     this.tracking.broadcast();
   }
 
-  /** Tracking is on for the client now, or off. */
+  /** The client has switched tracking on or off. */
   trackingChanged(client: TrackingClient): void {
     if (client.tracking === null) this.tracking.remove(client);
     else this.tracking.add(client);
     this.watchKeys();
   }
 
-  /** Listens to what happens to keys, or ceases to, as clients and options want it. */
+  /** Starts or stops observing changes to keys, as clients and options require. */
   watchKeys(): void {
     this.#options.observe(this.#keyWatch.isNeeded ? this.#keyWatch : null);
   }
@@ -145,13 +145,13 @@ export class Messaging {
     this.#sentinelEvents.addName(name);
   }
 
-  /** Tells those who listen to a Sentinel what is new of the nodes; to be called between replies. */
+  /** Sends Sentinel events about changes of the nodes; to be called between replies. */
   tellOfNodes(): void {
     this.#sentinelEvents.poll();
     this.#outbox.send();
   }
 
-  /** Without a leader, word of changes does not come: what clients hold in their caches is not to be trusted. */
+  /** Without a leader no changes arrive, so the clients' caches are invalidated. */
   leaderChanged(hasLeader: boolean): void {
     if (this.#hasLeader && !hasLeader) {
       this.tracking.allChanged();

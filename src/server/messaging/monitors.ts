@@ -24,10 +24,10 @@ export interface MonitoredInnerCall {
   readonly isOfScript: boolean;
 }
 
-/** Of a script that calls more, the rest is not shown: they are kept until it has ended. */
+/** The most calls of one script that are shown, because they are kept in memory until it ends. */
 const innerCallsMax = 10_000;
 
-/** Who watches. */
+/** The clients in MONITOR mode. */
 export class Monitors {
   readonly #targets = new Set<MessageTarget>();
   readonly #clock: Clock;
@@ -84,7 +84,7 @@ export class Monitors {
     if (this.#inner.length > 0) this.#inner = [];
   }
 
-  /** `source` is the database, and who asks. */
+  /** `source` is the database and the client's address. */
   #show(source: string, command: MonitoredCommand, args: readonly string[]): void {
     if (command.flags.includes("admin")) return;
     const micros = Math.floor(this.#clock.wallMs() * 1000);

@@ -1,11 +1,11 @@
-// What a Sentinel publishes of the cluster, on its channels and in its words, to those of this node's clients who listen there:
+// Publishes Sentinel's events about the cluster to this node's subscribers, on Sentinel's channels and in its format:
 //
 //   +switch-master   <name> <old host> <old port> <new host> <new port>
-//   +slave, +sentinel                    a node that is new, and every replica of a new master
-//   +sdown, -sdown                       a node that is not reached from here, or is again; of the master: no leader is known
+//   +slave, +sentinel                    a new node, and every replica of a new master
+//   +sdown, -sdown                       a node is unreachable from here, or reachable again; for the master: no leader is known
 //
-// All but the first tell of `<role> <its name> <host> <port> @ <master's name> <host> <port>`, of a master without what follows
-// the @. Every node says what it sees itself, and nothing of it goes through the log.
+// All but the first have the form `<role> <its name> <host> <port> @ <master's name> <host> <port>`, which for a master ends
+// before the @. Every node reports its own view, and none of these events goes through the log.
 
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import {
@@ -28,13 +28,13 @@ export interface SentinelEventsOptions {
 
 type Role = "slave" | "sentinel";
 
-/** A cluster without a name is known by as many, those asked for last. */
+/** The most names by which an unnamed cluster is known; the most recently requested ones are kept. */
 const namesMax = 16;
 
 export class SentinelEvents {
   readonly #options: SentinelEventsOptions;
   readonly #names = new Set<string>();
-  /** What was told last. */
+  /** The state that was last published. */
   #told: WatchedMaster | null = null;
 
   constructor(options: SentinelEventsOptions) {
@@ -42,7 +42,7 @@ export class SentinelEvents {
     this.#names.add(masterName(options.config));
   }
 
-  /** Clients know the master by this name: from now on messages come with it as well. */
+  /** Adds a name by which clients know the master; events are published for each name. */
   addName(name: string): void {
     this.#names.delete(name);
     this.#names.add(name);
@@ -53,15 +53,15 @@ export class SentinelEvents {
     }
   }
 
-  /** Tells what has changed since the last look. */
+  /** Publishes the changes since the last poll. */
   poll(): void {
     const seen = watchedMaster(this.#options.cluster);
-    // Who has led last is not forgotten by a node that is being replaced.
+    // A node that is being replaced keeps the last leader that it has published.
     if (seen === null) return;
     const before = this.#told;
     this.#told = seen;
     const hasMoved = before === null || addressesOf(before.master) !== addressesOf(seen.master);
-    // Somebody may lead since before this process began, when clients had another leader: they have not been told yet.
+    // The first poll also publishes a switch, because clients may still know a leader from before this process started.
     if (hasMoved) this.#tellOfSwitch(before?.master ?? seen.master, seen);
     const isLostNow = seen.isLost || isDown(seen.master);
     const wasLost = before !== null && !hasMoved && (before.isLost || isDown(before.master));

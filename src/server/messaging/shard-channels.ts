@@ -1,5 +1,5 @@
-// Shard channels belong to slots as keys do: when a slot has gone to another shard, messages come there, and whoever listens here is told that
-// this has an end.
+// A shard channel belongs to a slot, like a key. When the slot has migrated, its messages go to the new shard, so this node's
+// subscribers are unsubscribed and told so.
 
 import { keySlot } from "../../base/key-slot.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
@@ -15,14 +15,14 @@ export interface ShardChannelsOptions {
 
 export class ShardChannels {
   readonly #options: ShardChannelsOptions;
-  /** Of the table of slots, when it was looked at last. */
+  /** The slot table's revision at the last poll. */
   #revision = 0;
 
   constructor(options: ShardChannelsOptions) {
     this.#options = options;
   }
 
-  /** To be called between replies; costs next to nothing while no slot moves. */
+  /** To be called between replies; cheap while no slot migrates. */
   poll(): void {
     const { cluster, subscriptions, clients } = this.#options;
     const shard = cluster.keyspace?.shard ?? null;

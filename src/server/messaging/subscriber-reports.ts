@@ -36,7 +36,7 @@ export class SubscriberReports {
   #reportCount = 0;
   /** A report is scheduled or under way, or has failed a moment ago. */
   #isBusy = false;
-  /** Who waits for the next report, and for that under way. */
+  /** The callbacks that wait for the next report, and for the report in flight. */
   readonly #waiting: (() => void)[] = [];
   #reported: (() => void)[] = [];
   #deadline: Timer | null = null;
@@ -148,7 +148,7 @@ export class SubscriberReports {
     return changes;
   }
 
-  /** Should the report have been executed all the same, the count of reports shows it. */
+  /** If the report was executed nevertheless, the count of reports shows that. */
   #failed(changes: readonly string[]): void {
     this.#reportCount--;
     for (let at = 0; at < changes.length; at += 3)

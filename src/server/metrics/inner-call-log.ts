@@ -1,5 +1,5 @@
-// What commands within others mean to INFO and MONITOR. Redis counts each of them as if a client had sent it, and shows it behind the
-// command that runs it. An error that such a call has raised, and which then ends the script, is one error and not two.
+// Reports the inner commands of scripts and transactions to INFO and MONITOR. Redis counts each as if a client had sent it, and
+// shows it after the outer command. An error that an inner call raises, and that then ends the script, is counted once.
 
 import type { Clock } from "../../base/clock.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
@@ -30,9 +30,9 @@ export class InnerCallLog implements InnerCalls {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #statistics: Statistics;
   readonly #monitors: Monitors;
-  /** So many have not ended: a script's call within that of a transaction. */
+  /** The number of unfinished calls; 2 for a script's call within a transaction. */
   #depth = 0;
-  /** What is known of them, in places that are used again: a script may make millions of calls. */
+  /** The unfinished calls. The objects are reused, because a script may make millions of calls. */
   readonly #begun: BegunCall[] = [];
   /** The slow commands of a transaction: who sent it is known when it has ended. */
   #slow: SlowCall[] = [];

@@ -1,5 +1,5 @@
-// Which keys take most memory. Nobody keeps count of that, so it is found by walking over all keys: a little at each look, from where the
-// last one stopped, and round and round as long as somebody looks. What was found stays a guess: keys have changed since.
+// Finds the keys that take the most memory by scanning all keys: each poll continues the scan for a moment, and the scan repeats
+// as long as polls arrive. The result is approximate, because keys change during the scan.
 
 import type { Clock } from "../../base/clock.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
@@ -14,9 +14,9 @@ export interface FoundKey {
   readonly bytes: number;
 }
 
-/** How long a look may take. */
+/** The longest time that one poll may take. */
 const pollMsMax = 1;
-/** Keys between two glances at the clock. */
+/** The keys scanned between two readings of the clock. */
 const stepKeys = 64;
 export const keptMax = 50;
 
@@ -26,7 +26,7 @@ export class LargestKeys {
   #dbIndex = 0;
   #cursor = 0;
   #walkedKeys = 0;
-  /** Whether each key has had its turn. */
+  /** Whether a full scan has been completed. */
   #isComplete = false;
   /** Of this round and of the last, the largest first. */
   #found: FoundKey[] = [];
@@ -36,7 +36,7 @@ export class LargestKeys {
     this.#keyspace = keyspace;
   }
 
-  /** Goes on with the walk for a moment; what it has found so far is in `largest`. */
+  /** Continues the scan for a moment; `largest` has the result so far. */
   poll(): void {
     const keyspace = this.#keyspace();
     if (keyspace === null) return;
@@ -45,7 +45,7 @@ export class LargestKeys {
     while (this.#clock.monotonicMs() < endMs);
   }
 
-  /** Those that are still there, the largest first. */
+  /** The keys found that still exist, the largest first. */
   get largest(): readonly FoundKey[] {
     const keyspace = this.#keyspace();
     if (keyspace === null) return [];
@@ -58,7 +58,7 @@ export class LargestKeys {
     return this.#found;
   }
 
-  /** How much of the data has been looked at, from 0 to 1. */
+  /** The share of the keys that has been scanned, from 0 to 1. */
   get seen(): number {
     if (this.#isComplete) return 1;
     const keys = this.#keyspace()?.databases.reduce((sum, { size }) => sum + size, 0) ?? 0;

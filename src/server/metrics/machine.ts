@@ -1,4 +1,4 @@
-// The machine under a node, as far as it decides how well the node can work: what operators would otherwise look up on each.
+// The facts about a node's machine that affect its performance, which operators would otherwise look up on each machine.
 
 import { statfsSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -6,9 +6,9 @@ import { platform } from "../../platform/platform.ts";
 
 export interface MachineFigures {
   readonly processors: number;
-  /** Files and connections that the process may have open; null without a limit, or where nobody can tell. */
+  /** The limit on open files and connections; null if there is none or it is unknown. */
   readonly openFilesMax: number | null;
-  /** `always`, `madvise` or `never`; "" where nobody can tell. */
+  /** `always`, `madvise` or `never`; "" if unknown. */
   readonly hugePages: string;
   /** Of the disk that the data are on; null when it cannot be asked. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
@@ -16,10 +16,10 @@ export interface MachineFigures {
   readonly memoryLimitBytes: number | null;
 }
 
-/** Where a server learns of its machine. */
+/** Provides the facts about a server's machine. */
 export type Machine = (directory: string) => MachineFigures;
 
-/** That of this process; `directory` is where its data are. */
+/** The machine of this process; `directory` is the data directory. */
 export const ownMachine: Machine = (directory) => ({
   processors: availableParallelism(),
   openFilesMax: platform.openFilesMax(),

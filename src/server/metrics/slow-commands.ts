@@ -1,5 +1,5 @@
-// Which commands took long enough to be remembered. Every command passes here, and all that the quick ones cost is one
-// comparison with `thresholdMs`, the least duration that SLOWLOG or LATENCY wants to know of.
+// Records slow commands. Every command passes here, and a fast one costs only a comparison with `thresholdMs`, the lower of the
+// thresholds of SLOWLOG and LATENCY.
 
 import { isBetweenNodes, type RunnableCommand } from "../../engine/command.ts";
 import type { Invocation } from "../../engine/call-refusal.ts";
@@ -9,7 +9,7 @@ import { LatencyMonitor } from "./latency-monitor.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 
 export class SlowCommands {
-  /** Commands that took less need not be told of. */
+  /** Faster commands need not be recorded. */
   thresholdMs = Infinity;
   readonly log: SlowLog;
   readonly latency: LatencyMonitor;
@@ -44,14 +44,14 @@ export class SlowCommands {
     this.latency.note(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
   }
 
-  /** A write has been executed that had to wait for long before. */
+  /** Records a write that had to wait for a long time before it was executed. */
   recordWait(caller: Sender, { command, args }: Invocation, wait: LongWait): void {
     const node = this.#addressOf(wait.nodeId);
     this.latency.note("write-waits-disk", wait.diskMs, node);
     this.latency.note("write-waits-network", wait.networkMs, node);
     this.latency.note("write-waits-processor", wait.processorMs, node);
     const atSeconds = Math.floor(this.#wallMs() / 1000);
-    // When all writes wait, they must not take the place of commands that are slow themselves.
+    // At most one a second, so that waiting writes do not displace the commands that are slow themselves.
     if (wait.totalMs < this.#loggedWaitMs || atSeconds === this.#waitLoggedAt) return;
     // Of the commands between nodes, only the one that stands for EXEC is a client's.
     if (isBetweenNodes(command) && command.runsOthers !== true) return;

@@ -1,5 +1,5 @@
 // The sizes of requests and replies: the logs of large ones for COMMANDLOG, and the sums by slot for CLUSTER SLOT-STATS. While all three
-// are switched off, a command costs one look at `isOn`.
+// are switched off, a command costs one test of `isOn`.
 
 import type { DataCommand } from "../../engine/command.ts";
 import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-ports.ts";
@@ -28,9 +28,9 @@ export interface AnsweredCall {
 
 /** Of the commands of this node's clients, wherever they ran. */
 export class Traffic implements TrafficPort {
-  /** Commands are to be told of. */
+  /** Whether commands must be passed to `record`. */
   isOn = false;
-  /** Data commands are to be told of with `recordSlot` as well. */
+  /** Whether data commands must also be passed to `recordSlot`. */
   countsSlots = false;
   readonly largeRequests = new SlowLog(0);
   readonly largeReplies = new SlowLog(0);
@@ -40,7 +40,7 @@ export class Traffic implements TrafficPort {
   #requestBytesMin = Infinity;
   #replyBytesMin = Infinity;
 
-  /** `switchedOn` is called when commands are to be told of again: the replies that were written until then belong to none of them. */
+  /** `switchedOn` is called when recording resumes: the replies written until then belong to no recorded command. */
   constructor(config: Config, commands: CommandTable, wallMs: () => number, switchedOn: () => void) {
     this.#commands = commands;
     this.#wallMs = wallMs;

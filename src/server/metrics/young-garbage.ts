@@ -1,19 +1,19 @@
-// Collects what the last commands have left behind before the runtime does. That waits until the garbage is a good part of all memory in
-// use, data included: gigabytes at last, each page of which the system has to give first. A young collection looks at little else than
-// new objects, of which hardly any live, and what it frees is used again at once.
+// Collects young garbage before the runtime would. The runtime waits until the garbage is a good share of all memory in use,
+// including the data. That can be gigabytes, and every new page costs a page fault. A young collection scans little besides new
+// objects, of which few are live, and the freed memory is reused at once.
 //
-// Measured with a million keys of 100 bytes and pipelines of 16: 9 % less processor time a SET, 7 % less a GET, and a fifth less memory in
-// use between two full collections.
+// Measured with a million keys of 100 bytes and pipelines of 16: 9 % less CPU time per SET, 7 % less per GET, and a fifth less
+// memory in use between two full collections.
 
 import { edenGC, fullGC } from "bun:jsc";
 import { recordCollection, setCommandGarbageCollector } from "../../base/command-garbage.ts";
 
-/** Processor time between two collections, each of which takes a millisecond or two. */
+/** CPU time between two collections, each of which takes a millisecond or two. */
 const workMsMin = 50;
-/** They take no more than one part in so many of the processor time, however long one lasts. */
+/** Collections take at most 1/`workShare` of the CPU time, however long each one lasts. */
 const workShare = 50;
 
-/** Processor time of this process at which the next one is due. */
+/** The CPU time of this process at which the next collection is due. */
 let dueMs = workMsMin;
 
 /** During a command, a full collection is due when the heap has grown by this much, and by this share of the resident memory. */
@@ -24,7 +24,7 @@ let commandHeapBytes = 0;
 // Both the engines and the garbage collector exist once in a process, however many nodes it runs.
 setCommandGarbageCollector(collectWithinCommand);
 
-/** To be called now and then; does nothing in a process that has hardly worked since. */
+/** To be called periodically; does nothing if the process has used little CPU time since the last collection. */
 export function collectYoungGarbage(): void {
   const startedMs = workedMs();
   if (startedMs < dueMs) return;

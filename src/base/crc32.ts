@@ -1,8 +1,9 @@
 // CRC-32 (IEEE) of a part of some bytes.
 
 /**
- * Few bytes are summed here. To make a view of them and call the runtime takes longer in a process that has just woken and finds none of that
- * code in the processor's caches: a lone client's SET or GET on three nodes, with a dozen checksums, takes 4 % less time so.
+ * Up to this many bytes are summed by a loop. Making a view and calling the runtime takes longer in a process that has just woken
+ * and has none of that code in the CPU caches: a single client's SET or GET on three nodes, with a dozen checksums, takes 4 % less
+ * time with the loop.
  */
 const loopBytesMax = 320;
 

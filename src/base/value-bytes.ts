@@ -1,5 +1,5 @@
 // The value of SET and its variants stays bytes on its way from the socket or the log to the keyspace. Its place among the command's
-// arguments holds "" meanwhile, so whoever shows or forwards such a command must get the arguments from `argumentsOf`.
+// arguments holds "" meanwhile, so code that shows or forwards such a command must get the arguments from `argumentsOf`.
 
 import { assert } from "./assert.ts";
 import { freeBytes } from "./free-bytes.ts";
@@ -12,7 +12,7 @@ export const valueBytesMax = 1024 * 1024 - 1;
 // Buffer's methods work on any Uint8Array.
 const { copy, latin1Slice } = Buffer.prototype;
 
-/** A range of somebody else's bytes. It is valid until its command has been answered. */
+/** A range of bytes that this object does not own. It is valid until its command has been answered. */
 export class ValueBytes {
   readonly bytes: Uint8Array;
   readonly from: number;

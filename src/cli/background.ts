@@ -1,6 +1,6 @@
-// `daemonize yes`: a node that goes on in the background. The runtime cannot fork, so this process starts its own program once more, in a
-// session of its own, and ends when that listens, or as it has ended. The two talk through the runtime's channel between processes, which
-// is also how the other one knows what it is.
+// `daemonize yes`: runs the node in the background. The runtime cannot fork, so this process starts its own program again in a new
+// session, and exits when the child listens or has exited. The two use the runtime's IPC channel, which also tells the child that
+// it is the background process.
 
 import { systemFiles } from "../config/system-files.ts";
 import { selfCommand } from "./self-command.ts";

@@ -30,7 +30,7 @@ const daysDefault = "730";
 const hostsMax = 1000;
 const forOwner = 0o600;
 const forClients = "client";
-/** Whoever is on the machine of a node reaches it so. */
+/** The names by which a client on a node's own machine reaches it. */
 const ownMachine = ["localhost", "127.0.0.1", "::1"];
 
 /** Makes them; the exit status is one of the table in docs/operations.md. */
@@ -136,7 +136,7 @@ function verify({ certificate }: IssuedCertificate, { bundle }: SigningAuthority
   }
 }
 
-/** The key first: whoever looks at a new certificate finds its key. */
+/** The key is written first, so that a process that sees the new certificate also finds its key. */
 function write(directory: string, name: string, { certificate, key }: IssuedCertificate): void {
   const keyPath = join(directory, `${name}.key`);
   writeFileSync(keyPath, key, { mode: forOwner });

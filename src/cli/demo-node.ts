@@ -92,7 +92,7 @@ export function introduceShards(nodes: readonly DemoNode[], { shardCount, nodeCo
   for (const node of nodes.slice(0, nodeCount)) tellNode(node.process, runningMessage(distances));
 }
 
-/** The same at each start, unless somebody else has that. */
+/** The same port at each start, unless it is in use. */
 function webPortFor(port: number): number {
   try {
     return freePort(port + webPortOffset);
@@ -101,7 +101,7 @@ function webPortFor(port: number): number {
   }
 }
 
-/** The port itself, or for 0 any; throws when somebody has it. */
+/** The port itself, or any free port for 0; throws if it is in use. */
 function freePort(port: number): number {
   const listener = Bun.listen({ hostname: "127.0.0.1", port, socket: { data: () => undefined } });
   listener.stop(true);

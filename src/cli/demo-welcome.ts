@@ -14,7 +14,7 @@ export function welcome(shards: readonly (readonly DemoNode[])[], plan: DemoPlan
   const flags =
     certificates === null ? "" : ` --tls --cacert ${authority} --cert ${certificate} --key ${key}`;
   const cli = `redis-cli${flags}`;
-  // A browser shows no certificate, so somebody has to say who it is.
+  // A browser presents no client certificate, so its user must log in.
   const browserHint =
     certificates === null
       ? `Open the web console at any of the http addresses above.`

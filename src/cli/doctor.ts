@@ -8,7 +8,7 @@ import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
 
-/** Between two looks: what the disks do is judged by that time. */
+/** The time between the two polls, over which the disks' latency is measured. */
 const pollIntervalMs = 1000;
 
 const marks: Readonly<Record<Severity, string>> = { down: "DOWN", risk: "RISK", hint: "HINT" };

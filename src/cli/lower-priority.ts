@@ -1,4 +1,4 @@
-// A process beside the server leaves the processor to it.
+// Lowers the priority of a process that runs beside the server, so that the server gets the CPU first.
 
 import { setPriority } from "node:os";
 import { platform } from "../platform/platform.ts";

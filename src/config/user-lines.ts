@@ -1,5 +1,5 @@
 // What a configuration says about users: `user` lines, the file that `aclfile` names, and `rename-command`, which takes a command
-// from all of them. Users belong to the cluster, so all this counts when a node founds one. What a rule means is not known here.
+// from all of them. Users belong to the cluster, so all this applies only when a node bootstraps one. What a rule means is not known here.
 
 import { isAbsolute, join } from "node:path";
 import { messageOf } from "../base/message-of.ts";
@@ -32,7 +32,7 @@ export interface DeclaredAccess {
   readonly nodePassword: string;
 }
 
-/** The users with which a node founds a cluster. */
+/** The users with which a node bootstraps a cluster. */
 export interface FirstUsers {
   /** Names, and rules in the form in which replicas keep them. */
   readonly definitions: readonly (readonly [name: string, rules: string])[];

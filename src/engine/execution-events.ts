@@ -14,7 +14,7 @@ export interface WaitingAnswers {
   denied(waiterId: number, call: DeniedCall): void;
   /** The waiting command has its answer, written to that reply. */
   resolved(waiterId: number): void;
-  /** The command waits no more, though nothing came of it: it can be asked anew, as `args`. */
+  /** The blocked command was dropped without a result, and can be retried as `args`. */
   dropped(waiterId: number, args: readonly string[]): void;
   /** The wall clock of this node. How long is left to wait only it can say: the replicated clock stands while nobody writes. */
   wallMs(): number;

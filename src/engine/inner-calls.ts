@@ -1,5 +1,5 @@
-// Commands that run within another: those of transactions and of scripts. Whoever counts or shows what a node does hears of each, as it
-// hears of commands that clients send. Nothing that follows from it may change the data.
+// Commands that run within another: those of transactions and of scripts. Statistics and MONITOR are told of each, as they are of
+// clients' commands. The listener must not change the data.
 
 import type { RunnableCommand } from "./command.ts";
 

@@ -1,5 +1,5 @@
-// Looks at all nodes of a cluster, as any client could: asks each for INFO and compares the answers. Whoever shows a cluster to people
-// goes by this.
+// Polls all nodes of a cluster as an ordinary client: asks each for INFO and compares the answers. Every tool that displays a
+// cluster uses this.
 
 import type { Clock } from "../base/clock.ts";
 import type { Address } from "../config/option.ts";
@@ -28,7 +28,7 @@ export interface ClusterPollerOptions {
   readonly readsSettings: boolean;
 }
 
-/** What each node is asked again and again: no more than somebody here reads, as it all costs time there. */
+/** The request of each poll. It names only the sections that are used, because each costs the node time. */
 export const question: readonly string[] = [
   "INFO",
   ...["server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace"],
@@ -54,8 +54,8 @@ export class ClusterPoller {
   }
 
   /**
-   * Asks all of them now. Rates are those since the last look. Never fails: who gives no answer is shown so. It begins with the first of
-   * `members` that somebody else has named, if there are any.
+   * Polls all nodes now. Rates cover the time since the last poll. Never fails: a node that does not answer is shown as such. It
+   * starts with the first of `members`, if the caller knows any.
    */
   async poll(members: readonly Address[] = []): Promise<ClusterView> {
     const known = [...[...this.#answers.values()].map(({ address }) => address), ...members];

@@ -1,5 +1,5 @@
-// What is wrong with a cluster, or will be, and what to do about it: each finding says it in a sentence that somebody understands who
-// was woken by it. A rule looks at one moment; it judges by what the nodes say of themselves.
+// What is wrong with a cluster, or soon will be, and what to do about it. Each finding is a sentence that an operator on call can
+// understand at once. A rule examines one moment, and relies on what the nodes report about themselves.
 
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -154,7 +154,7 @@ const clockOffMsMax = 5000;
 
 function clocksApart(nodes: readonly NodeView[]): readonly Finding[] {
   const clocks = nodes.flatMap(({ clockOffMs }) => clockOffMs ?? []).sort((a, b) => a - b);
-  // That of the most nodes, not that of whoever asks.
+  // The median clock of the nodes is the reference, not the clock of the polling machine.
   const middle = clocks[Math.floor(clocks.length / 2)] ?? 0;
   return nodes.flatMap(({ address, clockOffMs, role }) => {
     const off = (clockOffMs ?? middle) - middle;
@@ -223,7 +223,7 @@ function lacksMajority(nodes: readonly NodeView[], isWell: (node: NodeView) => b
   return voters.filter(isWell).length * 2 <= voters.length;
 }
 
-/** They decide together how a cluster behaves, whoever leads. */
+/** Options that must be equal on all nodes, so that the cluster behaves the same under any leader. */
 const sameEverywhere = [
   "election-timeout",
   "request-timeout",

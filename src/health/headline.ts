@@ -1,4 +1,4 @@
-// The one thing that somebody wants to know who was woken: do writes work, and who leads.
+// The first thing that an operator on call wants to know: whether writes work, and which node leads.
 
 import type { Finding, Severity } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";

@@ -50,7 +50,7 @@ const rules: readonly NodeRule[] = [
   hugePages,
 ];
 
-/** More than somebody trying redis-cli causes. */
+/** More than a person trying redis-cli would cause. */
 const plainRedirectsMin = 20;
 
 function plainClientsRedirected({ node, number }: Subject): Finding | null {
@@ -124,7 +124,7 @@ function memoryNearlyFull({ node, text }: Subject): Finding | null {
   };
 }
 
-/** Above this share of maxclients there is little room left for more. */
+/** Above this share of maxclients, few more clients can connect. */
 const clientShareMax = 0.9;
 
 function clientsNearlyFull({ node, number }: Subject): Finding | null {
@@ -143,7 +143,7 @@ function clientsNearlyFull({ node, number }: Subject): Finding | null {
 const clientsAdvice =
   "Usually an application is leaking connections: fix or restart it. A client that is already connected can raise maxclients.";
 
-/** Of a node that has no room for more clients, whoever has found that out. */
+/** The finding for a node that refuses clients because it has reached maxclients. */
 export function turnsClientsAway(node: Pick<NodeView, "address" | "role">): Finding {
   const leads = node.role === "leader";
   return {

@@ -73,13 +73,13 @@ export interface NodeView {
   readonly isDiskFull: boolean;
   readonly diskFreeBytes: number | null;
   readonly diskTotalBytes: number | null;
-  /** Milliseconds of a sync of the log: on average since the last look, or since the start. Null when there was none. */
+  /** Milliseconds of a sync of the log: on average since the last poll, or since the start. Null when there was none. */
   readonly syncMs: number | null;
   readonly slowSyncs: SlowSyncsView | null;
   /** Of a leader: the last write that took long to be committed, if that was lately. */
   readonly longWait: LongWaitView | null;
   readonly commandsPerSecond: number | null;
-  /** Milliseconds that the execution of a command took on average since the last look; null when there was none. */
+  /** Milliseconds that the execution of a command took on average since the last poll; null when there was none. */
   readonly commandMs: number | null;
   readonly clients: number | null;
   readonly keys: number;
@@ -167,7 +167,7 @@ function slowSyncsIn(text: string): SlowSyncsView | null {
   return tookMs === null || count === null ? null : { tookMs, count };
 }
 
-/** Whoever has not had to wait again since then is well. */
+/** A node whose last long wait is older than this counts as healthy. */
 const lateWaitMsMax = 10_000;
 
 function longWaitIn(text: string): LongWaitView | null {

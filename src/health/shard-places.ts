@@ -1,4 +1,4 @@
-// The shards of a cluster and the moves of slots between them, from what CLUSTER SHARDS and CLUSTER GETSLOTMIGRATIONS answer.
+// The shards of a cluster and the slot migrations between them, from what CLUSTER SHARDS and CLUSTER GETSLOTMIGRATIONS answer.
 
 import type { Address } from "../config/option.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
@@ -7,11 +7,11 @@ import type { SlotRange } from "../sharding/state/slots.ts";
 export interface ShardPlace {
   readonly id: string;
   readonly slots: readonly SlotRange[];
-  /** The leader first, as far as whoever was asked knows. */
+  /** The leader first, as far as the answering node knows. */
   readonly nodes: readonly Address[];
 }
 
-/** A move away from a shard, by the words of GETSLOTMIGRATIONS. */
+/** An outgoing slot migration, as GETSLOTMIGRATIONS reports it. */
 export interface KnownMigration {
   readonly target: string;
   readonly slots: readonly SlotRange[];
@@ -50,7 +50,7 @@ export function shardPlacesIn(reply: ReplyValue, isEncrypted: boolean): readonly
   });
 }
 
-/** Those that slots leave a shard with, also when they are over; none for what is no list of moves. */
+/** A shard's outgoing migrations, including finished ones; none if the reply is not a list of migrations. */
 export function outgoingMigrationsIn(
   reply: ReplyValue | { readonly kind: "unreachable" },
 ): readonly KnownMigration[] {

@@ -1,4 +1,4 @@
-// A shard in one line: what somebody wants to know who looks at all of them.
+// A one-line summary of a shard, for a list of all shards.
 
 import type { NodeView } from "./node-view.ts";
 

@@ -118,7 +118,10 @@ export class ShardsPoller {
     return [];
   }
 
-  /** Two shards are asked at two moments, between which a slot may move: only what the last look has found as well counts. */
+  /**
+   * Two shards answer at different moments, between which a slot may migrate. So a conflict counts only if the last poll found it
+   * too.
+   */
   async #contested(
     places: readonly ShardPlace[],
     migrations: readonly MigrationView[],

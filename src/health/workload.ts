@@ -1,5 +1,5 @@
-// What clients have a node do: its commands without those by which people and other nodes look at it, so that nothing seems to happen
-// where somebody only watches.
+// A node's client workload: its commands without those of monitoring tools and other nodes, so that a node that is only being
+// watched appears idle.
 
 import { isObserving } from "../base/observing-commands.ts";
 import { type InfoFields, partsOf } from "./info-fields.ts";

@@ -42,7 +42,7 @@ export interface HostLink {
   readonly onGone: (callback: () => void) => void;
 }
 
-/** That of a command line which begins with `hostedWords`, else null. Throws ConfigError when somebody else has typed it. */
+/** The link for a command line that begins with `hostedWords`, else null. Throws ConfigError if no host has started this process. */
 export function hostLinkOf(argv: readonly string[]): HostLink | null {
   if (argv[0] !== hostedCommand) return null;
   const count = Number(argv[1]);

@@ -1,5 +1,5 @@
-// The process that `processes` makes of a node's: it runs several nodes on this machine, each in a process of its own, and lets them appear as
-// one: to whoever reads the log, sends a signal or waits for the end. It has no part in what they do.
+// The supervisor process of `--processes`. It runs several nodes on this machine, each in its own process, and makes them appear
+// as one process in their log, their signals and their exit. It takes no part in their work.
 
 import type { Logger } from "../base/logger.ts";
 import type { Clock, Timer } from "../base/clock.ts";
@@ -17,11 +17,11 @@ export interface HostOptions extends Pick<HostedNodeOptions, "command" | "input"
   readonly supervisor: Supervisor | null;
   /** Sends lines to systemd; false when they were not taken. */
   readonly notify: (text: string) => boolean;
-  /** Stops this process until upstart lets it go on. */
+  /** Stops this process until upstart continues it. */
   readonly pause: () => void;
   /** Told once all nodes listen; null when nobody waits for that. */
   readonly listening: (() => void) | null;
-  /** All nodes have ended for good. */
+  /** All nodes have exited and will not be restarted. */
   readonly ended: (status: number, lastWords: string) => void;
 }
 
@@ -78,7 +78,7 @@ export class Host {
     this.#tell();
   }
 
-  /** Whoever waits until all nodes listen hears at once that one cannot, and the others end. */
+  /** If one node cannot start listening, the waiting parent is told at once and the other nodes are stopped. */
   #checkForFailure(): void {
     if (this.#failure !== null) return;
     this.#failure = this.#nodes.find(({ lastStatus }) => lastStatus !== 0) ?? null;

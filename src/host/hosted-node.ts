@@ -28,7 +28,7 @@ export interface HostedNodeOptions {
 
 const pauseMinMs = 1000;
 const pauseMaxMs = 30_000;
-/** Somebody has to look at its options or files before it can run; `vlot.service` has the same. */
+/** Exit statuses after which an operator must fix the node's options or files; `vlot.service` has the same list. */
 const lastingStatuses: readonly number[] = [usageExitStatus, foreignExitStatus, damagedExitStatus];
 
 export class HostedNode {
@@ -37,7 +37,7 @@ export class HostedNode {
   #restart: Timer | null = null;
   #pauseMs = pauseMinMs;
   #isStopping = false;
-  /** With which status it has ended for good; null while it runs or is to run again. */
+  /** The final exit status; null while the node runs or will be restarted. */
   endStatus: number | null = null;
   /** With which it has ended last, whatever came then. */
   lastStatus = 0;

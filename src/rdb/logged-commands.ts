@@ -1,7 +1,7 @@
 // The commands in an append-only file, as a server has written them one after the other:
 //
 //   *<count> CR LF   then <count> times   $<length> CR LF <length bytes> CR LF
-//   #<anything> CR LF                     a note, such as the time (#TS:1700000000)
+//   #<anything> CR LF                     an annotation, such as the time (#TS:1700000000)
 
 import { stringBytesMax } from "../values/value.ts";
 import { RdbError } from "../values/rdb/rdb-error.ts";
@@ -26,7 +26,7 @@ const digitsMax = 10;
 const textFinding =
   "the file's line endings have changed, so it was converted as text: copy the original again in binary mode";
 
-/** Whether commands or notes begin with this byte; null is the end. */
+/** Whether commands or annotations begin with this byte; null is the end. */
 export function beginsCommands(byte: number | null): boolean {
   return byte === asterisk || byte === hash;
 }

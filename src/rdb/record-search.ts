@@ -1,8 +1,9 @@
-// Finds where the keys of a damaged RDB file go on. Nothing in the file marks the beginning of a record, so every offset is tried:
-// it may be one if so many keys in a row can be read from there as few other bytes would give, or the file ends as it should before.
+// Finds where the keys of a corrupt RDB file continue. Nothing marks the start of a record, so every offset is tried. An offset is
+// a candidate if more consecutive keys can be read from it than arbitrary bytes would plausibly give, or if the file ends properly
+// before that.
 //
-// A wrong beginning can pass as well: it takes some keys for parts of one value, and goes on where a right one does. So of those that meet
-// the one counts that finds the most keys up to there.
+// A wrong offset can pass too: it reads several keys as parts of one value, and then continues like a right offset. So among
+// candidates that meet, the one that finds the most keys up to that point wins.
 
 import { RdbError } from "../values/rdb/rdb-error.ts";
 import { RdbReader, type ResumePoint } from "./rdb-reader.ts";
@@ -14,7 +15,7 @@ export interface ReadableFile {
 }
 
 const keysInRowMin = 8;
-/** A key behind the damage that is longer than this is not found. */
+/** A key after the corruption that is longer than this is not found. */
 const triedBytesMax = 64 * 1024 * 1024;
 const windowBytes = 1024 * 1024;
 /** So many bytes show nearly always that an offset is none. */
@@ -29,8 +30,8 @@ const formMax = 36;
 const opcodesFrom = 243;
 
 /**
- * The first record behind `damaged`, which cannot be read; null when there is none. `likely` is where the reader stood: mostly the
- * record's own end. O(bytes up to the next record).
+ * The first record after the unreadable one at `corrupt`; null if there is none. `likely` is where the reader stopped, which is
+ * usually the end of that record. O(bytes up to the next record).
  */
 export function findRecord(file: ReadableFile, corrupt: ResumePoint, likely: number): ResumePoint | null {
   const trial = new Trial(file, corrupt);
@@ -126,7 +127,7 @@ class Trial {
   }
 }
 
-/** Whether there are more of `ends` than of `others` up to where both go on together. */
+/** Whether there are more of `ends` than of `others` up to where both meet. */
 function findsMore(ends: readonly number[], others: readonly number[]): boolean {
   // All of them lie within the first key of the others.
   if (ends.at(-1)! <= others[0]!) return true;

@@ -1,5 +1,5 @@
 // The indexes of a keyspace on this node. They are derived from the replicated definitions and keys, and are in no snapshot, digest or
-// memory limit: no logged command may use them. A keyspace has none until somebody asks, so tools that replay a log never build any.
+// memory limit: no logged command may use them. A keyspace has none until they are first requested, so tools that replay a log never build any.
 
 import type { ChangeEvent, ChangeSubscriber } from "../keyspace/change-events.ts";
 import type { Definitions } from "../keyspace/definitions.ts";

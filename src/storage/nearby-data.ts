@@ -1,5 +1,5 @@
-// Data near a directory that has none. Whoever starts a node one folder too high or too low finds it without a cluster, and the next
-// step would found an empty one beside the data. So before a new node is made, its surroundings are looked at; nothing is changed.
+// Looks for data near an empty directory. A node that is started one folder too high or too low finds no cluster, and would
+// bootstrap an empty one beside the real data. So nearby directories are checked before a new node is created; nothing is changed.
 
 import { basename, dirname, join, resolve } from "node:path";
 import { nodeName } from "./data-directory.ts";

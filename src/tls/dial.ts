@@ -1,5 +1,5 @@
-// A connection that was opened from here becomes an encrypted one. Whoever answers must show a certificate of an authority that counts,
-// for the name or address that was dialled.
+// Upgrades an outgoing connection to TLS. The server must present a certificate from a trusted authority, for the name or address
+// that was dialled.
 
 import type { Socket, SocketHandler } from "bun";
 import { isIpAddress } from "../base/ip-address.ts";
@@ -14,7 +14,7 @@ export interface Exit {
   readonly upgrade: Upgrade;
   /** The name that the other side is asked for and has to prove, when that is not the one that is dialled. */
   readonly serverName?: string;
-  /** Set where it may also go on without: hears where that was so, and why. */
+  /** Set if the connection may fall back to plaintext; called with the host and the reason when it does. */
   readonly fellBack?: (host: string, reason: string) => void;
 }
 

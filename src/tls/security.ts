@@ -1,5 +1,5 @@
-// The certificate of this process and what follows from it for connections. The files are looked at when a connection comes, at most once
-// a second, so whoever replaces them has nothing to do here. What cannot be used is told to the log, and the last that could stays in use.
+// The certificate of this process and the TLS settings that follow from it. The files are checked for changes on a new connection,
+// at most once a second, so replacing them needs no further step. Unusable files are logged, and the last usable ones stay in use.
 // That includes a replacement which peers would refuse for a reason that does not apply to the certificate in use.
 
 import type { X509Certificate } from "node:crypto";
@@ -184,7 +184,7 @@ export class Security {
     }
   }
 
-  /** Reads the files anew; those in use stay when they cannot be used. */
+  /** Reloads the files; the current ones stay in use if the new ones are unusable. */
   reload(): void {
     const { config, clock, logger } = this.#options;
     this.#polledAtMs = clock.monotonicMs();

@@ -32,7 +32,7 @@ export interface WebPortOptions {
   /** With one, nothing but HTTPS is spoken. */
   readonly certificate: () => WebCertificate | null;
   readonly posts: Posts;
-  /** Files that somebody may fetch who has been told their path; null for any other. */
+  /** The download at a secret path; null for any other path. */
   readonly fileAt: (path: string) => Response | null;
 }
 

@@ -1,9 +1,9 @@
 // The digits that Redis 7.2 finds for a double, to the last one, by the same way: Grisu2 (F. Loitsch, "Printing Floating-Point Numbers
 // Quickly and Accurately with Integers", 2010). They always read back as the same number, but one time in 500 there would be fewer.
-// `formatDouble` gives those, in a tenth of the time; this is for whoever needs the very same text.
+// `formatDouble` gives those, in a tenth of the time; this module is for callers that need exactly Redis' text.
 //
 // A number is fraction * 2^exponent here, the fraction with all of its 64 bits. One half of the way to the neighbours of a double is the
-// room in which its digits may end. All of it is brought near 1 by a power of ten, so that digits come out at the front.
+// interval in which its digits may end. All of it is brought near 1 by a power of ten, so that digits come out at the front.
 
 /** `digits` with so many zeros, or with the point so many places further to the left. */
 interface DecimalDigits {
@@ -79,7 +79,7 @@ function grisuDigits(value: number): DecimalDigits {
 }
 
 interface Range {
-  /** The digits end somewhere in the `room` below it. */
+  /** The digits lie within `width` below this. */
   readonly top: bigint;
   readonly width: bigint;
   /** From the top to the number itself. */

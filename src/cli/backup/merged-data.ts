@@ -19,7 +19,7 @@ interface StateBesideKeys {
   readonly hasSlots: boolean;
 }
 
-/** Throws StorageError when a file is damaged, or one is missing. */
+/** Throws StorageError if a file is corrupt or missing. */
 export function mergedData(files: readonly string[], progress: Progress): Omit<FoundingData, "slots"> {
   const sources = slotSources(files.map(shardOfFile));
   if (typeof sources === "string")

@@ -94,7 +94,7 @@ export async function restore(
   const level = checkedBootstrapLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
   return withFailuresTold("restore", () => {
     const directory = path === null ? null : openVacant(path, config);
-    // The data directory has room for the data, while the temporary directory may be small or in memory.
+    // The data directory has space for the data, while the temporary directory may be small or in memory.
     return withScratchFolder(async (scratch) => {
       const source = await open(scratch);
       if (directory !== null && flags.has("rejoin")) return rejoin(source, flags, config, directory);

@@ -1,6 +1,6 @@
-// All data of a cluster of several shards: a folder with a snapshot of each, all begun at one moment. The folder is complete or not there.
-// Slots may be on their way between shards meanwhile: when no snapshot has one, or its target has writes that its source lacks, all are taken anew.
-// So they are when a cross-shard transaction may be in some of them only.
+// Backs up a sharded cluster: a folder with a snapshot of each shard, all started at the same moment. The folder is either
+// complete or absent. All snapshots are taken again if a migrating slot is in none of them, if its target has writes that its
+// source lacks, or if a cross-shard transaction may be in only some of them.
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -42,7 +42,7 @@ export function withFormatFaults<Result>(path: string, read: () => Result): Resu
   }
 }
 
-/** What is left of the snapshot; throws StorageError where it is damaged. */
+/** The remaining chunks of the snapshot; throws StorageError at a corrupt one. */
 export function* chunksOf(reader: SnapshotReader): Generator<Uint8Array, void, undefined> {
   for (let chunk = reader.next(); chunk !== null; chunk = reader.next()) yield chunk;
 }

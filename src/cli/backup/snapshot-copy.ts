@@ -35,7 +35,7 @@ export async function copySnapshot(source: SnapshotSource, path: string): Promis
   }
 }
 
-/** Reads the snapshot as a node would that is to go on from it. Throws StorageError. */
+/** Reads the snapshot as a node that starts from it would. Throws StorageError. */
 function checksumOfSnapshot(disk: SystemDisk, path: string): number {
   const reader = new SnapshotReader(disk, path);
   try {

@@ -1,7 +1,8 @@
-// Runs the commands of an append-only file on a keyspace, as Redis does when it starts: each by the handler that serves clients, the
-// clock standing still, and what stands between MULTI and EXEC only when both are there.
+// Runs the commands of an append-only file on a keyspace, as Redis does at startup: with the handlers that serve clients, with the
+// clock stopped, and a transaction only if both its MULTI and its EXEC are there.
 //
-// Redis drops the answers then. Here an error is noted: the command had an effect where it was logged, so that something is missing.
+// Redis drops the replies. Here an error reply is recorded: the command had an effect where it was logged, so some data are
+// missing.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { Execution } from "../../engine/execution.ts";

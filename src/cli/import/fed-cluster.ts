@@ -1,5 +1,6 @@
-// The cluster, or one of its shards, that gets the data of a server that is followed. Its leader may change and nodes may die meanwhile: a write is asked for
-// again, of each member in turn, until the answer says that the data stand behind it. Asking twice does no harm (RAFT.FOLLOW).
+// The cluster, or one of its shards, that receives the data of a live import. Its leader may change and nodes may fail meanwhile,
+// so a write is retried on each member in turn until the reply shows that the data include it. A repeated write does no harm
+// (RAFT.FOLLOW).
 
 import { randomHex } from "../../base/random.ts";
 import { followArgs } from "../../commands/raft/live-import.ts";
@@ -95,8 +96,8 @@ export class FedCluster {
   }
 
   /**
-   * Runs `calls` after all before, and notes `position` behind them; `done` is called when both are on the disks of a majority. Resolves
-   * when there is room for more. Throws FollowError.
+   * Runs `calls` after all earlier ones, and records `position` with them; `done` is called when both are durable on a majority.
+   * Resolves when more calls may be queued. Throws FollowError.
    */
   async run(
     position: string,

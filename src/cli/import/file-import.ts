@@ -1,7 +1,7 @@
 // Reads what a Redis or Valkey has on its disk: an RDB file, or an append-only one, in parts or not.
 //
 // A server that was killed may not have finished its last command. Redis leaves that out when it starts again and says so, and so do
-// we. Any other damage ends the import, unless it is to be left out as well.
+// we. Any other corruption ends the import, unless `skipsCorruption` is set.
 
 import { dirname } from "node:path";
 import { RdbError } from "../../values/rdb/rdb-error.ts";
@@ -15,7 +15,7 @@ import { DataImport, type Imported } from "./rdb-import.ts";
 
 export interface FileImportOptions {
   readonly progress: Progress;
-  /** Leaves out what is damaged, and lists it. */
+  /** Leaves out corrupt parts, and lists them. */
   readonly skipsCorruption: boolean;
 }
 
@@ -68,7 +68,7 @@ class PartImport {
     this.#options = options;
   }
 
-  /** Returns false when it ends in damage, so that the parts behind it do not fit. */
+  /** Returns false if the file ends in corruption, so that the later parts cannot be applied. */
   run(): boolean {
     const { data, file } = this.#options;
     // So an increment begins.
@@ -107,7 +107,7 @@ class PartImport {
     return new RdbError("TRUNCATED", file.sizeBytes, "the file ends within a transaction");
   }
 
-  /** No command behind the damage can be trusted: what it changes may depend on what is missing. */
+  /** No command after the corruption can be trusted, because its effect may depend on the missing commands. */
   #endCommands(error: RdbError): boolean {
     const { data, file, isLast, skipsCorruption } = this.#options;
     const { recordOffset } = data.running.reader;
@@ -124,7 +124,7 @@ class PartImport {
     return false;
   }
 
-  /** Where keys go on; null when none do. */
+  /** Where the keys continue after the corruption; null if none follow. */
   #goOnBehind(error: RdbError): ResumePoint | null {
     const { data, file, skipsCorruption } = this.#options;
     const { record, offset } = data.running.reader;

@@ -1,11 +1,11 @@
-// Why the data of a server cannot be followed, or not any longer.
+// The errors that prevent or end a live import.
 
-/** The message says what to do. What was taken over stays, and the next import goes on from there or begins anew by itself. */
+/** The message says what to do. The imported data stay, and the next import continues from there or starts over by itself. */
 export class FollowError extends Error {
   override readonly name = "FollowError";
 }
 
-/** Another import goes on in the place of this one, or has ended following for good. */
+/** Another import has replaced this one, or has ended the live import. */
 export class TakenOverError extends FollowError {}
 
 /** What was imported cannot be continued: all data have to be loaded again. The message says why. */

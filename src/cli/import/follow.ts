@@ -103,7 +103,7 @@ export async function runLiveImport(
   });
 }
 
-/** Follows until another import takes over, or copies once what cannot be followed; the exit status. */
+/** Runs a live import until another one takes over, or copies once from a source that does not allow that. Returns the exit status. */
 async function follow(target: FedShards, layout: SourceLayout, settings: ImportSettings): Promise<number> {
   const { say } = settings;
   const servers = layout.servers.map((server) => new SourceClient(server));

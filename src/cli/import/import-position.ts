@@ -1,8 +1,8 @@
-// Where the data of a cluster stand that follows a server, as its state has it (keyspace/live-import.ts). Each shard has its own position:
+// The position of a live import, as the replicated state has it (keyspace/live-import.ts). Each shard has its own position:
 //
-//   load <process> <number>       keys are on their way: of no use to the next import
-//   scanned                       all keys were copied by SCAN: complete, but of no moment that could be continued
-//   <history> <offset> <db>       the data are those of the server there, which may go on from that
+//   load <process> <number>       keys are being loaded; the next import cannot continue from this
+//   scanned                       all keys were copied by SCAN: complete, but not at an offset that can be continued
+//   <history> <offset> <db>       the data equal the source's at that offset, from which it may continue
 //   <layout>|<place>|<place>…     the same for each master of a Redis Cluster whose slots are divided as `layout` names it
 
 import type { StreamPlace } from "./replica-conversation.ts";

@@ -19,7 +19,7 @@ import { int64DoubleMax } from "../../rdb/rdb-writer.ts";
 import { FollowError } from "./follow-error.ts";
 import { leftOut } from "./rdb-import.ts";
 
-/** Makes room for all keys of another server. */
+/** Clears the target before all keys of the source are loaded. */
 export const clearingCalls: readonly InnerCall[] = [
   { dbIndex: 0, args: ["FLUSHALL"] },
   { dbIndex: 0, args: ["FUNCTION", "FLUSH"] },
@@ -96,7 +96,7 @@ function creationOf({ key, value, expireAtMs }: KeyEntry): readonly string[] {
   return ["RESTORE", key, expiry, payload, "ABSTTL", "REPLACE"];
 }
 
-/** Commands up to a place at which an import can go on. */
+/** Commands up to a position from which an import can continue. */
 export interface ImportedBatch {
   readonly calls: readonly InnerCall[];
   /** Of the bytes behind them. */

@@ -1,5 +1,5 @@
-// The server whose data are followed: connected to it as its replica, and again whenever the connection breaks. What it sends is kept on
-// the disk until it is used: a server gives up on replicas that are slow to take it, and begins with them anew.
+// The source of a live import. Connects to it as a replica, and reconnects whenever the connection breaks. Received data are
+// spooled to disk until they are used, because a server disconnects a slow replica, which then needs a new full sync.
 
 import type { Timer } from "../../base/clock.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -41,7 +41,7 @@ export interface SourceListener {
 export class LiveSource {
   /** What came last; null before anything has. When the server could not continue, another takes its place and its spools are closed. */
   transfer: Transfer | null = null;
-  /** It cannot be followed any longer. */
+  /** The error that has ended the import from this source. */
   error: unknown = null;
   readonly #source: RedisAddress;
   readonly #from: ImportPlace | null;
@@ -55,7 +55,7 @@ export class LiveSource {
   #telling: Timer | null = null;
   #isInterrupted = false;
 
-  /** Connects at once; goes on at `from`, if the server still can. */
+  /** Connects at once, and continues at `from` if the server still can. */
   constructor(source: RedisAddress, from: ImportPlace | null, listener: SourceListener) {
     this.#source = source;
     this.#from = from;

@@ -22,13 +22,13 @@ export interface Imported {
   readonly findings: readonly string[];
   /** What has no place in vlot, in words; "" when there is nothing. */
   readonly leftOut: string;
-  /** What was damaged and is left out, a line each. */
+  /** One line for each corrupt part that was left out. */
   readonly losses: readonly string[];
 }
 
 /**
- * One import, of as many files and servers as there are. Time stands still in the keyspace until `finish`: the commands of an
- * append-only file may prolong the life of a key whose deadline has come meanwhile.
+ * One import from any number of files and servers. The keyspace's clock is stopped until `finish`, because a command of an
+ * append-only file may extend the TTL of a key that has expired by now.
  */
 export class DataImport {
   readonly keyspace = new Keyspace(databaseCount);

@@ -21,13 +21,13 @@ export interface StreamPlace {
   readonly offset: number;
 }
 
-/** Somebody who wants the commands as well that the server tells its replicas. */
+/** A consumer that also wants the commands which the server sends to its replicas. */
 export interface CommandReader {
-  /** Where to go on; null for all data. */
+  /** Where to continue; null for a full sync. */
   readonly from: StreamPlace | null;
   /**
-   * The server's answer: the commands go on behind `place`. With `isWhole` an RDB file comes first, with the data up to there. After
-   * SYNC `place` is null: only the file tells it.
+   * The server's answer: the commands continue after `place`. With `isWhole`, an RDB file with the data up to there comes first.
+   * After SYNC `place` is null, because only the file has the position.
    */
   begin(place: StreamPlace | null, isWhole: boolean): void;
   /** From now on there are commands, or there will be when the server was told what has arrived. */

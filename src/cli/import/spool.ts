@@ -8,7 +8,7 @@ import { systemRandom } from "../../platform/system-random.ts";
 import type { DiskFile } from "../../storage/disk/disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 
-/** Space is given back in pieces of this size. */
+/** Disk space is freed in pieces of this size. */
 const freedBytesMin = 16 * 1024 * 1024;
 
 /** First in, first out. Lies in the directory for temporary files (`TMPDIR`). All methods throw DiskError. */

@@ -2,7 +2,7 @@
 // all of that is young, and collecting young objects costs the less the fewer of them live.
 //
 // Measured with RDB files of 320 MB with a million keys, and of 44 MB, compressed, with large collections, whose data a node serves in
-// 555 and 770 MB: 1370 and 1290 MB at most without, 710 MB each so, for up to a third more processor time.
+// 555 and 770 MB: 1370 and 1290 MB at most without, 710 MB each so, for up to a third more CPU time.
 
 import { edenGC, fullGC, heapSize } from "bun:jsc";
 

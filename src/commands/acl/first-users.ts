@@ -1,8 +1,8 @@
-// The users with which a cluster begins, from what the configuration of its founder says of them (config/user-lines.ts). They are
-// written for Redis, Valkey or KeyDB, which have commands that vlot has not (other-servers.ts): a rule about one of those says
-// nothing here, and is told of. Whatever else a rule may not say is an error, or somebody could do more than he should.
+// The initial users of a cluster, from its bootstrap node's configuration (config/user-lines.ts). The rules were written for
+// Redis, Valkey or KeyDB, which have commands that vlot lacks (other-servers.ts): a rule about such a command is ignored with a
+// warning. Any other invalid rule is an error, because ignoring it could give a user too many permissions.
 //
-// `rename-command` closes a command to everybody there. Here each user gets the rule that does so.
+// `rename-command` takes a command from all clients of those servers. Here each user gets a rule that does the same.
 
 import { textOf } from "../../base/byte-strings.ts";
 import type {
@@ -70,8 +70,8 @@ function knownRules({ rules }: DeclaredUser, table: CommandTable): { rules: stri
 }
 
 /**
- * Redis writes down the user `default` even when nobody has said anything about him. Then he stays as he is without a definition,
- * so that requirepass goes on counting.
+ * Redis writes out the user `default` even if it was never configured. Such a user gets no definition, so that requirepass still
+ * applies.
  */
 function followNodePassword(users: Map<string, User>, password: string, table: CommandTable): void {
   const usual = User.initial(defaultUserName, table);

@@ -1,5 +1,5 @@
-// What MIGRATE asks of the data: the values of keys as they are now, and that those go which have not changed since. Between the two the
-// values are on their way, and other clients are served: a key that somebody has changed meanwhile stays.
+// The data commands behind MIGRATE: one reads the current values of keys, and one deletes those that have not changed since. Other
+// clients are served while the values are in transit, and a key that was changed meanwhile is not deleted.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { sharedSettingsLevel } from "../../base/version.ts";

@@ -1,5 +1,5 @@
 // MIGRATE: keys go to another server, be it a Redis or another cluster. They are copied there with RESTORE, and deleted here once that
-// server has said that it has them. Redis stands still meanwhile; here everybody is served, so a key that is changed before it is
+// server has said that it has them. Redis blocks meanwhile; here other clients are served, so a key that is changed before it is
 // deleted is sent again, in the place of its older copy.
 //
 //   copies of the keys ──► RESTORE there ──acknowledged──► deleted here if unchanged ──► the changed ones once more

@@ -33,7 +33,7 @@ export interface Introduction {
   readonly gossip: ShardGossip;
   /** No other shard depends on it: it would become part of another sharded cluster with its slots. Not said by builds of level 7. */
   readonly isAlone: boolean;
-  /** Of the shard that has founded its sharded cluster; none while it is about to enter one. */
+  /** The nodes of the bootstrap shard of its sharded cluster; none while it is about to enter one. */
   readonly bootstrapNodes: readonly ShardNode[];
 }
 
@@ -77,7 +77,7 @@ const introduce: LocalCommand = {
   isAllowedForNodes: true,
   forward({ client, cluster, config }, [, ...call]) {
     const shard = cluster.keyspace?.shard ?? null;
-    // Whoever asks for slots names the founder by the id of the sharded cluster, also after the founder was replaced.
+    // A request for slots names the bootstrap shard by the id of the sharded cluster, even after that shard was replaced.
     const isForHeir =
       call[0] === "grant" && shard !== null && shard.shardedClusterId === call[1] && isBootstrapShard(shard);
     const args = introductionEntry(shard?.id ?? cluster.clusterId, isForHeir ? call.with(1, shard.id) : call);
@@ -116,7 +116,7 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
   const { shard } = keyspace;
   const shardedClusterId = shard?.shardedClusterId ?? "";
   const bootstrapShardId = shard === null ? "" : bootstrapShardOf(shard);
-  // With the founder the last slots that were nobody's are gone: anybody can say so.
+  // Once the bootstrap shard has left, no slot is unassigned, so any shard can answer.
   const isUpToThis =
     bootstrapShardId === "" ||
     bootstrapShardId === shard?.id ||

@@ -1,4 +1,4 @@
-// Whether whoever asks can be another node, where nodes have to prove it by a certificate.
+// Whether a client may act as another node, where nodes must prove that by a certificate.
 
 import type { Config } from "../../config/config.ts";
 import { linkEncryptionOf } from "../../config/link-encryption.ts";

@@ -1,14 +1,14 @@
-// How `vlot import --follow` brings the data of another server while that goes on serving:
+// The entries by which `vlot import --follow` copies the data of another server that continues to serve:
 //
-//   RAFT.FOLLOW BEGIN importer                                        the position at which it stands: "" for new data
-//   RAFT.FOLLOW RUN importer from to { database count name argument … } …      the position at which it stands now
-//   RAFT.FOLLOW END importer                                          the data are the cluster's own
-//   RAFT.FOLLOW POSITION                                              where it stands; null when the data are the cluster's own
+//   RAFT.FOLLOW BEGIN importer                                              answers the current position: "" for new data
+//   RAFT.FOLLOW RUN importer from to { database count name argument … } …   answers the position afterwards
+//   RAFT.FOLLOW END importer                                                ends the import
+//   RAFT.FOLLOW POSITION                                                    answers the position; null without a live import
 //
-// Commands and the position `to` behind them are one entry of the log, so they agree whatever is interrupted. They run where the data
-// stand at `from` and nowhere else, so whoever has heard no answer can ask again. With BEGIN another importer takes over: what the
-// one before has under way does nothing when it comes. Between BEGIN and END nobody else may write, and no deadline ends a key
-// (keyspace/live-import.ts). Each of several shards follows by itself, and no slot migrates to or from it meanwhile.
+// The commands and the position `to` after them are one log entry, so they agree after any interruption. The commands run only if
+// the position is `from`, so an importer that got no reply can retry. With BEGIN another importer takes over, and the previous
+// importer's entries in flight have no effect. Between BEGIN and END no other client may write, and no key expires
+// (keyspace/live-import.ts). Each shard has its own import, and no slot migrates to or from the shard meanwhile.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { appendCalls, callsIn, type InnerCall } from "../../engine/transactions/codec.ts";
@@ -82,7 +82,7 @@ const followCommand: DataCommand = {
   },
 };
 
-/** Commands of the server that is followed, and where it stood before and after them. */
+/** Commands of the source, and its positions before and after them. */
 export interface ImportedCalls {
   readonly from: string;
   readonly to: string;
@@ -125,7 +125,7 @@ function isMigrating({ outgoingMigrations, incomingMigrations }: Shard): boolean
   );
 }
 
-/** Runs all until one fails: it did not where it comes from, so that the data are others here, and have to come anew. */
+/** Runs the calls until one fails. That call succeeded at the source, so the data have diverged and must be loaded again. */
 function runCalls(context: DataContext, calls: readonly InnerCall[] | null, reached: LiveImport): void {
   const { reply, keyspace } = context;
   if (calls === null) return reply.error(errors.syntax);

@@ -83,7 +83,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
     return (
       word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text))
     );
-  // Whoever is asked to move a slot of another shard has that begin, or give up.
+  // A node that is asked to migrate another shard's slot relays `begin` or `cancel` to that shard.
   if (name === migrationEntryCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   if (name === takeoverCommand.name || name === messagesCommand.name) return true;
   // What was taken here before the slot went.

@@ -1,5 +1,5 @@
-// How keys leave that have to make room. The leader has chosen them (keyspace/eviction.ts) by what it knows of their use, which
-// no other node does; so they are named here, and all replicas remove the same.
+// The entry that evicts keys. The leader has chosen them (keyspace/eviction.ts) by access times that no other node has, so the
+// entry names the keys, and all replicas remove the same ones.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";

@@ -44,7 +44,7 @@ const replicationConfiguration: LocalCommand = {
   },
 };
 
-/** Notes what matters here of one option; an error reply, or null. */
+/** Records one option of a replica's handshake; returns an error reply, or null. */
 function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value: string): string | null {
   switch (option) {
     case "capa":

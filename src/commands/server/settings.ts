@@ -1,9 +1,8 @@
-// Options that are the cluster's (`scope` in config/option.ts): what one node is told of them counts on all. It goes through the
-// log as one write, and from there into the configuration of each node at the same place between two commands, so that every
-// node publishes the same changes of keys and follows the same limits whoever leads.
+// Cluster-wide options (`scope` in config/option.ts): a change on one node applies to all. It goes through the log as one write,
+// and enters the configuration of each node between the same two commands. So every node publishes the same keyspace notifications
+// and applies the same limits, whichever node leads.
 //
-// A node that belongs to no cluster has nobody to tell, and while an older build is a member it would not understand: then a
-// node keeps such an option for itself, as it does all others.
+// A node without a cluster, or in a cluster with a build that is too old for this, keeps such an option locally like any other.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";

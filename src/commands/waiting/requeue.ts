@@ -39,12 +39,12 @@ export const requeueCommand: DataCommand = {
   },
 };
 
-/** The call whose answer these arguments of the command give back. */
+/** The original call whose popped elements these arguments requeue. */
 function requeuedCall(args: readonly string[]): readonly string[] {
   return args.slice(2 + Number(parseInteger(args[1] ?? "") ?? 0));
 }
 
-/** The command that gives back what `args` has taken, whose answer consists of `taken`. */
+/** The command that requeues the elements that `args` has popped; `taken` is its reply. */
 export function requeueArgs(args: readonly string[], taken: readonly string[]): readonly string[] {
   return [requeueCommand.name, String(taken.length), ...taken, ...args];
 }

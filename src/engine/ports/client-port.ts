@@ -8,7 +8,7 @@ import type { RedisReplicaPort, ReplicaHandshake, SyncRequest } from "./redis-re
 
 /** An answer that comes later. The client's following commands wait for it. */
 export interface LaterReply {
-  /** Writes the answer and lets the client go on; only the first call counts. */
+  /** Writes the answer and lets the client continue; only the first call counts. */
   answer(write: (reply: Reply) => void): void;
 }
 
@@ -115,7 +115,7 @@ export interface ClientPort {
   closeAfterReplies(): void;
   /** False for a command of a transaction, whose others are not to be held up. */
   readonly mayWait: boolean;
-  /** Answers with a reply that is encoded in its protocol already; the bytes are lent for the call. */
+  /** Answers with a reply that is already encoded in the client's protocol; the bytes are valid only during the call. */
   pass(encoded: Uint8Array): void;
   /**
    * Writes the answers of several commands, one after the other: those in `encoded`, in their order, and at the places that
@@ -172,6 +172,6 @@ export interface Login {
 export interface ClientAccessPort {
   /** Or need not log in. */
   readonly isLoggedIn: boolean;
-  /** False leaves it as it was, and is noted for ACL LOG. */
+  /** On failure it returns false, changes nothing, and records the attempt for ACL LOG. */
   logIn(login: Login): boolean;
 }

@@ -34,7 +34,7 @@ export interface ClusterPort {
   stateError(): string | null;
   /** `CLUSTERDOWN …` or `MOVED 0 host:port` unless this node leads, else null. It is the address for nodes; with `isEncrypted` the port for TLS. */
   leaderError(isEncrypted?: boolean): string | null;
-  /** The names that a cluster founded by this node would have; null once it belongs to one, or is about to. */
+  /** The ids that a cluster bootstrapped by this node would have; null once the node is joining or a member. */
   readonly prospect: { readonly clusterId: string; readonly nodeId: number } | null;
   /** Null before INIT and JOIN. */
   readonly halts: HaltPort | null;

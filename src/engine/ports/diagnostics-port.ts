@@ -7,8 +7,8 @@ export interface DiagnosticsPort {
   executeLocally(args: readonly string[], reply: Reply): void;
   /** [index of the last applied entry, digest of the keyspace there]; equal indexes must give equal digests. */
   digest(): { readonly appliedIndex: number; readonly digest: string };
-  /** Notes when each of the last `entries` entries of the log was where, from now on; 0 ends that. */
+  /** Starts to record the times at which each of the last `entries` log entries passed each stage; 0 stops that. */
   traceWrites(entries: number): void;
-  /** What it has noted, as lines for people. */
+  /** The recorded trace, as readable lines. */
   writeTrace(): readonly string[];
 }

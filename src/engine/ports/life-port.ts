@@ -6,8 +6,8 @@ export interface LifePort {
   /** This node was removed from its cluster: it puts its files aside and ends. */
   readonly isLeaving: boolean;
   /**
-   * Founds a cluster that owns `slots`, all if there are none named. `clusterId` is undefined for a random one. Answers with the
-   * cluster's id or an error text.
+   * Bootstraps a cluster that owns `slots`, or all slots if none are given. `clusterId` is undefined for a random one. Answers
+   * with the cluster's id or an error text.
    */
   init(
     clusterId: string | undefined,
@@ -22,8 +22,8 @@ export interface LifePort {
   /** What this node is, for nodes that look for a cluster or want to found one (RAFT.BOOTSTRAP STATE). */
   bootstrapFields(): readonly string[];
   /**
-   * Whether this node, still without cluster, will join the one that the node at `address` founds, and no other;
-   * `gaveWay` are the addresses of nodes that have promised to join one with a lower address than their own.
+   * Asks for this node's bootstrap vote: whether it will join the cluster that the node at `address` bootstraps, and no other.
+   * `gaveWay` are the addresses of nodes that have voted for a node with a lower address than their own.
    */
   promiseFounder(address: string, gaveWay: readonly string[]): boolean;
 }

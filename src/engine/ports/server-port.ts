@@ -40,7 +40,7 @@ export interface ServerPort {
   readonly latency: LatencyPort;
   /** Of the commands that were called while latency-tracking was on. */
   commandDurations(): readonly CommandDurations[];
-  /** Runs `callback` once, `delayMs` from now; everything else goes on meanwhile. */
+  /** Runs `callback` once, `delayMs` from now, without blocking. */
   after(delayMs: number, callback: () => void): void;
   wallMs(): number;
   /** Microseconds since 1970. */
@@ -48,7 +48,7 @@ export interface ServerPort {
   /** When the process began to serve, in seconds since 1970. */
   readonly startedAtSeconds: number;
   readonly access: AccessPort;
-  /** Writes the configuration file anew; an error text, or null when done. */
+  /** Rewrites the configuration file; returns an error text, or null on success. */
   rewriteConfig(): string | null;
   /** Starts an orderly shutdown: hand over leadership, drain, exit 0. */
   shutdown(request: ShutdownRequest): void;

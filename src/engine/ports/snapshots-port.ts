@@ -7,14 +7,14 @@ export interface SnapshotsPort {
   readonly isSaving: boolean;
   /** When the last one was made, in seconds since 1970; null when this process has made none. */
   readonly lastSaveSeconds: number | null;
-  /** Lends a snapshot that covers every write acknowledged before now, on a leader; see RAFT.SNAPSHOT. */
+  /** On a leader, exports a snapshot that covers every write acknowledged so far; see RAFT.SNAPSHOT. */
   lendSnapshot(
     format: "snapshot" | "rdb",
     done: (result: ExportedSnapshot | { readonly error: string }) => void,
   ): void;
-  /** Up to `count` bytes of it from `offset` on, "" at the end; null when it is not lent any more. */
+  /** Up to `count` bytes of an exported snapshot from `offset` on, "" at the end; null if it has been released. */
   readSnapshot(id: string, offset: number, count: number): string | null;
-  /** False when it was not lent. */
+  /** Releases an exported snapshot; false if there is none with that id. */
   giveBackSnapshot(id: string): boolean;
 }
 

@@ -1,5 +1,5 @@
 // Ends the waiting of blocked commands: runs them again when their keys change, answers them when their time is up, and drops them when
-// their clients have to ask anew. For logged commands every replica does the same.
+// their clients have to retry. For logged commands every replica does the same.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { argsForTheRest, countedIdsFrom, type Waiter } from "../../keyspace/waiters.ts";

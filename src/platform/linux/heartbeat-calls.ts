@@ -38,7 +38,7 @@ export function openHeartbeatCalls(): HeartbeatCalls {
   return {
     sendWhole: (fd, frame) => {
       const taken = library.send(fd, frame, frame.length, dontWait | noSignal);
-      // Half a frame would garble what follows: the link is made anew.
+      // A partial frame would corrupt the stream, so the link is closed and reopened.
       if (taken > 0 && taken < frame.length) library.shutdown(fd, bothWays);
     },
     workMs: () => processMs() - threadMs(),

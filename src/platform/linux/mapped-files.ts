@@ -46,7 +46,7 @@ export function detachFromFile(view: Uint8Array): boolean {
 }
 
 /**
- * Gives back all pages that are as they are in their files. The system keeps their contents as long as it has memory to
+ * Releases all unmodified pages of mapped files. The system keeps their contents as long as it has memory to
  * spare: what is needed again is mapped again in 1 µs for 64 kB. Does nothing where /proc does not tell what is mapped.
  */
 export function releaseMappedFiles(): void {
@@ -57,9 +57,9 @@ export function releaseMappedFiles(): void {
 }
 
 /**
- * Has the system leave in memory what is used of the executable and its libraries, until `releaseMappedFiles`. Gigabytes of log and
- * snapshots push it out otherwise, and the loop then waits 40 ms and more for each piece of code that a busy disk has to give back. Does
- * nothing beyond what the process may lock (`ulimit -l`).
+ * Locks the used pages of the executable and its libraries in memory, until `releaseMappedFiles`. Otherwise gigabytes of log and
+ * snapshots evict them, and the event loop waits 40 ms or more for each piece of code that is read from a busy disk. Does nothing
+ * beyond what the process may lock (`ulimit -l`).
  */
 export function keepProgramInMemory(): void {
   if (isProgramKept) return;

@@ -28,7 +28,7 @@ export function releasePages({ start, sizeBytes }: Mapping): boolean {
 }
 
 /**
- * Asks for pages of 2 MB where `bytes` are not in use yet: whoever reads at random in gigabytes waits half as long for each read (497 against
+ * Asks for pages of 2 MB where `bytes` are not in use yet: random reads in gigabytes of memory get faster (497 against
  * 302 ns on a busy machine). Does nothing where the system does not have them.
  */
 export function preferLargePages(bytes: Uint8Array): void {

@@ -1,5 +1,4 @@
-// What the system does with sockets that have a place among the files, and neither Node nor Bun offers: a look whether anybody listens,
-// and datagrams. Nothing here waits.
+// Operations on unix sockets that neither Node nor Bun offers: a test for a listener, and datagrams. None of them blocks.
 
 import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
@@ -31,7 +30,7 @@ export function isAbandoned(path: string): boolean {
   return address !== null && isConnectionRefused(address, streamSocket | nonBlocking | closeOnExec);
 }
 
-/** Sends `text` to whoever reads at `path`, which begins with @ when it is the name of an abstract socket. False when it was not taken. */
+/** Sends `text` to the socket at `path`, which begins with @ for an abstract socket. False if it was not sent. */
 export function sendDatagram(path: string, text: string): boolean {
   const library = openLibrary();
   const address = addressOf(path);

@@ -1,12 +1,15 @@
-// Some file descriptors that are kept back, for work that must not be left half done. The log goes on in a new segment, a snapshot is
-// put in force, a directory is synced: each opens a file for a moment, in the middle of a change that cannot be undone. A process
-// that may open no more files would have to end there, and its restart would find the same. What begins something new has
-// no claim on them: a segment made ahead or a snapshot can wait until there are descriptors again.
+// A reserve of file descriptors for work that must not be left half done: starting a new log segment, installing a snapshot,
+// syncing a directory. Each opens a file briefly in the middle of a change that cannot be undone. A process at its descriptor
+// limit would have to exit there, and would fail again after its restart. New work does not use the reserve: a spare segment or a
+// snapshot can wait until descriptors are free.
 
 import { closeSync, openSync } from "node:fs";
 import { codeOf } from "./disk.ts";
 
-/** Syncs in the background, of files and of directories, and a new segment may keep theirs for long; the others are given back at once. */
+/**
+ * Background syncs of files and directories, and a new segment, may hold their descriptors for long; the others are returned at
+ * once.
+ */
 const reserved = 12;
 const nothing = "/dev/null";
 
@@ -28,7 +31,7 @@ export class DescriptorReserve {
     }
   }
 
-  /** What `open` gives, which begins something new: descriptors that were lent and are free again go back to the reserve first. */
+  /** Runs `open`, which starts new work and must not use the reserve: the reserve is refilled first. */
   leaveAlone<Result>(open: () => Result): Result {
     this.#refill();
     return open();

@@ -1,6 +1,6 @@
-// Files that have lost their names and still take space on the disk. The system gives it back at the last close, all at once,
-// for which the syncs of the log wait: 35 ms for 64 MB. And a segment is mapped, which counts as open until the runtime cleans up,
-// perhaps never on a quiet node. So the space is given back here bit by bit, and in the background: now and then a disk takes 100 ms for a bit.
+// Deleted files that still take disk space. The system frees the space all at once at the last close, and the log's syncs wait for
+// that: 35 ms for 64 MB. Also, a mapped segment counts as open until the runtime collects it, which may never happen on an idle
+// node. So the space is freed here in small steps, and in the background, because a step sometimes takes 100 ms.
 
 import type { DiskFile } from "./disk.ts";
 

@@ -1,6 +1,6 @@
 // Arrays, which Redis has since 8.8 and vlot does not: they are passed over.
 //
-//   count of elements; 1 and where ARINSERT goes on, or 0
+//   count of elements; 1 and where ARINSERT continues, or 0
 //   each: index; kind: 0 and 3 a string, 1 an integer of 8 bytes, 2 a double; the value
 
 import type { RdbInput, Steps } from "./rdb-input.ts";

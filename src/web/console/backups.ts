@@ -1,5 +1,5 @@
-// A backup as a download. The leader writes all data into a file and lends it; a browser then fetches that under a path which is told once
-// and good once, since a download cannot show a session's token. It is read from the leader only as fast as the browser takes it.
+// A backup as a download. The leader exports a snapshot, and the browser fetches it at a secret one-time path, because a download
+// cannot send the session's token. The snapshot is read from the leader only as fast as the browser accepts it.
 
 import type { Clock } from "../../base/clock.ts";
 import { bytesOf } from "../../base/byte-strings.ts";

@@ -1,5 +1,5 @@
-// What one user sees of the cluster. It is asked for only while somebody looks, by all who look with the same session at once, and what
-// changes slowly is asked for less often.
+// One user's view of the cluster. The nodes are polled only while a page is open, all pages of a session share one poll, and
+// slowly changing data are polled less often.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
@@ -18,7 +18,7 @@ import { shownText } from "./texts.ts";
 
 /** Looks that come sooner get the last one. */
 const freshMs = 900;
-/** Between two looks at options and slow commands. */
+/** The interval between two polls of options and slow commands. */
 const slowlyMs = 10_000;
 /** Of each node. */
 const slowCommandsMax = 50;

@@ -24,7 +24,7 @@ export interface ConsoleOptions {
   readonly access: Pick<AccessControl, "allows" | "identify" | "passwordRequired" | "randomDigits">;
   /** Leads to the other nodes. */
   readonly network: Network;
-  /** Leads to this one on behalf of somebody at that address. */
+  /** A network that connects to this node on behalf of a client at that address. */
   readonly within: (from: Address) => Network;
   /** Where the others reach this node. */
   readonly here: () => Address;
@@ -74,7 +74,7 @@ export class Console {
     };
   }
 
-  /** Whoever asks is let in. */
+  /** Whether access needs neither a password nor a certificate. */
   get isOpenToAll(): boolean {
     return !this.#options.access.passwordRequired && !this.#options.needsCertificate();
   }
@@ -95,7 +95,7 @@ export class Console {
       return dataPage(refused("Too many login attempts. Wait two seconds before the next attempt."));
     const credentials = { user: typedText(user) || "default", password: typedText(password) };
     if (!this.#isRight(credentials)) {
-      // As a client, so that it is noted as Redis notes it.
+      // Tried as a client, so that the failed login is recorded as in Redis.
       await this.#callsFor(credentials, from).ask(this.#options.here(), ["PING"]);
       return dataPage(refused("There is no such user, or the password is wrong."));
     }
@@ -171,7 +171,7 @@ export class Console {
       remove: removeNodes,
       lead: handOver,
     };
-    // Nodes that are to join are asked as somebody else, so it is for this node to say who may.
+    // Joining nodes are contacted with other credentials, so this node must check the user's permission itself.
     if (typeof body["action"] !== "string" || rights[body["action"]] !== true)
       return { problem: "This user does not have permission for this action.", path: "" };
     const { nodes } = await poller.poll(shardIn(post));

@@ -28,7 +28,7 @@ export interface NodeCallsOptions {
   readonly credentials: Credentials;
 }
 
-/** As long as somebody waits who looks at a node. */
+/** The default timeout, for a person who is waiting at the page. */
 const pollMsMax = 1500;
 
 export class NodeCalls {

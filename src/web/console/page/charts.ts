@@ -1,4 +1,4 @@
-// What a shard has done in the last hour, as three charts: first what its nodes have recorded, then each look of the page.
+// What a shard has done in the last hour, as three charts: first what its nodes have recorded, then each poll of the page.
 
 import type { Moment } from "../../../health/history.ts";
 import type { ConsoleView } from "../console-view.ts";

@@ -73,7 +73,7 @@ function update(element: Element, { attributes, children }: Piece): void {
   handlers.set(element, heard);
   const wanted = new Map(Object.entries(attributes));
   for (const { name } of [...element.attributes]) {
-    // The browser sets this one by itself, when somebody opens something.
+    // The browser sets `open` itself when the user expands an element.
     if (!wanted.has(name) && name !== "open") element.removeAttribute(name);
   }
   for (const name of heard.keys()) if (!wanted.has(name)) heard.delete(name);

@@ -1,4 +1,4 @@
-// The page: asks the node how the cluster is, every two seconds while somebody looks, and shows it.
+// The page: polls the cluster's state every two seconds while it is visible, and shows it.
 
 import type { Moment } from "../../../health/history.ts";
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
@@ -62,7 +62,7 @@ class ConsolePage {
       this.#isLost = false;
       this.#moments = recent([...moments, momentOf(view)], view.atMs);
     } catch (error) {
-      // Over, or never begun in a node that was started anew.
+      // The session has expired, or the node has restarted.
       if (error instanceof LoggedOut) return this.#poll();
       this.#isLost = true;
     }
@@ -82,7 +82,7 @@ class ConsolePage {
     try {
       this.#keys = await this.#server.keys();
     } catch {
-      // The next look finds out what is wrong.
+      // The next poll finds out what is wrong.
       this.#keys = null;
     }
   }
@@ -144,7 +144,7 @@ class ConsolePage {
       problem =
         "This node stopped answering, so the outcome is unknown. Check the cluster before you try again.";
     }
-    // Somebody may have gone on to something else.
+    // The user may have opened another dialog meanwhile.
     if (this.#question !== question) return;
     if (problem === null) this.#ask(null);
     else this.#work = { isBusy: false, problem };

@@ -24,7 +24,7 @@ export class NodeServer {
     return this.#token !== "";
   }
 
-  /** Without a login for whoever may look without one. */
+  /** `login` is null where no login is required. */
   async logIn(login: { readonly user: string; readonly password: string } | null): Promise<Welcome> {
     const welcome = await this.#ask<Welcome>("login", login ?? {});
     this.#keep(welcome.token);

@@ -18,7 +18,7 @@ const columns: readonly Column[] = [
 
 export interface NodeTableOptions {
   readonly view: ConsoleView;
-  /** Somebody wants to do something with it. */
+  /** The user has asked to change this node. */
   readonly change: (node: NodeView) => void;
 }
 

@@ -54,7 +54,7 @@ export class BlockedCommands {
     waiters.forgetShadowed();
   }
 
-  /** Runs the commands again whose keys have changed, until nothing more follows from that. */
+  /** Retries the commands whose keys have changed, until no further key becomes ready. */
   serve(): void {
     const { waiters } = this.keyspace;
     for (let ready = waiters.takeReady(); ready !== undefined; ready = waiters.takeReady()) {
@@ -99,7 +99,7 @@ export class BlockedCommands {
       if (this.end(waiter.id, (reply) => reply.error(denial.text))) return;
     }
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
-    // The destination of a move may have been locked, or have migrated, while the command waited for its source.
+    // The destination of a command such as BLMOVE may have been locked, or have migrated, while the command waited for its source.
     const hasMigrated = this.keyspace.rules.spansSlots && slotRefusalOf(this, call) !== null;
     if (hasMigrated || lockRefusalOf(this, call) !== null) return this.#drop(waiter);
     const reply = this.#events.replyTo(waiter.id);

@@ -1,5 +1,5 @@
-// Whether a changed key may have what a command waits for. To run the command again tells for certain, but costs some
-// microseconds, and of a thousand consumers that wait for a stream a new entry is for one.
+// A quick test of whether a changed key may satisfy a blocked command. Running the command again would tell for certain, but costs
+// some microseconds, and a new stream entry is for only one of a thousand waiting consumers.
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
@@ -19,9 +19,10 @@ export function mayBeServed({ wait: { type, group }, claim }: Waiter, value: Val
 }
 
 /**
- * Whether a signal for one of its keys concerns the command; `createdAs` is that of the signal. A key that is created gives two, one as any
- * change does and one with its type. As in Redis, a client that waits for a list or a sorted set is woken by the second only, and so not when a
- * STORE command overwrites a value of another type. Below feature level 10 every change wakes it.
+ * Whether a signal for one of its keys wakes a blocked command; `createdAs` comes from the signal. Creating a key gives two
+ * signals: the one of any change, and one with the key's type. As in Redis, only the second wakes a client that waits for a list
+ * or a sorted set, so a STORE command that overwrites a value of another type does not. Below feature level 10 every change wakes
+ * it.
  */
 export function isWokenBy({ type }: Wait, createdAs: string | null, level: number): boolean {
   if (createdAs === "any") return true;

@@ -1,5 +1,5 @@
-// The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the log of its home, RAFT.FINISH in
-// that of a participant. Each may come twice or late, and then only answers again.
+// The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the home's log, and RAFT.FINISH in
+// a participant's log. A duplicate or late entry only repeats the answer.
 
 import { rulesAt } from "../../../base/level-rules.ts";
 import type { Caller } from "../../../keyspace/waiters.ts";
@@ -29,7 +29,7 @@ import { runSeparately } from "./pipelines.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
 import { removeTravelled, storePieces, travelMegabytesMax } from "./travelling-values.ts";
 
-/** What an entry answers beside the outcome, which is read from the state; or an error. */
+/** An entry's answer apart from the outcome, which is read from the state; or an error. */
 type Result =
   { readonly id: string; readonly replies?: readonly string[]; readonly endings?: Decision } | string;
 

@@ -1,5 +1,5 @@
-// The home of a transaction whose data flow between shards runs all of it. The other shards' keys are put into its own databases for
-// that time, and taken out again before anything else can see them.
+// When data flow between the shards of a transaction, its home runs all of it. The other shards' keys are put into the home's
+// databases for that time, and removed again before any other command can see them.
 
 import { rulesAt } from "../../../base/level-rules.ts";
 import type { StoredKey } from "../../../keyspace/key-entry.ts";
@@ -30,7 +30,7 @@ import {
   travelMegabytesMax,
 } from "./travelling-values.ts";
 
-/** What the home has done to the keys of one other shard. */
+/** The home's changes to the keys of one other shard. */
 export type Changes = Pick<Ending, "pieces" | "removed" | "events">;
 
 type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
@@ -40,7 +40,7 @@ export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall
   return !isWhole && calls.length === 1 && hasHiddenKeys(calls[0]!.command);
 }
 
-/** About what a write can add to its keys: its arguments, and the zeros before an offset. */
+/** An estimate of the bytes that a write can add to its keys: its arguments, and the zeros before an offset. */
 function addedBytesOf({ command, args }: FoundCall, level: number): number {
   const argumentBytes = args.reduce((sum, { length }) => sum + length, 0);
   // The command itself refuses an offset beyond the longest string, with Redis' error.
@@ -58,14 +58,14 @@ export class Gathering {
   readonly #ownNames: ReadonlySet<string>;
   /** The version of each key of the other shards when it was put here, by `idOfKey`. */
   readonly #versions = new Map<string, number>();
-  /** Those of them whose shards cannot store JSON documents. */
+  /** The foreign keys whose shards cannot store JSON documents. */
   readonly #withoutDocuments: ReadonlySet<string>;
-  /** Keys of the same names that a slot migration has here. */
+  /** Keys with the same names that a slot migration has staged or left here. */
   readonly #displaced: Displaced[] = [];
-  /** The sizes of the foreign keys that commands have written, but for the last command's. */
+  /** The sizes of the foreign keys that commands have written, except those of the last command. */
   readonly #writtenSizes = new Map<string, number>();
   #writtenBytes = 0;
-  /** When the calls began. */
+  /** The keyspace's revision when the calls began. */
   #revision = 0;
   #lastWritten: readonly NamedKey[] = [];
 
@@ -123,7 +123,7 @@ export class Gathering {
       : null;
   };
 
-  /** By shard. Null if they are too large to be sent, and can be dropped because nothing else has changed. */
+  /** The changes by shard. Null if they are too large to be sent, and can be dropped because nothing else has changed. */
   changes(): ReadonlyMap<ShardId, Changes> | null {
     const keyspace = this.#keyspace;
     const changed = this.#gathered.map(({ shardId, keys }) => ({

@@ -1,4 +1,4 @@
-// What the coordinator of a cross-shard transaction and its shards say to each other. A request is an internal command, and its reply
+// The messages between the coordinator of a cross-shard transaction and its shards. A request is an internal command, and its reply
 // an array of bulk strings; text-lists.ts has the encoding. Every logged request has the sender's clock as its first argument.
 //
 //   RAFT.PREPARE   to each participant     locks keys, and stores the part
@@ -62,7 +62,10 @@ export interface Prepare extends Opening {
 }
 
 export interface Prepared {
-  /** `stale`: the id is too old or too new by this shard's clock, or has ended. `changed`: a watched key has. Neither locks anything. */
+  /**
+   * `stale`: the id is too old or too new by this shard's clock, or has ended. `changed`: a watched key has changed. Neither locks
+   * anything.
+   */
   readonly outcome: "prepared" | "stale" | "changed";
   readonly clockMs: number;
   /** From this time on, a watched, probed or overwritten key may have expired; 0 for never. */
@@ -82,12 +85,12 @@ export interface Ending {
   readonly atMs: number;
   /** Whether it runs the calls that it has stored. */
   readonly runsPart: boolean;
-  /** To run after those. */
+  /** Calls to run after the stored ones. */
   readonly calls: readonly InnerCall[];
-  /** Its keys that the home has changed, and removed. */
+  /** The participant's keys that the home has changed, and those that it has removed. */
   readonly pieces: Pieces;
   readonly removed: readonly NamedKey[];
-  /** What the home has done to those keys, for change feeds. Only a decision has them, at its end, and only if there are any. */
+  /** The events of those keys, for change feeds. They are encoded only in a decision, at its end, and only if there are any. */
   readonly events?: readonly KeyEvents[];
 }
 
@@ -111,7 +114,7 @@ export interface Outcome {
   /** `unknown`: the shard does not remember the transaction. */
   readonly outcome: "committed" | "aborted" | "unknown";
   readonly clockMs: number;
-  /** Of the part's calls, encoded for the client; null if they are not known any more. */
+  /** The replies of the part's calls, encoded for the client; null if they are no longer known. */
   readonly replies: readonly string[] | null;
   /** Encoded endings that the receiver cannot know by itself. */
   readonly endings: ReadonlyMap<ShardId, readonly string[]>;

@@ -102,7 +102,7 @@ export function planOf(
   return { ...divided, shares: sorted, home: sorted.keys().next().value!, isClusterWide, gathering: null };
 }
 
-/** The pinned database that a transaction keeps to, if it has a command on all keys of that database; else null. */
+/** The pinned database to which a transaction is confined, if it has a command on all keys of that database; else null. */
 export function pinnedDatabaseOf({ calls, watched }: CrossShardTransaction, pins: Pins): number | null {
   const onAllKeys = calls.filter(
     (call) => call.command.usesAllKeys === true || clusterWideSplitterOf(call) !== undefined,

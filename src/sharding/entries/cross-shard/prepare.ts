@@ -1,5 +1,5 @@
-// RAFT.PREPARE: a participant checks its part of a transaction, locks its keys and stores it. From then on the part cannot be refused.
-// That its keys are served here and not locked has been checked before it runs, as for any command.
+// RAFT.PREPARE: a participant checks its part of a transaction, locks its keys and stores the part. From then on the part cannot
+// be refused. As for any command, the engine has already checked that the keys are served here and not locked.
 
 import { hasChanged } from "../../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
@@ -95,7 +95,7 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   };
 }
 
-/** Of the keys and their fields; 0 if none has a TTL. */
+/** The earliest expiry time of the keys and their fields; 0 if none has a TTL. */
 function firstExpiryOf(keyspace: Keyspace, keys: readonly NamedKey[]): number {
   let firstMs = Infinity;
   for (const { dbIndex, key } of keys) {

@@ -1,6 +1,7 @@
-// How the snapshots of a backup come to hold each cross-shard transaction whole or not at all. Before any snapshot begins, each shard
-// tells how many parts it has ever prepared, at a moment when none is open. If each snapshot has that same count, every transaction
-// that is in one of them had ended in all of them. The leader refuses new PREPAREs for a moment, so that this holds under load too.
+// Makes the snapshots of a backup hold each cross-shard transaction entirely or not at all. Before any snapshot begins, each shard
+// reports how many parts it has ever prepared, at a moment when none is open. If each snapshot has that same count, every
+// transaction in one of the snapshots has ended in all of them. The leader briefly refuses new PREPAREs, so that this also
+// succeeds under load.
 
 import { parseSafeInteger } from "../../../base/numbers/parse-integer.ts";
 import type { DataCommand } from "../../../engine/command.ts";

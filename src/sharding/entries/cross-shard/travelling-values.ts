@@ -19,7 +19,7 @@ export function hasDocument(keyspace: Keyspace, keys: readonly NamedKey[]): bool
   return keys.some(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key)?.type === "rejson-rl");
 }
 
-/** Those of the keys, all different, that exist. */
+/** Encodes the keys that exist; `keys` has no duplicates. */
 export function piecesOf(keyspace: Keyspace, keys: readonly NamedKey[]): Pieces {
   const existing = keys.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined);
   const pieces: (readonly string[])[] = [];

@@ -1,6 +1,8 @@
 // The hash slot of a key, as in Redis Cluster: CRC16 (XMODEM) of the key, or of its hash tag, modulo 16384.
 // Two bytes are taken at a time: 16 chars take 30 ns, one by one 60 ns.
 
+import { byteAt, type ByteString } from "./byte-range.ts";
+
 const slotMask = 16383;
 const openBrace = 0x7b;
 const closeBrace = 0x7d;
@@ -14,39 +16,38 @@ export function slotOfChecksum(checksum: number): number {
 }
 
 /** The slot, in `[0, 16384)`, of a key given as byte string. A tag is what stands in the first `{…}`, if anything. */
-export function keySlot(key: string): number {
+export function keySlot(key: ByteString): number {
   const { length } = key;
   let crc = 0;
   let at = 0;
   for (; at + 1 < length; at += 2) {
-    const first = key.charCodeAt(at);
-    const second = key.charCodeAt(at + 1);
+    const first = byteAt(key, at);
+    const second = byteAt(key, at + 1);
     if (first === openBrace || second === openBrace)
       return slotOfTagged(key, first === openBrace ? at : at + 1);
     crc ^= (first << 8) | second;
     crc = slotTable[256 + (crc >>> 8)]! ^ slotTable[crc & 0xff]!;
   }
   if (at < length) {
-    const last = key.charCodeAt(at);
+    const last = byteAt(key, at);
     crc = ((crc << 8) & 0xffff) ^ slotTable[(crc >>> 8) ^ last]!;
   }
   return crc & slotMask;
 }
 
 /** The slot of a key whose first `{` is at `open`. */
-export function slotOfTagged(key: string, open: number): number {
+export function slotOfTagged(key: ByteString, open: number): number {
   const { length } = key;
   let crc = 0;
   for (let at = open + 1; at < length; at++) {
-    const char = key.charCodeAt(at);
+    const char = byteAt(key, at);
     if (char === closeBrace && at > open + 1) return crc & slotMask;
     if (char === closeBrace) break;
     crc = ((crc << 8) & 0xffff) ^ slotTable[(crc >>> 8) ^ char]!;
   }
   // No tag: all of it counts.
   crc = 0;
-  for (let at = 0; at < length; at++)
-    crc = ((crc << 8) & 0xffff) ^ slotTable[(crc >>> 8) ^ key.charCodeAt(at)]!;
+  for (let at = 0; at < length; at++) crc = ((crc << 8) & 0xffff) ^ slotTable[(crc >>> 8) ^ byteAt(key, at)]!;
   return crc & slotMask;
 }
 

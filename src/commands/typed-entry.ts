@@ -2,11 +2,13 @@
 // back what they have changed. Deadlines, versions and keys that vanish with their last element are the database's affair, so
 // no family has code for them.
 
+import type { ByteString } from "../base/byte-range.ts";
 import type { Collection } from "../values/collections/collection.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
 import { errors } from "../resp/errors.ts";
 import type { DataContext } from "../engine/context.ts";
+import type { Packable, PackableClass } from "../values/collections/packed-collection.ts";
 
 export type TypedEntry<Value> = KeyEntry & { readonly value: Value };
 
@@ -19,7 +21,7 @@ type CollectionClass<Value extends Collection> = new () => Value;
  */
 export function findCollection<Value extends Collection>(
   context: DataContext,
-  key: string,
+  key: ByteString,
   type: CollectionClass<Value>,
 ): TypedEntry<Value> | undefined | null {
   return typedOrWrongType(context, context.db.find(key), type);
@@ -28,10 +30,19 @@ export function findCollection<Value extends Collection>(
 /** As {@link findCollection}, for a command that answers what the key holds: counts as a hit or a miss. */
 export function readCollection<Value extends Collection>(
   context: DataContext,
-  key: string,
+  key: ByteString,
   type: CollectionClass<Value>,
 ): TypedEntry<Value> | undefined | null {
   return typedOrWrongType(context, context.db.read(key), type);
+}
+
+/** The value of `entry`, or without one an empty collection that is valid until the command ends, unless it is stored. */
+export function valueOrNew<Value extends Packable>(
+  { keyspace }: DataContext,
+  entry: TypedEntry<Value> | undefined,
+  type: PackableClass<Value>,
+): Value {
+  return entry === undefined ? keyspace.openCollections.create(type) : entry.value;
 }
 
 /**
@@ -40,7 +51,7 @@ export function readCollection<Value extends Collection>(
  */
 export function keepCollection(
   { db }: DataContext,
-  key: string,
+  key: ByteString,
   entry: KeyEntry | undefined,
   value: Collection,
 ): void {

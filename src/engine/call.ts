@@ -1,12 +1,14 @@
 // A data command with its arguments, its database and its caller: what `Execution` is given to run.
 
-import type { CallWithValue } from "../base/value-bytes.ts";
+import type { ArgumentViews } from "../base/argument-views.ts";
 import type { Caller } from "../keyspace/waiters.ts";
 import type { ReportedCall } from "./call-report.ts";
 import type { SlottedCall } from "./slots/ownership.ts";
 
 /** A data command as it is to run. */
-export interface Call extends SlottedCall, ReportedCall, CallWithValue {
+export interface Call extends SlottedCall, ReportedCall {
+  /** The arguments as bytes, where they are. Reading `args` then makes strings of them. */
+  readonly views?: ArgumentViews | null;
   readonly dbIndex: number;
   readonly caller: Caller;
 }

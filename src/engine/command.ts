@@ -2,6 +2,7 @@
 // extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
 // commands in one array; commands/all-commands.ts lists the families. Adding a command touches one file.
 
+import type { Arguments } from "../base/argument-views.ts";
 import type { LevelRules } from "../base/level-rules.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";
@@ -191,8 +192,6 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   readonly mayReplicate?: true;
   /** What keyspace notifications call its changes of values; the command's name when left out. See engine/key-events.ts. */
   readonly event?: string;
-  /** The index of an argument that it can take as bytes (`DataContext.value`). Nothing but `run` may depend on that argument. */
-  readonly valuePlace?: number;
   /** Whether a call with these arguments may wait for its answer: the client's next commands come after it then. */
   waits?(args: readonly string[]): boolean;
   /**
@@ -234,6 +233,19 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   /** An equivalent call that is better to log, such as one without readable passwords: the node that got it puts these arguments in their place. */
   beforeLogging?(args: readonly string[]): readonly string[];
   run(context: DataContext, args: readonly string[]): void;
+  /** The same function as `run`, if that needs no strings: see {@link onBytes}. */
+  readonly runOnBytes?: BytesHandler;
+}
+
+/** It must not keep a range, or a key's entry that it has found by one: both are reused for the next command. */
+export type BytesHandler = (context: DataContext, args: Arguments) => void;
+
+/** Declares the handler of a frequent command. It gets ranges of the request or the log entry where there are such, and otherwise strings. */
+export function onBytes(handler: BytesHandler): {
+  readonly run: BytesHandler;
+  readonly runOnBytes: BytesHandler;
+} {
+  return { run: handler, runOnBytes: handler };
 }
 
 /**

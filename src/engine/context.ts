@@ -7,7 +7,6 @@ import type { ServerPort } from "./ports/server-port.ts";
 import type { FoundCall } from "./slots/named-keys.ts";
 import type { PartScope } from "./slots/part-scope.ts";
 import type { Budget } from "../base/budget.ts";
-import type { ValueBytes } from "../base/value-bytes.ts";
 import type { LogLevel } from "../base/logger.ts";
 import type { Random } from "../base/random.ts";
 import type { Config } from "../config/config.ts";
@@ -49,8 +48,6 @@ export interface DataContext {
   /** For a command whose `effects` are a function or "from-handler". */
   readonly effects: EffectRecorder;
   readonly feedWriter: FeedWriter;
-  /** For a command with a `valuePlace`: unless this is null, it is that argument. */
-  readonly value: ValueBytes | null;
   /**
    * Runs another data command within this one, with its answer into `reply`; time, chance and caller stay. For
    * transactions and scripts, which ask for permissions themselves.

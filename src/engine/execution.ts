@@ -2,12 +2,12 @@
 // clients that are blocked on a key that it changed are served before the next one runs. So the same entries give the same state on every
 // replica. Transactions and scripts run their commands through the same object.
 
+import { ArgumentViews, type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import { type Budget, BudgetError } from "../base/budget.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import type { LogLevel } from "../base/logger.ts";
 import { SeededRandom } from "../base/random.ts";
-import type { ValueBytes } from "../base/value-bytes.ts";
 import { someCollectionsAreLarge } from "../values/collections/text-limits.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
@@ -56,7 +56,6 @@ export class Execution implements DataContext {
   dbIndex = 0;
   nowMs = 0;
   caller: Caller = nobody;
-  value: ValueBytes | null = null;
   readonly #events: ExecutionEvents;
   readonly #memory: MemoryGuard;
   readonly #budgets: CommandBudgets;
@@ -145,12 +144,20 @@ export class Execution implements DataContext {
 
   /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */
   run(call: Call, reply: Reply): number {
+    const { openCollections } = this.keyspace;
+    openCollections.beginCommand(false);
+    const waiterId = this.#run(call, reply);
+    openCollections.endCommand();
+    return waiterId;
+  }
+
+  #run(call: Call, reply: Reply): number {
     this.#beginCommand(call, reply);
     const refusal = this.#isBarred(call.command)
       ? errors.following
       : (slotRefusalOf(this, call) ?? lockRefusalOf(this, call) ?? refusalOfWork(this, call));
     if (refusal !== null) reply.error(refusal);
-    else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.args);
+    else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.views ?? call.args);
     else this.#performWithinLimit(call);
     if (this.effects.isOn) this.effects.endStep();
     const report = this.#readsReport;
@@ -192,10 +199,13 @@ export class Execution implements DataContext {
     if (refusal !== null) reply.error(refusal);
     else {
       if (this.#readsReport !== null) this.#trackKeys(call.command, call.args);
+      this.keyspace.openCollections.beginCommand(true);
       try {
-        call.command.run(this, call.args);
+        this.#callHandler(call.command, call.views ?? call.args);
       } catch (error) {
         reply.error(refusalFor(error));
+      } finally {
+        this.keyspace.openCollections.endCommand();
       }
     }
     this.#endReport();
@@ -368,7 +378,7 @@ export class Execution implements DataContext {
   }
 
   #performWithinLimit(call: Call): void {
-    const { command, args, caller } = call;
+    const { command, caller } = call;
     if (isOutOfMemory(this.keyspace, this.keyspace.limits)) {
       const refusal = refusalOfCalls(call, this.commands, errors.outOfMemory, needsMemory);
       if (refusal !== null) return this.reply.error(refusal);
@@ -377,7 +387,7 @@ export class Execution implements DataContext {
     this.#memory.begin();
     // A live import has to start over when one of its commands fails. It is refused as a whole, before it begins.
     this.#isLimited = command.bringsData !== true;
-    this.#perform(command, args);
+    this.#perform(command, call.views ?? call.args);
     this.#isLimited = false;
     this.#memory.end(call);
     if (this.feedWriter.isOn) this.feedWriter.write(null);
@@ -388,8 +398,28 @@ export class Execution implements DataContext {
     if (!hasRun) this.reply.error(errors.outOfMemory);
   }
 
-  /** Every replica refuses the same, as it follows from what the collections hold. */
-  #perform(command: DataCommand, args: readonly string[]): void {
+  #perform(command: DataCommand, args: GivenArguments): void {
+    const { effects, feedWriter, keyspace } = this;
+    if (effects.isOn || feedWriter.isOn || keyspace.watchers.size > 0 || someCollectionsAreLarge())
+      return this.#performObserved(command, stringsOf(args));
+    try {
+      this.#callHandler(command, args);
+    } catch (error) {
+      this.reply.error(refusalFor(error));
+    }
+    // The command may have created the first feed.
+    if (feedWriter.isOn && !this.#isRead) feedWriter.write(command, stringsOf(args));
+  }
+
+  #callHandler(command: DataCommand, args: GivenArguments): void {
+    if (!(args instanceof ArgumentViews)) command.run(this, args);
+    else if (command.runOnBytes === undefined) command.run(this, args.strings);
+    else command.runOnBytes(this, args.all);
+  }
+
+  /** While effects, feeds, migrations or the size limit of collections need the arguments too. */
+  #performObserved(command: DataCommand, args: readonly string[]): void {
+    // Every replica refuses the same, as it follows from what the collections hold.
     if (someCollectionsAreLarge() && !fitsSizeLimit(this.db, command, args))
       return this.reply.error(errors.collectionTooLarge);
     const isRecorded = this.effects.isOn && !this.#isRead;
@@ -412,16 +442,14 @@ export class Execution implements DataContext {
   #performForFeed(args: readonly string[]): void {
     const found = this.commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
-    const { dbIndex, nowMs, reply, value } = this;
+    const { dbIndex, nowMs, reply } = this;
     this.#isRead = false;
     this.nowMs = this.keyspace.clockMs;
-    this.value = null;
     this.#select(0, noReply);
     this.keyspace.observer?.commandBegins(found.command, this.#depth === 0 ? noReply : null);
     this.#perform(found.command, args);
     this.#select(dbIndex, reply);
     this.nowMs = nowMs;
-    this.value = value;
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */
@@ -470,7 +498,6 @@ export class Execution implements DataContext {
     this.#readsReport = report?.wantsReads === true ? report : null;
     this.#waiterId = 0;
     this.caller = caller;
-    this.value = call.value ?? null;
     this.#someDatabaseIsFull = caller.noMemory;
     this.#isFollowing = command.bringsData === true;
     this.#select(dbIndex, reply);

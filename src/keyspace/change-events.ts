@@ -1,6 +1,7 @@
 // Each change of a key is announced once, right after it was made, to the subscribers of its keyspace. A node on which no feature needs
 // that has no subscribers. A subscriber must not change the keyspace while it is called.
 
+import { asString, type ByteString } from "../base/byte-range.ts";
 import type { ValueType } from "../values/value.ts";
 
 /**
@@ -26,7 +27,8 @@ export type ChangeOrigin = "command" | "transaction" | "migration" | "accept" | 
 export class ChangeEvent {
   change: KeyChange = "changed";
   dbIndex = 0;
-  key = "";
+  /** The key, as the command has it. */
+  name: ByteString = "";
   /**
    * The name of the keyspace notification, if neither the kind of change nor the command determines it; "" for a change without
    * one.
@@ -42,6 +44,10 @@ export class ChangeEvent {
   /** Of the key before the change; meaningless for one that is created. */
   oldVersion = 0;
   sequence = 0;
+
+  get key(): string {
+    return (this.name = asString(this.name));
+  }
 }
 
 export interface ChangeSubscriber {

@@ -7,7 +7,7 @@
 //
 // How the keys lie in memory is the affair of `key-store.ts`; test/bench/keyspace.ts measures it.
 
-import type { ValueBytes } from "../base/value-bytes.ts";
+import { asString, type ByteRange, type ByteString } from "../base/byte-range.ts";
 import type { Pins } from "../sharding/state/pins.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import type { KeyChange } from "./change-events.ts";
@@ -28,7 +28,7 @@ export class Database {
   readonly index: number;
   readonly #timeline: Timeline;
   readonly #counters: KeyspaceCounters;
-  #keys = new KeyStore();
+  #keys: KeyStore;
   #lastSequence = 0;
   /** What was removed at once, until all its memory is given back. */
   readonly #discarded: KeyStore[] = [];
@@ -39,6 +39,7 @@ export class Database {
     this.index = index;
     this.#timeline = timeline;
     this.#counters = counters;
+    this.#keys = new KeyStore(timeline.openCollections);
   }
 
   /** Count of stored keys, those whose deadline has come but that are not freed yet included. */
@@ -78,12 +79,12 @@ export class Database {
   }
 
   /** Tells that the first `count` of `keys`, at most `lookAheadMax`, are about to be looked for: that takes less time then. */
-  lookAhead(keys: readonly string[], count: number): void {
+  lookAhead(keys: readonly ByteString[], count: number): void {
     if (this.size >= lookAheadSizeMin) this.#keys.table.lookAhead(keys, count);
   }
 
   /** For a command that changes keys: the key, unless its deadline has come. Notes the access. */
-  find(key: string): KeyEntry | undefined {
+  find(key: ByteString): KeyEntry | undefined {
     const entry = this.#current(key);
     if (entry === undefined) return undefined;
     if (this.#frozen !== null) this.#frozen.keep(entry);
@@ -92,7 +93,7 @@ export class Database {
   }
 
   /** For a command that answers what a key holds: as {@link find}, and counts as a hit or a miss. */
-  read(key: string): KeyEntry | undefined {
+  read(key: ByteString): KeyEntry | undefined {
     const entry = this.inspect(key);
     if (entry === undefined) return undefined;
     const { isRead, accessMs } = this.#timeline;
@@ -110,21 +111,22 @@ export class Database {
   }
 
   /** For a command that tells about keys (TTL, TYPE, EXISTS, OBJECT): as {@link read}, without noting the access. */
-  inspect(key: string, tellsOfMiss = true): KeyEntry | undefined {
+  inspect(key: ByteString, tellsOfMiss = true): KeyEntry | undefined {
     const entry = this.#current(key);
     if (entry !== undefined) this.#counters.hits++;
     else {
       this.#counters.misses++;
       if (tellsOfMiss && this.#timeline.changes.origin === "command")
-        this.#timeline.observer?.keyMissed(this.index, key);
+        this.#timeline.observer?.keyMissed(this.index, asString(key));
     }
     return entry;
   }
 
   /** The key, unless its deadline has come; leaves no trace. `isSeenOnly`: see {@link KeyEntry}. */
-  peek(key: string, isSeenOnly = false): KeyEntry | undefined {
+  peek(key: ByteString, isSeenOnly = false): KeyEntry | undefined {
     const row = this.#keys.table.rowOf(key);
-    return row === 0 || this.#isExpired(row) ? undefined : new KeyEntry(this.#keys, row, key, isSeenOnly);
+    if (row === 0 || this.#isExpired(row)) return undefined;
+    return isSeenOnly ? new KeyEntry(this.#keys, row, asString(key), true) : this.#keys.entryFor(row, key);
   }
 
   /** As {@link peek}, also if its deadline has come. */
@@ -137,7 +139,7 @@ export class Database {
    * Creates `key`, or replaces its value and drops its deadline; its place in the order of creation stays. Here and below,
    * `event` is that of the `ChangeEvent`.
    */
-  set(key: string, value: NewValue, event?: string): KeyEntry {
+  set(key: ByteString, value: NewValue, event?: string): KeyEntry {
     return this.#store(key, value, event, false);
   }
 
@@ -147,18 +149,18 @@ export class Database {
     return this.#store(key, value, event, true);
   }
 
-  #store(key: string, value: NewValue, event: string | undefined, isAnew: boolean): KeyEntry {
+  #store(key: ByteString, value: NewValue, event: string | undefined, isAnew: boolean): KeyEntry {
     const keys = this.#keys;
     const stored = keys.table.rowOf(key);
     if (stored !== 0) {
-      const entry = new KeyEntry(keys, stored, key);
+      const entry = keys.entryFor(stored, key);
       if (!this.#isExpired(stored)) {
         this.#reset(entry, value, isAnew ? this.#creation(value, event) : event);
         return entry;
       }
       this.#drop(entry);
     }
-    const entry = new KeyEntry(keys, this.#create(key, value), key);
+    const entry = keys.entryFor(this.#create(key, value), key);
     if (typeof value === "object") keys.hashExpiries.update(entry);
     this.#timeline.announce("created", this.index, key, this.#creation(value, event));
     return entry;
@@ -170,7 +172,7 @@ export class Database {
   }
 
   /** As {@link set} for a string that nobody changes further: most of the time that takes no entry. */
-  put(key: string, value: StoredString | ValueBytes): void {
+  put(key: ByteString, value: StoredString | ByteRange): void {
     const { accessMs, frequency } = this.#timeline;
     const { records, rows, table } = this.#keys;
     const row = table.rowOf(key);
@@ -189,7 +191,7 @@ export class Database {
   }
 
   /** Gives a row to a key that is not there. */
-  #create(key: string, value: NewValue): number {
+  #create(key: ByteString, value: NewValue): number {
     const timeline = this.#timeline;
     timeline.revision += 1;
     this.#lastSequence += 1;
@@ -228,7 +230,7 @@ export class Database {
       if (object instanceof HashValue) this.#keys.hashExpiries.update(entry);
     }
     this.#renew(entry.row);
-    this.#timeline.announce("changed", this.index, entry.key, event);
+    this.#timeline.announce("changed", this.index, entry.name, event);
   }
 
   /** Tells clients and feeds of an event that goes with a change and is none of its own. Changes nothing. */
@@ -261,7 +263,7 @@ export class Database {
     this.#dropDeadline(entry);
     this.#keys.deadlines.push(entry.row, deadlineMs);
     this.#renew(entry.row);
-    this.#timeline.announce("deadlineSet", this.index, entry.key, event);
+    this.#timeline.announce("deadlineSet", this.index, entry.name, event);
   }
 
   clearExpiry(entry: KeyEntry): void {
@@ -269,7 +271,7 @@ export class Database {
     if (this.#frozen !== null) this.#frozen.keep(entry);
     this.#dropDeadline(entry);
     this.#renew(entry.row);
-    this.#timeline.announce("deadlineCleared", this.index, entry.key);
+    this.#timeline.announce("deadlineCleared", this.index, entry.name);
   }
 
   /** For commands that walk over keys, or draw some. */
@@ -307,11 +309,12 @@ export class Database {
 
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
+    this.#timeline.openCollections.close();
     this.#timeline.removedKeys?.addFlushed(this.index, this.#keys);
     if (this.#frozen === null) this.#discarded.push(this.#keys);
     else this.#frozen.leaveAlone();
     this.#frozen = null;
-    this.#keys = new KeyStore();
+    this.#keys = new KeyStore(this.#timeline.openCollections);
     this.#timeline.revision += 1;
     this.#timeline.announceDatabase(this.index);
   }
@@ -358,7 +361,7 @@ export class Database {
   }
 
   /** Whether the key or one of its fields has a deadline in (clock, nowMs], or one that has come but is not freed yet. */
-  expiresBy(key: string, nowMs: number): boolean {
+  expiresBy(key: ByteString, nowMs: number): boolean {
     const entry = this.peek(key);
     if (entry === undefined) return false;
     if (this.#keys.hasExpiry(entry.row) && entry.expireAtMs <= nowMs) return true;
@@ -372,15 +375,16 @@ export class Database {
   }
 
   /** See `Keyspace.defragment`. */
-  defragment(countMax: number, isIdle = false): boolean {
+  defragment(countMax: number): boolean {
+    this.#timeline.openCollections.close();
     const [discarded] = this.#discarded;
     if (discarded !== undefined && !discarded.discard()) this.#discarded.shift();
-    return this.#keys.defragment(countMax, isIdle) || discarded !== undefined;
+    return this.#keys.defragment(countMax) || discarded !== undefined;
   }
 
-  /** See `KeyStore.isCrowded`. */
-  get isCrowded(): boolean {
-    return this.#keys.isCrowded;
+  /** There is little space for more keys: `defragment` is urgent. */
+  get isScarce(): boolean {
+    return this.#keys.records.isScarce;
   }
 
   /** There is no room for more keys. */
@@ -418,7 +422,7 @@ export class Database {
    * The key, unless its deadline has come. A command of the log finds no field either whose deadline has come, even if there
    * were too many to free them all; a read waits until they are freed (`expiresBy`).
    */
-  #current(key: string): KeyEntry | undefined {
+  #current(key: ByteString): KeyEntry | undefined {
     const entry = this.peek(key);
     if (entry === undefined || this.#keys.hashExpiries.size === 0 || this.#timeline.isRead) return entry;
     const fields = this.#keys.hashExpiries.fieldsOf(entry.row);
@@ -447,10 +451,10 @@ export class Database {
     if (this.#frozen !== null) this.#frozen.keep(entry, true);
     this.release(entry);
     this.#dropDeadline(entry);
-    this.#timeline.removedKeys?.add(this.index, entry.key, entry.version);
+    this.#timeline.removedKeys?.add(this.index, entry.name, entry.version);
     this.#timeline.nextRevision(this.#keys.rows, entry.row);
-    this.#keys.delete(entry.row, entry.key);
-    this.#timeline.announce(isExpired ? "expired" : change, this.index, entry.key, event);
+    this.#keys.delete(entry.row, entry.name);
+    this.#timeline.announce(isExpired ? "expired" : change, this.index, entry.name, event);
   }
 
   /** If it has one. */

@@ -1,7 +1,7 @@
 // One key of a database: its name, its value and what the database keeps about it. An entry holds nothing of that but the name: it knows where
 // the rest stands, and is made anew whenever somebody asks for the key. It is good as long as the key is there, and for the command that runs.
 
-import type { ValueBytes } from "../base/value-bytes.ts";
+import { asString, type ByteRange, type ByteString } from "../base/byte-range.ts";
 import type { TextOutput } from "../values/collections/listpack-entry.ts";
 import type { ObjectValue } from "./records/key-records.ts";
 import type { KeyStore } from "./table/key-store.ts";
@@ -32,23 +32,40 @@ export interface WrittenKey extends StoredKey {
 
 /** All but `accessedMs` and `rawEncoded` change through `Database`, which keeps its indexes and versions true. */
 export class KeyEntry implements WrittenKey {
-  readonly row: number;
+  row: number;
   /** Where the rest stands. Private names would make each entry take twice as long to create. */
   private readonly store: KeyStore;
   private readonly isSeenOnly: boolean;
   /** Null until somebody asks for it. */
-  private name: string | null;
+  private knownName: ByteString | null;
 
   /** `name` is null when it is not at hand. `isSeenOnly`: whoever walks over many keys only looks at their values, so that packed collections stay packed. */
   constructor(store: KeyStore, row: number, name: string | null, isSeenOnly = false) {
-    this.name = name;
+    this.knownName = name;
     this.row = row;
     this.store = store;
     this.isSeenOnly = isSeenOnly;
   }
 
   get key(): string {
-    return (this.name ??= this.store.records.nameOf(this.row));
+    return (this.knownName = asString(this.name));
+  }
+
+  /** As `key`, without making a string of a range. */
+  get name(): ByteString {
+    return (this.knownName ??= this.store.records.nameOf(this.row));
+  }
+
+  /** Only for `KeyStore.entryFor`. */
+  moveTo(row: number, name: ByteRange): this {
+    this.row = row;
+    this.knownName = name;
+    return this;
+  }
+
+  /** An entry for the same key that is never reused. */
+  copy(): KeyEntry {
+    return new KeyEntry(this.store, this.row, this.key, this.isSeenOnly);
   }
 
   /** A string is made anew each time; a collection is the same for all who find the key during a command. */
@@ -63,7 +80,7 @@ export class KeyEntry implements WrittenKey {
   }
 
   /** See `KeyRecords.longTextOf`. */
-  get longText(): ValueBytes | null {
+  get longText(): ByteRange | null {
     return this.store.records.longTextOf(this.row);
   }
 

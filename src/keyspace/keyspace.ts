@@ -9,6 +9,7 @@
 // clock, so that the leader proposes clock entries until all are freed.
 
 import { assert } from "../base/assert.ts";
+import type { ByteString } from "../base/byte-range.ts";
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import { featureLevel } from "../base/version.ts";
 import type { Pins } from "../sharding/state/pins.ts";
@@ -28,7 +29,7 @@ import type { LiveImport } from "./live-import.ts";
 import { defaultLimits, type Limits } from "./limits.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
-import { someQueuesAreLong } from "./records/row-queue.ts";
+import type { OpenCollections } from "./records/open-collections.ts";
 import type { Shard } from "../sharding/state/shard.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
@@ -40,7 +41,7 @@ import { isEarliestLocked, isExpiryPaused } from "./expiry-pause.ts";
 /** 1 to 3 ms of work, the latter with a million keys stored. */
 const freedKeysPerEntryMax = 1000;
 const freedKeysPerCommandMax = 2;
-/** Records, rows and collections that change their place or form between two entries, and whenever there is time. */
+/** Records and rows that change their place between two entries, and whenever there is time. */
 const defragmentedPerEntryMax = 500;
 const defragmentedAtOnceMax = 2000;
 
@@ -203,6 +204,10 @@ export class Keyspace {
     this.changes.subscribe("clients", observer);
   }
 
+  get openCollections(): OpenCollections {
+    return this.#timeline.openCollections;
+  }
+
   get changes(): ChangeEvents {
     return this.#timeline.changes;
   }
@@ -252,22 +257,23 @@ export class Keyspace {
     timeline.isRead = false;
     if (this.replicationStream !== null && timeline.clockMs > this.replicationStream.keptUntilMs)
       this.replicationStream = null;
-    this.restCrowded();
+    this.packCollections();
     if (timeline.stagings.size > 0) purgeStagings(this);
     this.#isBehind = this.#freeDueKeys(freedKeysPerEntryMax);
   }
 
   /**
-   * Packs small collections when too many are in use, and makes room when there is little. To be called between commands, or
+   * Packs the small collections that are objects, and frees space when there is little. To be called between commands, or
    * whenever nobody uses what was found.
    */
-  restCrowded(): void {
+  packCollections(): void {
+    this.openCollections.close();
     // Looking at each database after every entry would take longer than many a command.
-    if (!someQueuesAreLong() && !someBlocksAreScarce()) return;
+    if (!someBlocksAreScarce()) return;
     let isFull = false;
     for (let index = 0; index < this.databases.length; index++) {
       const database = this.databases[index]!;
-      if (!database.isCrowded) continue;
+      if (!database.isScarce) continue;
       database.defragment(defragmentedPerEntryMax);
       if (database.isFull) isFull = true;
     }
@@ -284,12 +290,11 @@ export class Keyspace {
 
   /**
    * Gives back memory that the data no longer need, about a millisecond's worth; false when nothing is left to do for now. To be called
-   * between commands, again and again. `isIdle`: nobody uses the data for now.
+   * between commands, again and again.
    */
-  defragment(isIdle = false): boolean {
+  defragment(): boolean {
     let hasMore = false;
-    for (const database of this.databases)
-      if (database.defragment(defragmentedAtOnceMax, isIdle)) hasMore = true;
+    for (const database of this.databases) if (database.defragment(defragmentedAtOnceMax)) hasMore = true;
     return hasMore;
   }
 
@@ -333,7 +338,7 @@ export class Keyspace {
   }
 
   /** Whether a read at `nowMs` must wait for a clock entry: the key or a field of it has a deadline by then. */
-  isExpiredAt(dbIndex: number, key: string, nowMs: number): boolean {
+  isExpiredAt(dbIndex: number, key: ByteString, nowMs: number): boolean {
     return this.following === null && this.db(dbIndex).expiresBy(key, nowMs);
   }
 

@@ -18,7 +18,7 @@ export class MigrationChanges implements ChangeSubscriber {
 
   keyChanged(event: ChangeEvent): void {
     const { pins, revision, shard } = this.#timeline;
-    const outgoing = shard?.keyChanged(event.dbIndex, event.key, revision, pins);
+    const outgoing = shard?.keyChanged(event.dbIndex, event.name, revision, pins);
     if (outgoing !== undefined) this.watchers.get(outgoing.id)?.keyChanged(event);
   }
 

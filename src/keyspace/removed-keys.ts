@@ -7,6 +7,7 @@
 //
 // The hash function and the constants decide the results of log entries: changing one needs a feature level.
 
+import { byteAt, type ByteString } from "../base/byte-range.ts";
 import { more, type PartReader, type PartSteps, type PartWriter } from "../values/collections/collection.ts";
 import type { KeyStore } from "./table/key-store.ts";
 
@@ -38,7 +39,7 @@ export class RemovedKeys {
   }
 
   /** The key was removed, and `version` was its last. */
-  add(dbIndex: number, key: string, version: number): void {
+  add(dbIndex: number, key: ByteString, version: number): void {
     this.#put(hashOfName(dbIndex, key), version);
   }
 
@@ -151,9 +152,9 @@ export class RemovedKeys {
 }
 
 /** FNV-1a with the finalizer of MurmurHash3. It has no seed, because all replicas must agree. */
-function hashOfName(dbIndex: number, key: string): number {
+function hashOfName(dbIndex: number, key: ByteString): number {
   let hash = Math.imul(0x811c_9dc5 ^ dbIndex, 0x0100_0193);
-  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193);
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ byteAt(key, at), 0x0100_0193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae35);
   return hash ^ (hash >>> 16);

@@ -1,5 +1,6 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
+import type { ByteString } from "../base/byte-range.ts";
 import { noPins, type Pins } from "../sharding/state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { type ChangeEvent, ChangeEvents, isAutomatic, type KeyChange } from "./change-events.ts";
@@ -7,6 +8,7 @@ import type { LiveImport } from "./live-import.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../sharding/state/shard.ts";
 import type { KeyRows } from "./records/key-rows.ts";
+import { OpenCollections } from "./records/open-collections.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { Staging } from "./staging.ts";
@@ -49,6 +51,7 @@ export class Timeline {
   isRead = false;
   /** Null until it is needed; see `Keyspace.removedKeys`. */
   removedKeys: RemovedKeys | null = null;
+  readonly openCollections = new OpenCollections();
   readonly changes = new ChangeEvents();
   /** Commands that wait for keys. */
   readonly waiters = new Waiters(this.changes);
@@ -84,7 +87,7 @@ export class Timeline {
   }
 
   /** Announces a change that was just made. */
-  announce(change: KeyChange, dbIndex: number, key: string, details?: ChangeDetails): void {
+  announce(change: KeyChange, dbIndex: number, key: ByteString, details?: ChangeDetails): void {
     if (!this.changes.hasSubscribers) return;
     this.#describe(change, dbIndex, key, details);
     this.changes.announce();
@@ -97,17 +100,18 @@ export class Timeline {
     this.changes.announceNotice();
   }
 
-  #describe(change: KeyChange, dbIndex: number, key: string, details: ChangeDetails): void {
+  #describe(change: KeyChange, dbIndex: number, key: ByteString, details: ChangeDetails): void {
     const { next } = this.changes;
     const isDetailed = typeof details === "object";
     next.change = change;
     next.dbIndex = dbIndex;
-    next.key = key;
+    next.name = key;
     // A key whose expiry time has passed is reported as expired, whichever command removes it.
     next.event = change === "expired" ? undefined : isDetailed ? details.event : details;
     next.createdAs = isDetailed ? details.createdAs : null;
     next.expiredField = isDetailed ? details.expiredField : null;
-    next.isStaged = this.stagings.size > 0 && isAutomatic(change, next.event) && this.#isStaged(dbIndex, key);
+    next.isStaged =
+      this.stagings.size > 0 && isAutomatic(change, next.event) && this.#isStaged(dbIndex, next.key);
   }
 
   /** Takes the revision for a swap of two databases, and announces it. */

@@ -13,6 +13,7 @@ import { haltErrors } from "../resp/halt-errors.ts";
 import { Administration } from "./membership/administration.ts";
 import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
+import { RunAdmission } from "./run-admission.ts";
 import { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
 import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
@@ -85,7 +86,8 @@ export class ClusterMember {
   readonly haltRecovery: HaltRecovery;
   readonly ownSettings: OwnSettings;
   readonly blocked: BlockedRequests;
-  readonly #limits: LeaderLimits;
+  readonly runs = new RunAdmission(this);
+  readonly limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
   /** The leader of now, or the last one known. */
@@ -133,7 +135,7 @@ export class ClusterMember {
     this.indexing = newIndexing(this, options);
     const ageMsMax = config.watch("follower-read-max-age");
     this.staleReads = new StaleReads({ ...options, raft: this.raft, stateMachine, ageMsMax });
-    this.#limits = new LeaderLimits({ ...options, member: this });
+    this.limits = new LeaderLimits({ ...options, member: this });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
     const slotsReopened = (): void => this.#slotsReopened();
@@ -141,7 +143,7 @@ export class ClusterMember {
     this.#roleAnnouncer = new RoleAnnouncer(this, logger);
     this.#reactions = new MemberReactions(this, {
       ...options,
-      limits: this.#limits,
+      limits: this.limits,
       dataLoading: this.#dataLoading,
       changed: () => this.#changed(),
     });
@@ -287,7 +289,7 @@ export class ClusterMember {
   /** The part of `writeRefusal` that does not depend on shards. */
   limitRefusal(request: Request): string | null {
     const { keyspace } = this.replica.stateMachine;
-    return this.#limits.refusalOf(request) ?? this.stoppedScripts.refusalOf(request, keyspace);
+    return this.limits.refusalOf(request) ?? this.stoppedScripts.refusalOf(request, keyspace);
   }
 
   /** The feature level at which the cluster runs. */

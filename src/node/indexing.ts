@@ -42,7 +42,7 @@ export class Indexing {
   readonly #heldSinceMs = new WeakMap<Requester, number>();
   #timer: Timer | null = null;
   /** Whether any index existed at the last poll. */
-  #isActive = false;
+  isActive = false;
   #isAwaited = false;
   /** Writes that were let through since the last poll, and may not have been applied. */
   #admittedCount = 0;
@@ -65,7 +65,7 @@ export class Indexing {
 
   /** To be called when entries have been applied, and periodically. */
   poll(): void {
-    if (!this.#isActive && !this.#isAwaited && this.#options.keyspace().definitions.count("index") === 0)
+    if (!this.isActive && !this.#isAwaited && this.#options.keyspace().definitions.count("index") === 0)
       return;
     this.#admittedCount = 0;
     this.#continue();
@@ -74,7 +74,7 @@ export class Indexing {
   /** Whether a leader must hold the request. The wait ends before a follower that has forwarded the request would time out. */
   holds(request: Request): boolean {
     this.isHolding = false;
-    if (!this.#isActive && request.command.queriedIndex === undefined) return false;
+    if (!this.isActive && request.command.queriedIndex === undefined) return false;
     const { requester, isWrite } = request;
     if (
       isWrite ? this.#isBehindForWrite(request) : this.#isBehindForRead(request, requester.pendingWrites > 0)
@@ -92,7 +92,7 @@ export class Indexing {
 
   /** Whether a follower has to leave the read to the leader. */
   isBehindFor(read: Invocation): boolean {
-    if (!this.#isActive && read.command.queriedIndex === undefined) return false;
+    if (!this.isActive && read.command.queriedIndex === undefined) return false;
     const isSuspended = (name: string): boolean =>
       typeof indexesOf(this.#options.keyspace()).find(name)?.suspension === "string";
     return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(isSuspended);
@@ -128,7 +128,7 @@ export class Indexing {
 
   #continue(): void {
     const { all } = indexesOf(this.#options.keyspace());
-    this.#isActive = all.length > 0;
+    this.isActive = all.length > 0;
     const isLimitNew = this.#memory.followOption(all);
     if (this.#timer === null && !this.#isStopped && (isLimitNew || all.some(hasWork)))
       this.#timer = this.#options.clock.after(0, this.#step);

@@ -59,6 +59,13 @@ export class LeaderLimits {
     return refusalOfWrite(request, { commands, level: member.level, isMemoryFull, keyspace });
   }
 
+  /** Whether `refusalOf` would be null for any single-key command of the cluster's level. */
+  admitsAllWrites(): boolean {
+    this.#replicateLimits();
+    const { keyspace } = this.#options.member.replica.stateMachine;
+    return !keyspace.isFull && !isOutOfMemory(keyspace, this.#usable);
+  }
+
   /** The configured limits, without eviction while a member's build is too old for it. */
   get #usable(): Limits {
     const limits = this.#configured;

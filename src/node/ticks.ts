@@ -115,7 +115,7 @@ export class Ticks {
     replica.tick();
     if (!this.#isAtRest || this.#isLookDue) {
       look();
-      this.#defragmentation.tick(this.#isAtRest);
+      this.#defragmentation.tick();
       this.#restIfQuiet();
     }
     const periodMs = config.get("periodic-interval");

@@ -187,6 +187,6 @@ export class KeyspaceImport {
     if (expireAtMs !== null) database.setExpiry(entry, expireAtMs);
     entry.accessedMs = Math.max(0, nowMs - (idleSeconds ?? 0) * 1000);
     report.stored += 1;
-    this.#keyspace.restCrowded();
+    this.#keyspace.packCollections();
   }
 }

@@ -43,11 +43,15 @@ export class ByteInput {
   end = 0;
   /** Set when a line broke its rule; the input is of no further use then. */
   lineTooLong = false;
+  /** Is told of each chunk that will not be read again. */
+  onLeft: (chunk: Buffer) => void = () => undefined;
 
   #queue: Uint8Array[] = [];
   #queueHead = 0;
   #queuedBytes = 0;
   #readBefore = 0;
+  /** So many bytes of the first chunk in the queue have gone into the joined one. */
+  #resumedAt = 0;
 
   #gathered: Buffer = emptyBuffer;
   #gatheredBytes = 0;
@@ -92,7 +96,7 @@ export class ByteInput {
       return false;
     }
     this.#queueHead++;
-    this.#queuedBytes -= next.length;
+    this.#queuedBytes -= next.length - this.#resumedAt;
     if (this.#queueHead === this.#queue.length) {
       this.#queue = [];
       this.#queueHead = 0;
@@ -110,12 +114,12 @@ export class ByteInput {
     const parts: Uint8Array[] = [this.chunk.subarray(this.position, this.end)];
     for (let index = this.#queueHead; index < this.#queue.length; index++) {
       const part = this.#queue[index];
-      if (part !== undefined) parts.push(part);
+      if (part !== undefined) parts.push(index === this.#queueHead ? part.subarray(this.#resumedAt) : part);
     }
     this.position = this.end;
     this.#queue = [];
     this.#queueHead = 0;
-    this.#queuedBytes = 0;
+    this.#queuedBytes = this.#resumedAt = 0;
     const rest = Buffer.concat(parts);
     this.advance();
     return rest;
@@ -179,28 +183,39 @@ export class ByteInput {
     return length < ropeBytesMin ? pieces.join("") : pieces.reduce((rope, piece) => rope + piece);
   }
 
-  /** As `readString` for at most 1 MB, in a buffer that belongs to the caller. */
-  readBuffer(length: number, dropAfter: number): Buffer | null {
-    while (this.#dropLeft < 0) {
-      const missing = length - this.#gatheredBytes;
-      if (missing === 0) this.#dropLeft = dropAfter;
-      else if (this.advance())
-        this.#gather(this.position, Math.min(this.end, this.position + missing), length);
-      else return null;
+  /** How many chunks wait behind the one at hand. */
+  get queuedChunks(): number {
+    return this.#queue.length - this.#queueHead;
+  }
+
+  /** Makes one chunk of the next `length` bytes, which have arrived and reach beyond the chunk at hand. No token is half read. */
+  join(length: number): void {
+    const { readBytes } = this;
+    const joined = Buffer.allocUnsafeSlow(length);
+    for (let filled = 0; filled < length && this.advance();) {
+      const to = Math.min(this.end, this.position + length - filled);
+      filled += this.chunk.copy(joined, filled, this.position, to);
+      this.position = to;
     }
-    if (!this.#drop()) return null;
-    const buffer = this.#gathered;
-    this.#gathered = emptyBuffer;
-    this.#gatheredBytes = 0;
-    return buffer;
+    if (this.position < this.end) {
+      this.#queue.splice(this.#queueHead, 0, this.chunk);
+      this.#queuedBytes += this.end - this.position;
+      this.#resumedAt = this.position;
+    } else this.onLeft(this.chunk);
+    this.chunk = joined;
+    this.position = 0;
+    this.end = length;
+    this.#readBefore = readBytes;
   }
 
   #enter(chunk: Uint8Array): void {
-    this.#readBefore += this.end;
+    this.onLeft(this.chunk);
+    this.#readBefore += this.end - this.#resumedAt;
     this.chunk = Buffer.isBuffer(chunk)
       ? chunk
       : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    this.position = 0;
+    this.position = this.#resumedAt;
+    this.#resumedAt = 0;
     this.end = chunk.length;
   }
 

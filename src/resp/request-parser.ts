@@ -5,12 +5,8 @@
 //   any other first byte: an inline command, up to LF (a CR before it is dropped)
 //   but a connection that begins with the byte 22 begins with a TLS handshake
 //
-// A whole pipeline in one chunk is the hot path: `next` slices arguments straight out of the chunk; it leaves it for the
-// patient, resumable reading of `ByteInput` only where a token is cut by the chunk's end or is not plain digits.
-//
-// Measured on the project's machine (2 shared cores), pipelined `SET key:000000012345 <128 bytes>` (172 bytes a command),
-// chunks of 1, 16 or 64 commands: 150-160 ns a command, 6.2-6.6 M commands/s, 1.1 GB/s. 40 % of it is making the strings;
-// using the previous command's name again when it is the same saves 50 ns. Cut every 1000 bytes: 2-4 M commands/s.
+// `next` makes strings of the arguments. Between two commands, the caller may instead read whole requests from the chunk itself
+// (request-scanner.ts), and `skipTo` their end.
 //
 // Limits and texts were compared with redis-server 7.0.15, see test/integration/clients/protocol-errors.oracle.test.ts. Where
 // Redis' verdict depends on how its reads happened to be cut, ours is that of bytes arriving one by one.
@@ -19,9 +15,9 @@ import { assert } from "../base/assert.ts";
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
 import { RecentArguments } from "../base/recent-arguments.ts";
 import { splitArguments } from "../base/split-arguments.ts";
-import { ValueBytes, valueBytesMax } from "../base/value-bytes.ts";
 import { ByteInput, type LineRule } from "./byte-input.ts";
 import { errorFor } from "./errors.ts";
+import type { RequestScanner } from "./request-scanner.ts";
 
 /** Limits that may change while connections are open: the parser looks at them again for every bulk. */
 export interface RequestLimits {
@@ -43,8 +39,11 @@ const argumentSlotsMax = 32;
 /** Longer numbers are left to the patient reading, and so is everything that is not a plain number. */
 const plainDigitsMax = 9;
 
-/** A shorter value becomes a string, which takes less time than a buffer of its own. */
-const ownBufferBytesMin = 4096;
+/** A cut command of at least this length is worth joining, and so many chunks may wait for that. */
+const joinedBytesMin = 4096;
+const joinedChunksMax = 1024;
+/** If arguments follow the long one, so many bytes are joined for them. */
+const joinedTailBytes = 1024;
 
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
@@ -73,11 +72,7 @@ export class RequestParser {
   /** Without authentication Redis allows only small requests; may change between any two calls of `next`. */
   authenticated: boolean;
 
-  /** The long value of the command that `next` has returned, if `valuePlaceOf` names one. It belongs to the caller. */
-  value: ValueBytes | null = null;
-
   readonly #limits: RequestLimits;
-  readonly #valuePlaceOf: (name: string) => number;
   readonly #input = new ByteInput();
   #error: string | null = null;
   #beginsHandshake = false;
@@ -90,16 +85,14 @@ export class RequestParser {
   readonly #recent = new RecentArguments();
   /** `readBytes` at the end of the last complete command. */
   #completeAt = 0;
+  /** `completeAt` when a command was last joined. */
+  #joinedAt = -1;
 
-  /** `valuePlaceOf` says which argument of a command may be given as `value`, 0 for none. */
-  constructor(
-    limits: RequestLimits,
-    authenticated: boolean,
-    valuePlaceOf: (name: string) => number = () => 0,
-  ) {
+  /** `onLeft` is told of each chunk that the parser will not read again. */
+  constructor(limits: RequestLimits, authenticated: boolean, onLeft?: (chunk: Buffer) => void) {
     this.#limits = limits;
-    this.#valuePlaceOf = valuePlaceOf;
     this.authenticated = authenticated;
+    if (onLeft !== undefined) this.#input.onLeft = onLeft;
   }
 
   /** The error to answer before closing the connection (`ERR Protocol error: …`), once `next` has come to it; else null. */
@@ -110,11 +103,6 @@ export class RequestParser {
   /** All bytes that have arrived and do not belong to a command that `next` has returned; for client-query-buffer-limit. */
   get bufferedBytes(): number {
     return this.#input.readBytes - this.#completeAt + this.#input.unreadBytes;
-  }
-
-  /** Bytes of a pushed chunk have yet to be read. */
-  get holdsChunk(): boolean {
-    return this.#input.unreadBytes > 0;
   }
 
   /** All bytes of the commands that `next` has returned. */
@@ -140,6 +128,35 @@ export class RequestParser {
     }
   }
 
+  /** The chunk in which the next command begins, at `position`; null while a command is half read, or no byte waits. */
+  get chunkAtCommand(): Buffer | null {
+    return this.#kind === "none" && this.#error === null && this.#input.advance() ? this.#input.chunk : null;
+  }
+
+  get position(): number {
+    return this.#input.position;
+  }
+
+  /** The caller has read the commands of `chunkAtCommand` up to `position`. */
+  skipTo(position: number): void {
+    this.#input.position = position;
+    this.#completeAt = this.#input.readBytes;
+  }
+
+  /**
+   * For the next command, which `scanner` has found to be cut: brings it into one chunk if it is long, so that its value needs no string.
+   * "incomplete" if more bytes have to arrive for that, "no" if it is left to `next`.
+   */
+  joinCutCommand({ cutBulkEnd, isCutInLast }: RequestScanner): "joined" | "incomplete" | "no" {
+    const input = this.#input;
+    const length = cutBulkEnd - input.position;
+    if (length < joinedBytesMin || this.#joinedAt === this.#completeAt) return "no";
+    if (input.unreadBytes < length) return input.queuedChunks < joinedChunksMax ? "incomplete" : "no";
+    input.join(Math.min(input.unreadBytes, isCutInLast ? length : length + joinedTailBytes));
+    this.#joinedAt = this.#completeAt;
+    return "joined";
+  }
+
   /**
    * Takes the bytes behind the last command away, for a connection that goes on in another protocol. Only directly after
    * `next` has returned a command (asserted).
@@ -158,7 +175,6 @@ export class RequestParser {
 
   #begin(): boolean {
     const input = this.#input;
-    this.value = null;
     if (!input.advance()) return false;
     const first = input.chunk[input.position];
     if (first === asterisk) this.#kind = "count";
@@ -216,12 +232,7 @@ export class RequestParser {
       if (this.#bulkBytes < 0 && !this.#readBulkHeader()) return null;
       const from = input.position;
       const to = from + this.#bulkBytes;
-      if (this.#bulkBytes >= ownBufferBytesMin && this.#isAtValue) {
-        const bytes = input.readBuffer(this.#bulkBytes, 2);
-        if (bytes === null) return null;
-        this.value = new ValueBytes(bytes, 0, this.#bulkBytes, this.#argsFilled);
-        args[this.#argsFilled] = "";
-      } else if (to + 2 <= input.end && !input.midToken) {
+      if (to + 2 <= input.end && !input.midToken) {
         args[this.#argsFilled] = this.#recent.stringOf(this.#argsFilled, input.chunk, from, to);
         input.position = to + 2;
       } else {
@@ -234,11 +245,6 @@ export class RequestParser {
     }
     this.#args = noArguments;
     return args;
-  }
-
-  get #isAtValue(): boolean {
-    const place = this.#argsFilled;
-    return place > 0 && this.#bulkBytes <= valueBytesMax && place === this.#valuePlaceOf(this.#args[0]!);
   }
 
   /** Reads `$<length>` into `#bulkBytes`; false when it is cut or wrong. */

@@ -1,7 +1,6 @@
 // Listens for connections, admits each one within `maxclients`, and passes socket events on to its client.
 
 import type { Socket, SocketHandler } from "bun";
-import { freedBytesMin, freeBytes } from "../base/free-bytes.ts";
 import { keepAlive } from "../peer/sockets/keep-alive.ts";
 import { errors } from "../resp/errors.ts";
 import type { Security } from "../tls/security.ts";
@@ -52,7 +51,6 @@ export class Acceptor {
       open: (socket) => this.#accept(socket, clientSocketOf(socket)),
       data: (socket, chunk) => {
         socket.data?.connection.received(chunk);
-        if (chunk.length >= freedBytesMin && socket.data?.connection.holdsInput === false) freeBytes(chunk);
         if (socket.data != null) this.#options.clientMemory.check(socket.data);
         this.#options.housekeeping.dataReceived();
       },

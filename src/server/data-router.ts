@@ -10,10 +10,11 @@ import type { RunnableCommand } from "../engine/command.ts";
 import { slotOfCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import { obstacleTo, mustWait, submit } from "../node/requests/leader-admission.ts";
+import { obstacleTo, mustWait } from "../node/requests/leader-admission.ts";
 import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
+import type { RunAdmission } from "../node/run-admission.ts";
 import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { searchErrors } from "../resp/search-errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
@@ -28,7 +29,7 @@ import { HeldClients } from "./held-clients.ts";
 import type { RouterOptions } from "./router.ts";
 
 /** The same through the proxy: their answers, however large, pile up on both nodes if the client does not read them. */
-const proxiedPerClientMax = 256;
+export const proxiedPerClientMax = 256;
 
 export class DataRouter {
   readonly #commands: CommandTable;
@@ -69,7 +70,6 @@ export class DataRouter {
     const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
     if (isTaken !== null) return isTaken;
     if (disposition === "serve") return this.#serve(client, requester, request, isOwn);
-    request.useStrings();
     const staleRead = client.readOnly ? this.#staleReadOf(client, request) : null;
     if (staleRead !== null) {
       if (pendingCount(client) > 0) return false;
@@ -87,6 +87,19 @@ export class DataRouter {
     if (disposition === "refuse" && command.withoutCluster === "founds" && node.foundWithoutSlots())
       return this.route(client, requester, request);
     return this.#sendAway(client, sentArgs(requester, request), node.refusal(request, client.link));
+  }
+
+  /** What takes the client's runs; null while its commands are redirected, may read old data, or are ordered with those for other shards. */
+  runAdmissionFor(client: Client): RunAdmission | null {
+    const disposition = this.#routing.dispositionFor(client);
+    if (disposition !== "serve" && (disposition !== "proxy" || client.readOnly)) return null;
+    const queues = this.#queues.size === 0 ? undefined : this.#queues.get(client);
+    return queues?.isActive === true || queues?.wantsCommand === true ? null : this.#node.member!.runs;
+  }
+
+  /** The node has taken a run of the client. */
+  taken(client: Client): void {
+    this.#held.release(client);
   }
 
   /** For a command between MULTI and EXEC: null if it can be queued; else whether it was refused now. */
@@ -137,16 +150,12 @@ export class DataRouter {
       return this.#held.hold(client, sentArgs(requester, request), node.holdRefusal());
     if (obstacle !== null)
       return pendingHere(client) === 0 && this.refuse(client, sentArgs(requester, request), obstacle);
-    if (
-      !request.isWrite &&
-      pendingCount(client) === 0 &&
-      client.connection.hasSentAll &&
-      node.answerAtOnce(request)
-    )
-      return this.#answered(client, requester, request);
-    if (!submit(node, request)) return false;
+    if (request.isWrite && !node.submitWrite(request)) return false;
     this.#held.release(client);
     requester.began(request);
+    if (request.isWrite) return true;
+    const isAlone = pendingCount(client) === 0 && client.connection.hasSentAll && !client.isHeldUp;
+    if (!isAlone || !node.answerAtOnce(request)) node.submitRead(request);
     return true;
   }
 
@@ -223,7 +232,6 @@ export class DataRouter {
       if (pendingCount(client) > 0) return false;
     } else if (this.#isCrossSlot(client, request)) return false;
     const queues = known ?? this.#newQueues(client);
-    request.useStrings();
     if (queues.take(requester, request)) {
       this.#held.release(client);
       return true;

@@ -3,7 +3,6 @@
 
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
-import { takeArguments, type ValueBytes } from "../base/value-bytes.ts";
 import type { Forwarded, LocalCommand } from "../engine/command.ts";
 import type { CommandTable, FoundCommand, LookupError } from "../engine/table.ts";
 import { exec, multi } from "../commands/transactions/session.ts";
@@ -17,7 +16,9 @@ import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
 import { Pause } from "./client/pause.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
-import { DataRouter } from "./data-router.ts";
+import type { RunInput } from "./client/run-input.ts";
+import { DataRouter, proxiedPerClientMax } from "./data-router.ts";
+import { RunRouter } from "./run-router.ts";
 
 export interface RouterOptions {
   readonly commands: CommandTable;
@@ -36,6 +37,7 @@ export class Router {
   readonly #catchUp: CatchUpWaits;
   readonly #routing: ClientRouting;
   readonly #data: DataRouter;
+  readonly #runs: RunRouter;
 
   constructor(options: RouterOptions) {
     this.#commands = options.commands;
@@ -44,16 +46,19 @@ export class Router {
     this.#catchUp = new CatchUpWaits(options.node);
     this.#routing = new ClientRouting(options.node, options.config);
     this.#data = new DataRouter(options, this.#routing);
+    this.#runs = new RunRouter({
+      commands: options.commands,
+      admissionFor: (client) => this.#data.runAdmissionFor(client),
+      pendingMax: () => (options.node.disposition === "proxy" ? proxiedPerClientMax : pendingPerClientMax),
+    });
   }
 
   /**
    * Runs what `client` has `sent` or hands them on. False when the command may not run yet: the client keeps it, stops
    * reading its input, and dispatches it again when some of its requests are answered or `resume` is called on it.
    */
-  dispatch(client: Client, sent: readonly string[], value: ValueBytes | null): boolean {
+  dispatch(client: Client, sent: readonly string[]): boolean {
     if (client.isHeldUp) return false;
-    if (value !== null && client.transaction.isOpen)
-      return this.dispatch(client, takeArguments({ args: sent, value }), null);
     const found = this.#commands.lookup(sent);
     client.lastCommand = found.fullName;
     if (client.inbox.awaitsReport && !isLocalWith(found, "changesSubscriptions")) return false;
@@ -93,11 +98,14 @@ export class Router {
     if (finished !== null)
       return pending === 0 && this.#forward(client, { command: found.command, args }, finished);
     const request = new Request(client, found.command, args, client.dbIndex, found.isWrite);
-    request.value = value;
     return this.#data.route(client, client, request);
   }
 
-  readonly valuePlaceOf = (name: string): number => this.#commands.valuePlaceOf(name);
+  dispatchRun(client: Client, input: RunInput): boolean {
+    if (this.pause.isOn || !this.#runs.take(client, input)) return false;
+    this.#data.taken(client);
+    return true;
+  }
 
   /** The cluster's state has changed: lets every held client try again. */
   resumeHeld(): void {

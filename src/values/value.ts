@@ -1,7 +1,7 @@
 // What a key may hold, and the questions every type answers: its name for TYPE, its encoding for OBJECT ENCODING, a copy of its
 // own. Each type has a folder beside this file.
 
-import { ValueBytes } from "../base/value-bytes.ts";
+import { ByteRange } from "../base/byte-range.ts";
 import { parseInt64, parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import type { Collection, CollectionEncoding } from "./collections/collection.ts";
 import { integerBytes } from "./collections/data-size.ts";
@@ -15,7 +15,7 @@ import type { CollectionType } from "./table.ts";
 export type Value = StringValue | Collection;
 
 /** What a key can be given. Bytes are copied, and become a string value. */
-export type NewValue = Value | ValueBytes;
+export type NewValue = Value | ByteRange;
 
 /** Names as TYPE and SCAN's TYPE option spell them. */
 export type ValueType = "string" | CollectionType;
@@ -38,7 +38,7 @@ export function isString(value: Value): value is StringValue {
 
 /** As TYPE names it. */
 export function valueType(value: NewValue): ValueType {
-  return value instanceof ValueBytes || isString(value) ? "string" : value.type;
+  return value instanceof ByteRange || isString(value) ? "string" : value.type;
 }
 
 /** Its share of `Keyspace.dataBytes`. A string counts its length, whether it is a text or a buffer at the moment. O(1). */

@@ -85,7 +85,7 @@ function measureDefragmentation(title: string): void {
   let longestNs = 0;
   for (let hasMore = true; hasMore; steps++) {
     const startedNs = processorNs();
-    hasMore = keyspace.defragment(true);
+    hasMore = keyspace.defragment();
     longestNs = Math.max(longestNs, processorNs() - startedNs);
   }
   const megabytes = [before, bytesInUse()].map((bytes) => Math.round(bytes / 1e6));

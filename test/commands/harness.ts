@@ -17,6 +17,7 @@ import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { Caller } from "../../src/keyspace/waiters.ts";
+import { viewsFor } from "../support/argument-views.ts";
 import { type RecordedReply, ReplyRecorder, replyText } from "./reply-recorder.ts";
 
 const table = new CommandTable(allCommands);
@@ -69,7 +70,8 @@ export class CommandHarness {
     } else {
       assert(found.command.scope === "data", "a data command");
       const { dbIndex, caller } = this;
-      this.#execution.run({ command: found.command, args, dbIndex, caller }, reply);
+      const views = viewsFor(found.command, args, this.#index);
+      this.#execution.run({ command: found.command, args, views, dbIndex, caller }, reply);
     }
     return reply;
   }

@@ -65,7 +65,7 @@ test(`every replica derives the same effects, and they name each key that change
     const steps = leader.apply(entry, reply);
     reply.takeAll();
     expect(follower.apply(entry, noReply), shown(entry.args)).toEqual(steps);
-    if (done % 10 === 0) while (follower.keyspace.defragment(true));
+    if (done % 10 === 0) while (follower.keyspace.defragment());
     for (const { dbIndex, key } of foundCalls(table, steps.flat()).flatMap(namedKeysOf))
       changed.delete(`${dbIndex} ${key}`);
     expect([...changed], shown(entry.args)).toEqual([]);

@@ -72,7 +72,7 @@ test("defragmentation and packing leave the size as it is", () => {
   for (let at = 0; at < 6000; at++) if (at % 7 !== 0) h.run(`DEL k${at}`);
   const bytes = recount(h.keyspace);
   const stored = h.keyspace.storedBytes;
-  while (h.keyspace.defragment(true)) expect(h.keyspace.dataBytes).toBe(bytes);
+  while (h.keyspace.defragment()) expect(h.keyspace.dataBytes).toBe(bytes);
   expect(h.keyspace.storedBytes).toBeLessThan(stored);
 });
 

@@ -85,7 +85,9 @@ test("keys that were found and left as they are, or changed in any order, are re
   const db = keyspace.db(1);
   const count = 3000;
   for (let at = 0; at < count; at++) {
-    const entry = db.set(`small${at}`, [at, `text${at}`, SetValue.ofIntegers([at])][at % 3]!);
+    const set = new SetValue();
+    set.add(String(at));
+    const entry = db.set(`small${at}`, [at, `text${at}`, set][at % 3]!);
     if (at % 3 === 1) entry.rawEncoded = at % 2 === 0;
     if (at % 5 === 0) db.setExpiry(entry, 1_800_000_000_000 - at);
   }
@@ -100,7 +102,7 @@ test("keys that were found and left as they are, or changed in any order, are re
       } else if (step === 0) db.remove(entry.key);
       else db.set(entry.key, "new");
     }
-    keyspace.defragment(true);
+    keyspace.defragment();
   });
   expect(digest).toBe(before);
 });

@@ -72,7 +72,7 @@ test.each(boundaries)(
     }
     loader.finish();
     expect(stateDigest(copy)).toBe(digest);
-    while (keyspace.defragment(true));
+    while (keyspace.defragment());
     const drawn = [keyspace, reloaded(keyspace)].map(
       (each) => each.db(0).listing.randomEntry(new SeededRandom(3)).key,
     );

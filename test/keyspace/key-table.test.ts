@@ -1,3 +1,4 @@
+import { OpenCollections } from "../../src/keyspace/records/open-collections.ts";
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { KeyRecords } from "../../src/keyspace/records/key-records.ts";
@@ -19,7 +20,7 @@ function expectSame(table: KeyTable, map: Map<string, number>, keyCount: number)
 
 describe("KeyTable", () => {
   test("finds what a Map finds, while it grows, shrinks and grows again", () => {
-    const records = new KeyRecords();
+    const records = new KeyRecords(new OpenCollections());
     const table = new KeyTable(records);
     const map = new Map<string, number>();
     const random = new SeededRandom(1);
@@ -46,7 +47,7 @@ describe("KeyTable", () => {
   });
 
   test("looking ahead finds who is there, and changes nothing", () => {
-    const records = new KeyRecords();
+    const records = new KeyRecords(new OpenCollections());
     const table = new KeyTable(records);
     const map = new Map<string, number>();
     for (let key = 0; key < 20_000; key += 2) {
@@ -65,6 +66,6 @@ describe("KeyTable", () => {
   });
 
   test("looking ahead in an empty table finds nothing", () => {
-    expect(new KeyTable(new KeyRecords()).lookAhead(["a", "b"], 2)).toBe(0);
+    expect(new KeyTable(new KeyRecords(new OpenCollections())).lookAhead(["a", "b"], 2)).toBe(0);
   });
 });

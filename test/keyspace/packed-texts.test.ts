@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { valueBytesMax } from "../../src/base/value-bytes.ts";
+import { copiedBytesMax } from "../../src/values/string/string-value.ts";
 import { bytesLeftBehind } from "../../src/keyspace/left-behind.ts";
 import { ChunkReader } from "../../src/keyspace/snapshots/snapshot-chunk.ts";
 import { keyspaceChunks, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
@@ -51,7 +51,7 @@ test("a snapshot copies one long string at a time", () => {
   expect(chunkKinds.join(" ")).toContain("text keys ".repeat(20));
 });
 
-const lengths = [0, 50, 3063, 3064, 4087, 4088, 5000, 5000, 70_000, valueBytesMax, valueBytesMax + 1];
+const lengths = [0, 50, 3063, 3064, 4087, 4088, 5000, 5000, 70_000, copiedBytesMax, copiedBytesMax + 1];
 const names = ["a", "b", "n".repeat(1024), "n".repeat(1025)];
 
 /** Each gives a command, and changes the model as the command should. */

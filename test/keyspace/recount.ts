@@ -1,7 +1,6 @@
 // The size of the data, counted from the elements and with the formula's terms spelled out: it shares no counter with the keyspace.
 
 import { HashValue } from "../../src/values/hash/hash-value.ts";
-import { integerRow } from "../../src/values/set/integer-row.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
 import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
@@ -31,7 +30,7 @@ export function recountValue(value: Value): number {
   if (isString(value)) return stringOf(value).length;
   if (value instanceof ListValue) return listBytes(value);
   if (value instanceof StreamValue) return streamBytes(value);
-  if (value instanceof SetValue && value.integers !== null) return integerRow(value.integers).length;
+  if (value instanceof SetValue && value.encoding === "intset") return integerSetBytes(value);
   const texts = partsOf(value)
     .flat()
     .filter((part) => typeof part === "string");
@@ -79,4 +78,11 @@ function streamBytes(stream: StreamValue): number {
     for (const messageId of records.keys()) bytes += 150 + messageId.length;
   }
   return bytes;
+}
+
+/** One byte, and each member as wide as the widest. */
+function integerSetBytes(set: SetValue): number {
+  const members = Array.from({ length: set.size }, (_, at) => BigInt(set.memberAt(at)));
+  const fits = (width: number): boolean => members.every((each) => BigInt.asIntN(8 * width, each) === each);
+  return 1 + members.length * ([1, 2, 3, 4, 5, 6].find(fits) ?? 8);
 }

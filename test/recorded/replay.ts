@@ -5,10 +5,11 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { keyspaceChunks, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
-import { forEachCommand } from "../../src/node/requests/batch.ts";
+import { forEachCommand } from "../../src/node/requests/batch-reader.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
 import { isVisibleToClients } from "../../src/keyspace/change-events.ts";
+import { viewsFor } from "../support/argument-views.ts";
 
 export const table = new CommandTable(allCommands);
 
@@ -46,7 +47,7 @@ export function replay(entries, answered = ignored) {
     // The first is for the blocked clients whose time is up.
     const replies = [takeReply()];
     for (const call of callsOf(entry)) {
-      machine.run(call, reply);
+      machine.run({ ...call, views: viewsFor(call.command, call.args, at) }, reply);
       replies.push(takeReply());
       answered(call, replies.at(-1));
     }
@@ -70,7 +71,7 @@ export function replayAsFollower(entries) {
   return entries.map((entry, at) => {
     machine.beginEntry({ ...entry, index: at + 1 });
     if (entry.body !== null) machine.runBody(bytesOf(entry.body));
-    if (at % 5 === 0) machine.keyspace.defragment(true);
+    if (at % 5 === 0) machine.keyspace.defragment();
     if (at % 101 === 100) restart(machine);
     const { keyspace } = machine;
     return { usedMemory: keyspace.dataBytes, ...(hasDigest(entries, at) ? fingerprintsOf(keyspace) : {}) };

@@ -32,6 +32,10 @@ export class ToyRouter implements Dispatcher {
     this.#state = new StateMachine(this.commands);
   }
 
+  dispatchRun(): boolean {
+    return false;
+  }
+
   dispatch(client: Client, args: readonly string[]): boolean {
     const found = this.commands.lookup(args);
     client.lastCommand = found.fullName;

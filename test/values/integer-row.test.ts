@@ -2,11 +2,11 @@
 
 import { expect, test } from "bun:test";
 import { int64Max, int64Min } from "../../src/base/numbers/parse-integer.ts";
-import { integerRow, integerRowBytes, type Integers, integersIn } from "../../src/values/set/integer-row.ts";
+import { type Integer, IntegerRow } from "../../src/values/set/integer-row.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
-const rows: readonly (readonly [width: number, integers: Integers])[] = [
+const rows: readonly (readonly [width: number, integers: Integer[]])[] = [
   [1, [0]],
   [1, [-128, 0, 127]],
   [2, [0, 128]],
@@ -22,9 +22,16 @@ const rows: readonly (readonly [width: number, integers: Integers])[] = [
 ];
 
 test.each(rows)("a row of integers of %i bytes holds %p", (width, integers) => {
-  const row = integerRow(integers);
-  expect([row.length, integerRowBytes(integers)]).toEqual(Array(2).fill(1 + width * integers.length));
-  expect(integersIn(row)).toEqual(integers);
+  const row = new IntegerRow();
+  const contents = () => Array.from({ length: row.size }, (_, at) => row.at(at));
+  const add = (integer: Integer) => row.insert(row.placeOf(integer), integer);
+  for (const integer of integers.toReversed()) add(integer);
+  expect([row.usedBytes, contents()]).toEqual([1 + width * integers.length, integers]);
+  // It becomes as wide as can be, and then as narrow as before.
+  add(int64Max - 1n);
+  expect(row.usedBytes).toBe(1 + 8 * (integers.length + 1));
+  row.removeAt(row.placeOf(int64Max - 1n));
+  expect([row.usedBytes, contents()]).toEqual([1 + width * integers.length, integers]);
 });
 
 test("sets of integers take little while packed, and are unchanged when unpacked", () => {
@@ -38,7 +45,7 @@ test("sets of integers take little while packed, and are unchanged when unpacked
     db.set(`set:${at}`, set);
   }
   for (let round = 0; round < 2; round++) {
-    while (keyspace.defragment(true));
+    while (keyspace.defragment());
     // The key, its name and 1 + 10 * 3 bytes.
     expect(db.peek("set:7")?.recordBytes).toBe(72 + 5 + 31);
     for (let at = 0; at < setCount; at++) {

@@ -1,6 +1,7 @@
 // Floats in arguments, read as C's strtod reads them: decimal, hexadecimal (`0x1.8p3`) or `inf`, each rounded once to the
 // nearest double. Redis asks strtod in two ways: strictly for a score, and with less care for the end of a range.
 
+import { asString, byteAt, type ByteString } from "../byte-range.ts";
 import { bitLength, divideToNearest } from "./long-double.ts";
 import { parseSafeInteger } from "./parse-integer.ts";
 
@@ -12,6 +13,11 @@ const notZero = /^[+-]?(?:0x[0-9a-f.]*[1-9a-f]|[0-9.]*[1-9])/i;
 /** What C's isspace takes for space. */
 const spaceBefore = /^[ \t-\r]+/;
 
+const minus = 0x2d;
+const point = 0x2e;
+const zeroDigit = 0x30;
+const exactDigitsMax = 15;
+
 const mantissaBits = 53;
 /** More than a double holds, and some to round it by. */
 const hexadecimalDigitsMax = 32;
@@ -20,9 +26,10 @@ const exponentMin = -1074;
 const exponentMax = 1024;
 
 /** The double that all of `text` spells; null for `nan`, for anything else, and for numbers too large or too close to zero. */
-export function parseDouble(text: string): number | null {
-  const integer = parseSafeInteger(text);
-  if (integer !== null) return integer;
+export function parseDouble(argument: ByteString): number | null {
+  const short = parseSafeInteger(argument) ?? parseShortDecimal(argument);
+  if (short === short) return short;
+  const text = asString(argument);
   const value = valueOf(text);
   if (value !== value) return null;
   if (value === 0) return notZero.test(text) ? null : value;
@@ -39,6 +46,29 @@ export function parseDoubleLoosely(text: string): number | null {
   if (whole === "") return 0;
   const value = valueOf(whole.replace(spaceBefore, ""));
   return value === value ? value : null;
+}
+
+/**
+ * The value of up to 15 digits with an optional minus and point; NaN for any other text. The digits and the power of ten are both exact
+ * as doubles, so one division rounds as strtod does.
+ */
+export function parseShortDecimal(text: ByteString): number {
+  const from = text.length > 0 && byteAt(text, 0) === minus ? 1 : 0;
+  let digits = 0;
+  let value = 0;
+  let scale = 0;
+  for (let at = from; at < text.length; at++) {
+    const digit = byteAt(text, at) - zeroDigit;
+    if (digit === point - zeroDigit && scale === 0) scale = 1;
+    else if (digit < 0 || digit > 9 || ++digits > exactDigitsMax) return NaN;
+    else {
+      value = value * 10 + digit;
+      scale *= 10;
+    }
+  }
+  if (digits === 0) return NaN;
+  if (scale > 1) value /= scale;
+  return from === 1 ? -value : value;
 }
 
 /** NaN when `text` is no number. */

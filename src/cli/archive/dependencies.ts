@@ -9,7 +9,7 @@
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { readCommit } from "../../sharding/entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
-import { forEachCommand } from "../../node/requests/batch.ts";
+import { forEachCommand } from "../../node/requests/batch-reader.ts";
 import { heirOf } from "../../sharding/state/lost-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";

@@ -7,7 +7,7 @@ import { readOpening } from "../../sharding/entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { forEachCommand } from "../../node/requests/batch.ts";
+import { forEachCommand } from "../../node/requests/batch-reader.ts";
 import { shownArguments } from "../../server/messaging/shown-arguments.ts";
 
 export interface LoggedCommand {

@@ -1,12 +1,14 @@
 // Fields of a hash one by one: HSET and its kin, HGET, HMGET, HDEL, and what they hold without showing it.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errorFor } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../../engine/key-specs.ts";
-import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
+import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { changesElements, findsElements, setsFields } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 
@@ -29,10 +31,10 @@ const hset = {
   work: setsFields,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, data],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const added = setFields(context, args, "hset");
     if (added !== null) context.reply.integer(added);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const hmset = {
@@ -50,9 +52,9 @@ const hmset = {
   work: setsFields,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, data],
-  run(context, args) {
+  ...onBytes((context, args) => {
     if (setFields(context, args, "hmset") !== null) context.reply.ok();
-  },
+  }),
 } as const satisfies DataCommand;
 
 const hsetnx = {
@@ -73,7 +75,7 @@ const hsetnx = {
     const keyName = args[1] ?? "";
     const entry = findCollection(context, keyName, HashValue);
     if (entry === null) return;
-    const hash = entry?.value ?? new HashValue();
+    const hash = valueOrNew(context, entry, HashValue);
     const isNew = hash.positionOf(args[2] ?? "") < 0;
     if (isNew) {
       hash.set(args[2] ?? "", args[3] ?? "");
@@ -95,10 +97,10 @@ const hget = {
   work: findsElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, field],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry !== null) answerValue(context, entry?.value, args[2] ?? "");
-  },
+  }),
 } as const satisfies DataCommand;
 
 const hmget = {
@@ -113,12 +115,12 @@ const hmget = {
   work: findsElements,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key, { ...field, multiple: true }],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry === null) return;
     context.reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++) answerValue(context, entry?.value, args[at] ?? "");
-  },
+  }),
 } as const satisfies DataCommand;
 
 const hdel = {
@@ -150,11 +152,11 @@ const hexists = {
   work: findsElements,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key, field],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry === null) return;
     context.reply.integer(entry !== undefined && entry.value.positionOf(args[2] ?? "") >= 0 ? 1 : 0);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const hlen = {
@@ -169,10 +171,10 @@ const hlen = {
   work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const hstrlen = {
@@ -206,7 +208,7 @@ export const hashFieldCommands: readonly Command[] = [
 ];
 
 /** How many fields are new; null after an error was answered. */
-function setFields(context: DataContext, args: readonly string[], commandName: string): number | null {
+function setFields(context: DataContext, args: Arguments, commandName: string): number | null {
   if (args.length % 2 !== 0) {
     context.reply.error(errorFor.wrongArity(commandName));
     return null;
@@ -214,18 +216,18 @@ function setFields(context: DataContext, args: readonly string[], commandName: s
   const keyName = args[1] ?? "";
   const entry = findCollection(context, keyName, HashValue);
   if (entry === null) return null;
-  const hash = entry?.value ?? new HashValue();
+  const hash = valueOrNew(context, entry, HashValue);
   hash.expect((args.length - 2) / 2);
   let added = 0;
   for (let at = 2; at < args.length; at += 2) {
     if (hash.set(args[at] ?? "", args[at + 1] ?? "")) added += 1;
-    else if (hash.deadlines !== null) hash.clearDeadline(args[at] ?? "");
+    else if (hash.deadlines !== null) hash.clearDeadline(asString(args[at]!));
   }
   keepCollection(context, keyName, entry, hash);
   return added;
 }
 
-function answerValue({ reply }: DataContext, hash: HashValue | undefined, fieldName: string): void {
+function answerValue({ reply }: DataContext, hash: HashValue | undefined, fieldName: ByteString): void {
   const position = hash === undefined ? -1 : hash.positionOf(fieldName);
   if (hash === undefined || position < 0) reply.nil();
   else hash.writeValue(position, reply);

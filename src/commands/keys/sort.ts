@@ -130,7 +130,7 @@ function needsOneShard(args: readonly string[]): boolean {
 
 function trackedKeys(context: DataContext): PatternKeys {
   return {
-    read(key) {
+    read(key: string) {
       context.tracked(key);
       return context.db.read(key);
     },

@@ -1,5 +1,6 @@
 // The two ends of a list, as commands name them: LEFT is the front.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import type { ListValue } from "../../values/list/list-value.ts";
 import type { ArgumentSpec } from "../../engine/command.ts";
 
@@ -32,7 +33,7 @@ export function parseEnd(word: string): ListEnd | null {
 }
 
 /** `ListValue.expect` has been told of the text. */
-export function pushTo(list: ListValue, end: ListEnd, text: string): void {
+export function pushTo(list: ListValue, end: ListEnd, text: ByteString): void {
   if (end === "left") list.pushFront(text);
   else list.pushBack(text);
 }

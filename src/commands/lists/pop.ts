@@ -1,16 +1,17 @@
 // Elements that leave a list at one of its ends: LPOP, RPOP, and LMPOP, which takes the first list that there is.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { countedKeys, oneKey } from "../../engine/key-specs.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
-import { endArgument, type ListEnd, parseEnd, popEvents, popFrom, popNames } from "./ends.ts";
+import { endArgument, type ListEnd, parseEnd, popEvents, popNames } from "./ends.ts";
 
 const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const count: ArgumentSpec = { name: "count", type: "integer", since: "6.2.0", optional: true };
@@ -29,9 +30,9 @@ const lpop = {
   work: popsElements,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, count],
-  run(context, args) {
+  ...onBytes((context, args) => {
     pop(context, args, "left");
-  },
+  }),
 } as const satisfies DataCommand;
 
 const rpop = {
@@ -49,9 +50,9 @@ const rpop = {
   work: popsElements,
   keySpecs: [oneKey(1, "RW", "access", "delete")],
   arguments: [key, count],
-  run(context, args) {
+  ...onBytes((context, args) => {
     pop(context, args, "right");
-  },
+  }),
 } as const satisfies DataCommand;
 
 const lmpop = {
@@ -82,17 +83,16 @@ const lmpop = {
 
 export const listPopCommands: readonly Command[] = [lpop, rpop, lmpop];
 
-function pop(context: DataContext, args: readonly string[], end: ListEnd): void {
+function pop(context: DataContext, args: Arguments, end: ListEnd): void {
   if (args.length > 2) return popCounted(context, args, end);
   const entry = findCollection(context, args[1] ?? "", ListValue);
   if (entry === null) return;
   if (entry === undefined) return context.reply.nil();
-  const text = popFrom(entry.value, end);
+  entry.value.popTo(context.reply, end === "right");
   context.db.changed(entry, popEvents[end]);
-  context.reply.bulk(text);
 }
 
-function popCounted(context: DataContext, args: readonly string[], end: ListEnd): void {
+function popCounted(context: DataContext, args: Arguments, end: ListEnd): void {
   const { reply } = context;
   if (args.length > 3) return reply.error(errorFor.wrongArity(end === "left" ? "lpop" : "rpop"));
   const wanted = parseInteger(args[2] ?? "");
@@ -130,7 +130,7 @@ function popMany(context: DataContext, entry: TypedEntry<ListValue>, end: ListEn
     list.writeTo(reply, 0, popped);
     list.remove(0, popped);
   } else {
-    for (let left = popped; left > 0; left--) reply.bulk(list.popBack());
+    for (let left = popped; left > 0; left--) list.popTo(reply, true);
   }
   context.db.changed(entry, popEvents[end]);
 }

@@ -1,10 +1,11 @@
 // Elements that come to an end of a list: LPUSH, RPUSH, and their forms for lists that exist.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { ListValue } from "../../values/list/list-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
-import { findCollection, keepCollection } from "../typed-entry.ts";
+import { findCollection, keepCollection, valueOrNew } from "../typed-entry.ts";
 import { pushesElements } from "../costs/lists.ts";
 import { type ListEnd, pushTo } from "./ends.ts";
 
@@ -25,9 +26,9 @@ const lpush = {
   work: pushesElements,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
-  run(context, args) {
+  ...onBytes((context, args) => {
     push(context, args, "left", true);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const rpush = {
@@ -44,9 +45,9 @@ const rpush = {
   work: pushesElements,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
-  run(context, args) {
+  ...onBytes((context, args) => {
     push(context, args, "right", true);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const lpushx = {
@@ -64,9 +65,9 @@ const lpushx = {
   work: pushesElements,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
-  run(context, args) {
+  ...onBytes((context, args) => {
     push(context, args, "left", false);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const rpushx = {
@@ -84,19 +85,19 @@ const rpushx = {
   work: pushesElements,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, element],
-  run(context, args) {
+  ...onBytes((context, args) => {
     push(context, args, "right", false);
-  },
+  }),
 } as const satisfies DataCommand;
 
 export const listPushCommands: readonly Command[] = [lpush, rpush, lpushx, rpushx];
 
-function push(context: DataContext, args: readonly string[], end: ListEnd, mayCreate: boolean): void {
+function push(context: DataContext, args: Arguments, end: ListEnd, mayCreate: boolean): void {
   const keyName = args[1] ?? "";
   const entry = findCollection(context, keyName, ListValue);
   if (entry === null) return;
   if (entry === undefined && !mayCreate) return context.reply.integer(0);
-  const list = entry === undefined ? new ListValue() : entry.value;
+  const list = valueOrNew(context, entry, ListValue);
   let bytes = 0;
   for (let at = 2; at < args.length; at++) bytes += args[at]!.length;
   list.expect(bytes);

@@ -1,10 +1,10 @@
 // Members of a set by name: SADD, SREM, SMOVE, and whether they are there.
 
 import { SetValue } from "../../values/set/set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../../engine/key-specs.ts";
-import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
+import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -28,17 +28,17 @@ const sadd = {
   work: addsMembers,
   keySpecs: [oneKey(1, "RW", "insert")],
   arguments: [key, members],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const keyName = args[1] ?? "";
     const entry = findCollection(context, keyName, SetValue);
     if (entry === null) return;
-    const set = entry?.value ?? new SetValue();
+    const set = valueOrNew(context, entry, SetValue);
     set.expect(args.length - 2, args[2] ?? "");
     let added = 0;
     for (let at = 2; at < args.length; at++) if (set.add(args[at] ?? "")) added += 1;
     if (added > 0) keepCollection(context, keyName, entry, set);
     context.reply.integer(added);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const srem = {
@@ -112,11 +112,11 @@ const sismember = {
   work: findsElements,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key, member],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", SetValue);
     if (entry === null) return;
     context.reply.integer(entry !== undefined && entry.value.has(args[2] ?? "") ? 1 : 0);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const smismember = {

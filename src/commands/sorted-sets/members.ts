@@ -1,7 +1,7 @@
 // Members of a sorted set one by one: ZADD, ZINCRBY, ZREM, and their scores.
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deleteElements } from "../elements.ts";
 import { oneKey } from "../../engine/key-specs.ts";
@@ -55,9 +55,9 @@ const zadd = {
     { name: "increment", type: "pure-token", token: "INCR", since: "3.0.2", optional: true },
     { name: "data", type: "block", multiple: true, arguments: [{ name: "score", type: "double" }, member] },
   ],
-  run(context, args) {
+  ...onBytes((context, args) => {
     changeScores(context, args, false);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const zincrby = {
@@ -74,9 +74,9 @@ const zincrby = {
   work: setsScores,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "integer" }, member],
-  run(context, args) {
+  ...onBytes((context, args) => {
     changeScores(context, args, true);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const zrem = {

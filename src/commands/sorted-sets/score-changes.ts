@@ -1,10 +1,12 @@
 // ZADD with all its options, which ZINCRBY shares: what they allow, and what comes of it.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString, byteAt } from "../../base/byte-range.ts";
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { findCollection, keepCollectionAs } from "../typed-entry.ts";
+import { findCollection, valueOrNew } from "../typed-entry.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 
 /** As the options of ZADD say. */
@@ -39,20 +41,23 @@ export const plainRules: ChangeRules = {
 /** What begins with a char below this is a number, and no option. */
 const firstLetter = 0x41;
 
+/** Reused for the calls with one member. */
+const oneScore = [0.5];
+
 /** Runs ZADD; with `increments` ZINCRBY, which takes the same options by accident. */
-export function changeScores(context: DataContext, args: readonly string[], increments: boolean): void {
+export function changeScores(context: DataContext, args: Arguments, increments: boolean): void {
   const { reply } = context;
-  const isPlain = !increments && (args[2] ?? "").charCodeAt(0) < firstLetter;
+  const isPlain = !increments && args[2]!.length > 0 && byteAt(args[2]!, 0) < firstLetter;
   const rules = isPlain ? plainRules : readRules(args, increments);
   const pairs = (args.length - rules.scoresFrom) / 2;
   const error = conflictOf(rules, pairs);
   if (error !== null) return reply.error(error);
   // All scores are read before anything is changed.
-  const scores: number[] = [];
-  for (let at = rules.scoresFrom; at < args.length; at += 2) {
-    const score = parseDouble(args[at] ?? "");
+  const scores = pairs === 1 ? oneScore : new Array<number>(pairs);
+  for (let index = 0; index < pairs; index++) {
+    const score = parseDouble(args[rules.scoresFrom + 2 * index]!);
     if (score === null) return reply.error(errors.notAFloat);
-    scores.push(score);
+    scores[index] = score;
   }
   applyScores(context, args, scores, rules);
 }
@@ -60,7 +65,7 @@ export function changeScores(context: DataContext, args: readonly string[], incr
 /** Gives the members in `args` these scores as far as `rules` let it, and answers as ZADD does. */
 export function applyScores(
   context: DataContext,
-  args: readonly string[],
+  args: Arguments,
   scores: readonly number[],
   rules: ChangeRules,
 ): void {
@@ -68,13 +73,13 @@ export function applyScores(
   const key = args[1] ?? "";
   const entry = findCollection(context, key, SortedSetValue);
   if (entry === null) return;
-  const set = entry?.value ?? new SortedSetValue();
+  const set = valueOrNew(context, entry, SortedSetValue);
   set.expect(scores.length);
   let added = 0;
   let changed = 0;
   let result: number | null = null;
   // The resulting scores: servers differ in the spellings of numbers that they take.
-  const effect = context.effects.isOn ? ["ZADD", key] : null;
+  const effect = context.effects.isOn ? ["ZADD", asString(key)] : null;
   for (let index = 0; index < scores.length; index++) {
     const member = args[rules.scoresFrom + (index + 1) * rules.width - 1] ?? "";
     const position = set.positionOf(member);
@@ -87,14 +92,15 @@ export function applyScores(
       set.add(member, score);
       added += 1;
     } else if (score !== old) {
-      set.changeScore(position, score);
+      set.changeScore(position, member, score);
       changed += 1;
     }
     // Read back, because a small set stores -0 as 0.
-    if (effect !== null && score !== old) effect.push(formatDouble(set.scoreOf(member)!), member);
+    if (effect !== null && score !== old) effect.push(formatDouble(set.scoreOf(member)!), asString(member));
   }
-  if (added + changed > 0)
-    keepCollectionAs(rules.increments ? "zincr" : "zadd", context.db, key, { entry, value: set });
+  const event = rules.increments ? "zincr" : "zadd";
+  if (added + changed > 0 && entry !== undefined) context.db.changed(entry, event);
+  else if (added > 0) context.db.set(key, set, event);
   if (effect !== null && added + changed > 0) context.effects.add(context.dbIndex, effect);
   if (!rules.increments) reply.integer(rules.countsChanges ? added + changed : added);
   else if (result === null) reply.nil();
@@ -116,10 +122,10 @@ function conflictOf(rules: ChangeRules, pairs: number): string | null {
   return rules.increments && pairs > 1 ? errors.addIncrementsOne : null;
 }
 
-function readRules(args: readonly string[], increments: boolean): ChangeRules {
+function readRules(args: Arguments, increments: boolean): ChangeRules {
   const rules = { ...plainRules, increments };
   for (; rules.scoresFrom < args.length; rules.scoresFrom++) {
-    const word = args[rules.scoresFrom]?.toLowerCase();
+    const word = asString(args[rules.scoresFrom]!).toLowerCase();
     if (word === "nx") rules.addsOnly = true;
     else if (word === "xx") rules.changesOnly = true;
     else if (word === "gt") rules.raisesOnly = true;

@@ -1,6 +1,7 @@
 // Strings as numbers: 64-bit integers that refuse to overflow, and floats in Redis' extended precision.
 // Counters within ±2^53 are JS numbers from end to end; only those beyond take the bigint road.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { exactSum } from "../../base/exact-sum.ts";
 import {
   addLongDoubles,
@@ -17,7 +18,7 @@ import {
   stringOf,
   type StringValue,
 } from "../../values/string/string-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { addsFloat } from "../costs/strings.ts";
@@ -40,9 +41,9 @@ const incr = {
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key],
-  run(context, args) {
+  ...onBytes((context, args) => {
     addInteger(context, args[1] ?? "", 1);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const decr = {
@@ -59,9 +60,9 @@ const decr = {
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key],
-  run(context, args) {
+  ...onBytes((context, args) => {
     addInteger(context, args[1] ?? "", -1);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const incrby = {
@@ -77,11 +78,11 @@ const incrby = {
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "increment", type: "integer" }],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const amount = parseInteger(args[2] ?? "");
     if (amount === null) return context.reply.error(errors.notAnInteger);
     addInteger(context, args[1] ?? "", amount);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const decrby = {
@@ -98,12 +99,12 @@ const decrby = {
   work: plain,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, { name: "decrement", type: "integer" }],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const amount = parseInteger(args[2] ?? "");
     if (amount === null) return context.reply.error(errors.notAnInteger);
     if (amount === int64Min) return context.reply.error(errors.decrementOverflow);
     addInteger(context, args[1] ?? "", -amount);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const incrbyfloat = {
@@ -124,7 +125,7 @@ const incrbyfloat = {
 
 export const counterCommands: readonly Command[] = [incr, decr, incrby, decrby, incrbyfloat];
 
-function addInteger(context: DataContext, keyName: string, amount: number | bigint): void {
+function addInteger(context: DataContext, keyName: ByteString, amount: number | bigint): void {
   const entry = findString(context, keyName);
   if (entry === null) return;
   const old = entry === undefined ? 0 : integerOf(entry.value);
@@ -142,7 +143,7 @@ function integerOf(value: StringValue): number | bigint | null {
 }
 
 /** Replaces the value of an existing key, whose expiry stays, or creates the key. */
-function store(db: Database, keyName: string, entry: StringEntry | undefined, value: StoredString): void {
+function store(db: Database, keyName: ByteString, entry: StringEntry | undefined, value: StoredString): void {
   if (entry === undefined) db.set(keyName, value);
   else db.replaceValue(entry, value);
 }

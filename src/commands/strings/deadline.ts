@@ -1,5 +1,6 @@
 // Expiry as SET, GETEX, SETEX and PSETEX take it: an amount in one of four units, checked as Redis checks it.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { ArgumentSpec } from "../../engine/command.ts";
@@ -34,7 +35,7 @@ export function isDeadlineUnit(word: string): word is DeadlineUnit {
  * to answer. `commandName` is for that text.
  */
 export function readDeadline(
-  amount: string,
+  amount: ByteString,
   unit: DeadlineUnit,
   nowMs: number,
   commandName: string,

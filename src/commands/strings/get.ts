@@ -1,7 +1,7 @@
 // Reading one string: GET, STRLEN, and the reads that also change the key's existence or expiry.
 
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
@@ -24,11 +24,11 @@ const get = {
   work: plain,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) context.reply.nil();
     else if (entry !== null) entry.writeString(context.reply);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const strlen = {
@@ -43,11 +43,11 @@ const strlen = {
   work: plain,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) context.reply.integer(0);
     else if (entry !== null) context.reply.integer(entry.stringLength);
-  },
+  }),
 } as const satisfies DataCommand;
 
 const getdel = {

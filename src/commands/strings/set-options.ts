@@ -1,5 +1,7 @@
 // The options of SET and MSETEX, each as often and in whatever order they come.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { type Comparison, isComparisonKind } from "./comparison.ts";
 import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
 
@@ -10,18 +12,18 @@ export interface SetOptions {
   get: boolean;
   expiry: "none" | "keepttl" | DeadlineUnit;
   /** The argument of `expiry`, if that is a unit; the last one given counts. */
-  amount: string;
+  amount: ByteString;
 }
 
 /** The options from `args[from]` on; null when they are not understood, exclude each other, or are not among those `taken`. */
 export function parseSetOptions(
-  args: readonly string[],
+  args: Arguments,
   from: number,
   taken: { readonly get: boolean; readonly comparison: boolean },
 ): SetOptions | null {
   const options: SetOptions = { condition: "none", comparison: null, get: false, expiry: "none", amount: "" };
   for (let at = from; at < args.length; at++) {
-    const word = (args[at] ?? "").toLowerCase();
+    const word = asString(args[at] ?? "").toLowerCase();
     if (word === "nx" || word === "xx") {
       if (options.condition !== "none" && options.condition !== word) return null;
       options.condition = word;
@@ -38,7 +40,7 @@ export function parseSetOptions(
       const other = args[++at];
       if (other === undefined || options.condition !== "none" || (options.comparison?.kind ?? word) !== word)
         return null;
-      options.comparison = { kind: word, other };
+      options.comparison = { kind: word, other: asString(other) };
     } else return null;
   }
   return options;

@@ -1,10 +1,10 @@
 // SET and the older commands that it replaces.
 
-import type { ValueBytes } from "../../base/value-bytes.ts";
+import type { Arguments } from "../../base/argument-views.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { type StoredString, storedString } from "../../values/string/string-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { storedArgument, storedString } from "../../values/string/string-value.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { storesValue, storesValueIf } from "../costs/strings.ts";
@@ -34,7 +34,6 @@ const set = {
   flags: ["write", "denyoom"],
   effects: addSet,
   work: storesValueIf,
-  valuePlace: 2,
   keySpecs: [
     {
       ...oneKey(1, "RW", "access", "update", "variable_flags"),
@@ -73,11 +72,11 @@ const set = {
       ],
     },
   ],
-  run(context, args) {
+  ...onBytes((context, args) => {
     if (args.length > 3) return setWithOptions(context, args);
-    context.db.put(args[1] ?? "", valueIn(context, args[2]));
+    context.db.put(args[1] ?? "", storedArgument(args[2]!));
     context.reply.ok();
-  },
+  }),
 } as const satisfies DataCommand;
 
 const setex = {
@@ -93,12 +92,11 @@ const setex = {
   flags: ["write", "denyoom"],
   effects: "result",
   work: storesValue,
-  valuePlace: 3,
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [key, { name: "seconds", type: "integer" }, value],
-  run(context, args) {
+  ...onBytes((context, args) => {
     setUntil(context, args, "ex", "setex");
-  },
+  }),
 } as const satisfies DataCommand;
 
 const psetex = {
@@ -114,12 +112,11 @@ const psetex = {
   flags: ["write", "denyoom"],
   effects: "result",
   work: storesValue,
-  valuePlace: 3,
   keySpecs: [oneKey(1, "OW", "update")],
   arguments: [key, { name: "milliseconds", type: "integer" }, value],
-  run(context, args) {
+  ...onBytes((context, args) => {
     setUntil(context, args, "px", "psetex");
-  },
+  }),
 } as const satisfies DataCommand;
 
 const setnx = {
@@ -169,11 +166,7 @@ const getset = {
 
 export const setCommands: readonly Command[] = [set, setex, psetex, setnx, getset];
 
-function valueIn({ value: bytes }: DataContext, argument = ""): StoredString | ValueBytes {
-  return bytes ?? storedString(argument);
-}
-
-function setWithOptions(context: DataContext, args: readonly string[]): void {
+function setWithOptions(context: DataContext, args: Arguments): void {
   const { db, reply } = context;
   const options = parseSetOptions(args, 3, {
     get: true,
@@ -198,7 +191,7 @@ function setWithOptions(context: DataContext, args: readonly string[]): void {
   else if (options.get || !isAllowed) reply.nil();
   else reply.ok();
   if (!isAllowed) return;
-  const stored = valueIn(context, args[2]);
+  const stored = storedArgument(args[2]!);
   if (expiry === "keepttl" && found !== undefined) {
     db.replaceValue(found, stored);
     found.packText();
@@ -209,15 +202,10 @@ function setWithOptions(context: DataContext, args: readonly string[]): void {
   }
 }
 
-function setUntil(
-  context: DataContext,
-  args: readonly string[],
-  unit: DeadlineUnit,
-  commandName: string,
-): void {
+function setUntil(context: DataContext, args: Arguments, unit: DeadlineUnit, commandName: string): void {
   const deadlineMs = readDeadline(args[2] ?? "", unit, context.nowMs, commandName);
   if (typeof deadlineMs === "string") return context.reply.error(deadlineMs);
-  const entry = context.db.set(args[1] ?? "", valueIn(context, args[3]));
+  const entry = context.db.set(args[1] ?? "", storedArgument(args[3]!));
   entry.packText();
   context.db.setExpiry(entry, deadlineMs);
   context.reply.ok();

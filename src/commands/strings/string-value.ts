@@ -1,6 +1,7 @@
 // The one place where string commands come from a key to its string, say WRONGTYPE if it holds something else, and give back
 // the bytes that they have changed.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { errors } from "../../resp/errors.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { editedValue } from "../../values/string/string-bytes.ts";
@@ -14,12 +15,12 @@ export type StringEntry = KeyEntry & { readonly value: StringValue };
  * For a command that changes the key: its entry; undefined without the key; null after WRONGTYPE was answered, when the
  * command must stop.
  */
-export function findString(context: DataContext, key: string): StringEntry | undefined | null {
+export function findString(context: DataContext, key: ByteString): StringEntry | undefined | null {
   return stringOrWrongType(context, context.db.find(key));
 }
 
 /** As {@link findString}, for a command that answers what the key holds: counts as a hit or a miss. */
-export function readString(context: DataContext, key: string): StringEntry | undefined | null {
+export function readString(context: DataContext, key: ByteString): StringEntry | undefined | null {
   return stringOrWrongType(context, context.db.read(key));
 }
 

@@ -5,7 +5,6 @@
 // freed. So an expiry is recorded at once and a command's own effects when it ends: the DEL precedes the effect that creates the key
 // again. A command that only reads such a key gets a DEL in advance (`#deleteExpiredSources`).
 
-import { argumentsOf } from "../../base/value-bytes.ts";
 import type { ChangeEvent, ChangeSubscriber } from "../../keyspace/change-events.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
@@ -63,8 +62,8 @@ export class EffectRecorder implements ChangeSubscriber {
   }
 
   /** Adds the running call as it is. */
-  addAsCalled({ dbIndex, value }: DataContext, args: readonly string[]): void {
-    if (this.isOn) this.add(dbIndex, value === null ? args : argumentsOf({ args, value }));
+  addAsCalled({ dbIndex }: DataContext, args: readonly string[]): void {
+    this.add(dbIndex, args);
   }
 
   /** Adds effects that rebuild or delete each key that the running command has changed so far. O(size of these keys). */

@@ -20,9 +20,11 @@ const scriptsPerLimit = 4;
 const meter = new WorkMeter(32);
 
 /** The error reply for a command, not part of a transaction, that is known to exceed the limit; otherwise null. */
-export function refusalOfWork(context: DataContext, { command: { work }, args }: Invocation): string | null {
+export function refusalOfWork(context: DataContext, call: Invocation): string | null {
+  const { work } = call.command;
   if (work === undefined || work.multiplies === false || work.before === null || !isLimited(context))
     return null;
+  const { args } = call;
   if (!context.isLogged && isShort(args)) return null;
   if (work.multiplies !== true && !work.multiplies(args)) return null;
   const budget = { stepsLeft: stepsMaxOf(context) };

@@ -6,7 +6,6 @@
 //
 // The constants decide the results of log entries: changing one needs a new feature level.
 
-import { argumentsOf, type CallWithValue } from "../../base/value-bytes.ts";
 import { evictDownTo } from "../../keyspace/immediate-eviction.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -61,7 +60,7 @@ export class MemoryGuard {
   }
 
   /** To be called after each command of a log entry. */
-  end(call: CallWithValue): void {
+  end(call: Invocation): void {
     const keyspace = this.#keyspace;
     const { limits, dataBytes } = keyspace;
     const marginBytes = Math.max(limits.memoryBytes / 4, marginBytesMin);
@@ -69,7 +68,7 @@ export class MemoryGuard {
     const dueBytes = Math.min(dataBytes - this.#startBytes, excessBytes(keyspace, limits) - marginBytes);
     if (dueBytes <= 0 || !hasEvictableKeys(keyspace, limits)) return;
     keyspace.observer?.commandBegins(eviction, noReply);
-    evictDownTo(keyspace, dataBytes - dueBytes, new Set(argumentsOf(call)));
+    evictDownTo(keyspace, dataBytes - dueBytes, new Set(call.args));
   }
 }
 

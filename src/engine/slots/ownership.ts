@@ -1,6 +1,7 @@
 // Whether a shard serves a call, by the slots of its keys. The client's own node decides whether the client may use several slots
 // in one call. The check runs when a write is applied or a read is answered, so its result holds for that index of the log.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -27,6 +28,8 @@ export interface SlottedCall {
   readonly command: DataCommand;
   readonly args: readonly string[];
   readonly dbIndex: number;
+  /** The key of a single-key command (single-key.ts) whose arguments are bytes. */
+  readonly soleKey?: ByteString | null;
   /** The cached result of `slotOfCall`; null until it is computed. Without this property nothing is cached. */
   slot?: CallSlot | null;
   /** The cached result of `slotsOfCall` when there are several slots. */
@@ -38,7 +41,9 @@ export interface SlottedCall {
 /** The slot of a call's keys, including a transaction's commands and watched keys. */
 export function slotOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
   if (call.slot != null && call.slotPins === pins) return call.slot;
-  const slot = mayUsePins(call, pins) ? findSlotWithPins(commands, call, pins) : findSlot(commands, call);
+  let slot: CallSlot;
+  if (call.soleKey != null) slot = slotOfKey(pins, call.dbIndex, call.soleKey);
+  else slot = mayUsePins(call, pins) ? findSlotWithPins(commands, call, pins) : findSlot(commands, call);
   if (call.slot !== undefined) {
     call.slot = slot;
     call.slots = null;

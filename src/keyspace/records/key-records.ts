@@ -3,8 +3,7 @@
 //   0 row: 4   4 kind: 4 bits, raw: 1, length of the name: 11, of the text: 16   8 name, text
 //   0 row: 4   4 as above                                                        8 number: 8   16 name
 //
-// A small collection is stored packed, as bytes, while it is not in use. Reading it unpacks it into an object, which stays the same until the
-// database packs it again. That happens between commands, oldest first.
+// A small collection is stored packed, as bytes. It is an object only while a command uses it (open-collections.ts).
 //
 // A text that is too long for a block is packed too, in `packed-texts.ts`, by the command that stores it. GET reads it there. A command that needs
 // it as a string unpacks it for good, so that GETRANGE or RENAME copy it at most once for each time it was stored.
@@ -12,26 +11,26 @@
 // An integer is a double. The first half of it may be the number of an object or of a long text. A long name is kept apart as well,
 // and its length given as 2047. Kind 0 marks a free place. The record at reference 0 belongs to nobody.
 
+import { asString, ByteRange, type ByteString, commonBytes, writeBytes } from "../../base/byte-range.ts";
 import { LargeMap } from "../../base/large-map.ts";
-import { ValueBytes, valueBytesMax } from "../../base/value-bytes.ts";
 import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
 import {
-  unpacked,
-  packedSizeOf,
-  packedBytesOf,
-  packedFormOf,
-  packedForms,
+  classOfForm,
+  isPacked,
+  type Packable,
+  packedFormMax,
   typeOfPackedForm,
 } from "../../values/collections/packed-collection.ts";
 import { integerBytes, keyBytes } from "../../values/collections/data-size.ts";
-import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import { type TextOutput, writeDigits } from "../../values/collections/listpack-entry.ts";
 import { KeyRows } from "./key-rows.ts";
 import { leaveValue } from "../left-behind.ts";
 import { PackedTexts } from "./packed-texts.ts";
 import { Objects } from "./objects.ts";
-import { RowQueue } from "./row-queue.ts";
+import type { CollectionStore, OpenCollections } from "./open-collections.ts";
 import { classFor, placeBytesMax } from "./size-classes.ts";
 import {
+  copiedBytesMax,
   lengthOf,
   type StoredString,
   StringBuffer,
@@ -50,7 +49,7 @@ import {
 export type ObjectValue = Exclude<Value, string | number>;
 
 /** Kinds up to `packedKinds` are packed collections, by their form. */
-const packedKinds = packedForms.length;
+const packedKinds = packedFormMax;
 const textKind = packedKinds + 1;
 const integerKind = packedKinds + 2;
 const objectKind = packedKinds + 3;
@@ -61,9 +60,6 @@ const nameShift = 5;
 const nameMask = 0x7ff;
 const textShift = 16;
 
-/** So many small collections are kept as objects: work that always uses the same is as quick as if there were no others. */
-const unpackedMax = 130_000;
-
 const headBytes = 8;
 const numberBytes = 8;
 /** A longer name is kept apart. */
@@ -72,10 +68,8 @@ const nameBytesMax = 1024;
 const longTextBytesMin = placeBytesMax - headBytes - nameBytesMax;
 /** Stands for the length of such a name. */
 const isApart = nameMask;
-/** Shorter texts are written char by char, longer ones by the runtime's own function. */
-const loopCharsMax = 16;
 
-export class KeyRecords {
+export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
   readonly #blocks = new Blocks();
   readonly #objects = new Objects<Value>(dataBytesOf, overheadBytesOf);
@@ -83,13 +77,23 @@ export class KeyRecords {
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
   /** Rows of collections that can perhaps be packed. */
-  readonly #unpacked = new RowQueue(unpackedMax);
+  #unpacked: number[] = [];
+  readonly #open: OpenCollections;
   /** The part of `dataBytes` that is in the records. */
   #recordBytes = 0;
 
+  constructor(open: OpenCollections) {
+    this.#open = open;
+  }
+
   /** The sum of {@link dataBytesOf} all keys. Not to be read while a command is changing a value. */
   get dataBytes(): number {
-    return this.#recordBytes + this.#objects.dataBytes + this.#packedTexts.totalBytes;
+    return (
+      this.#recordBytes +
+      this.#open.grownBytesOf(this) +
+      this.#objects.dataBytes +
+      this.#packedTexts.totalBytes
+    );
   }
 
   /** The same for {@link overheadBytesOf}. */
@@ -102,11 +106,6 @@ export class KeyRecords {
     return this.#blocks.totalBytes + this.#packedTexts.totalBytes;
   }
 
-  /** More of them are objects than shall be. */
-  get hasManyUnpacked(): boolean {
-    return this.#unpacked.isLong;
-  }
-
   /** See `Blocks.isScarce`; of names, values and rows. */
   get isScarce(): boolean {
     return this.#blocks.isScarce || this.rows.isScarce;
@@ -117,18 +116,13 @@ export class KeyRecords {
     return this.#blocks.isFull || this.rows.isFull;
   }
 
-  /** How many collections are objects that can perhaps be packed. */
-  get unpackedCount(): number {
-    return this.#unpacked.length;
-  }
-
   /** Gives a row without one its record. `mayPack`: nobody uses the value any more. */
-  create(row: number, name: string, value: NewValue, mayPack = false): void {
+  create(row: number, name: ByteString, value: NewValue, mayPack = false): void {
     const isLong = name.length > nameBytesMax;
-    if (isLong) this.#longNames.set(row, name);
+    if (isLong) this.#longNames.set(row, asString(name));
     this.#recordBytes += keyBytes + name.length;
     const record = this.#write(row, isLong ? isApart : name.length, value, mayPack);
-    if (!isLong) writeText(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
+    if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
   }
 
   /** Gives the key another value, which is not raw. */
@@ -141,16 +135,16 @@ export class KeyRecords {
     if (typeof value === "number" && kind === integerKind) {
       this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
       words[at + 1] = head & ~rawFlag;
-    } else if (kind === textKind && isNewText(value) && staysInPlace(head, value)) {
+    } else if (kind === textKind && isNewText(value) && staysInPlace(head, value.length)) {
       const from = (at << 2) + headBytes + nameLengthOf(head);
-      writeText(this.#blocks.bytes[record >>> placeBits]!, from, value);
+      writeBytes(this.#blocks.bytes[record >>> placeBits]!, from, value);
       this.#recordBytes += value.length - (head >>> textShift);
       words[at + 1] = (head & 0xffff & ~rawFlag) | (value.length << textShift);
     } else this.#rewrite(row, value);
   }
 
   /** As {@link replace} followed by {@link packText}. */
-  replacePacked(row: number, value: StoredString | ValueBytes): void {
+  replacePacked(row: number, value: StoredString | ByteRange): void {
     if (typeof value === "number" || value.length < longTextBytesMin) return this.replace(row, value);
     const record = this.rows.recordOf(row);
     const isLongText = (this.#headOf(record) & kindMask) === longTextKind;
@@ -166,7 +160,7 @@ export class KeyRecords {
     if ((this.#headOf(record) & kindMask) !== objectKind) return;
     const place = this.#objectPlaceOf(record);
     const value = this.#objects.get(place);
-    if (typeof value !== "string" || value.length > valueBytesMax) return;
+    if (typeof value !== "string" || value.length > copiedBytesMax) return;
     this.#objects.delete(place);
     this.#point(record, longTextKind, this.#packedTexts.add(value));
   }
@@ -176,26 +170,17 @@ export class KeyRecords {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     this.#recordBytes -= this.#bytesInRecord(row, head);
-    this.#dropValue(record, head & kindMask);
+    this.#dropValue(row, record, head & kindMask);
     if (((head >>> nameShift) & nameMask) === isApart) this.#longNames.delete(row);
     this.#blocks.free(record);
   }
 
-  /** Compares four chars at a time: half as fast one by one. */
-  isNamed(row: number, name: string): boolean {
+  isNamed(row: number, name: ByteString): boolean {
     const record = this.rows.recordOf(row);
-    const at = (record & placeMask) << 2;
-    const words = this.#blocks.words[record >>> placeBits]!;
-    const head = words[at + 1]!;
     const { length } = name;
-    if (((head >>> nameShift) & nameMask) !== length || length === isApart)
-      return length > nameBytesMax && this.#longNames.get(row) === name;
-    let word = at + ((head & kindMask) < integerKind ? headBytes / 4 : (headBytes + numberBytes) / 4);
-    let index = 0;
-    for (; index + 4 <= length; index += 4) if (words[word++] !== fourChars(name, index)) return false;
-    for (let shift = 0; index < length; index++, shift += 8)
-      if (((words[word]! >>> shift) & 0xff) !== name.charCodeAt(index)) return false;
-    return true;
+    if (((this.#headOf(record) >>> nameShift) & nameMask) !== length || length === isApart)
+      return length > nameBytesMax && this.#longNames.get(row) === asString(name);
+    return commonBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name) === length;
   }
 
   nameOf(row: number): string {
@@ -206,7 +191,7 @@ export class KeyRecords {
     return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + length);
   }
 
-  /** The value: a string anew each time, a collection the same as long as commands use it. */
+  /** The value: a string anew each time, a collection the same until the command ends. */
   valueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
@@ -216,7 +201,7 @@ export class KeyRecords {
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
     if (kind === longTextKind) return this.#unpackText(record);
     // The key may be gone.
-    return kind === 0 ? "" : this.#unpack(row, record, kind);
+    return kind === 0 ? "" : this.#opened(row, record, kind);
   }
 
   /** As {@link valueOf}, to be looked at and not to be changed: what is packed stays packed. */
@@ -225,11 +210,12 @@ export class KeyRecords {
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
-    return kind > 0 && kind <= packedKinds ? unpacked(kind, this.#packOf(record)) : this.valueOf(row);
+    if (!isPackedKind(kind)) return this.valueOf(row);
+    return this.#open.slotOfRow(this, row)?.value ?? this.#copyOfPacked(record, kind);
   }
 
   /** The value if it is a packed long text, valid until the key changes; null for any other. */
-  longTextOf(row: number): ValueBytes | null {
+  longTextOf(row: number): ByteRange | null {
     const record = this.rows.recordOf(row);
     if ((this.#headOf(record) & kindMask) !== longTextKind) return null;
     return this.#packedTexts.bytesOf(this.#objectPlaceOf(record));
@@ -239,14 +225,16 @@ export class KeyRecords {
   objectOf(row: number): ObjectValue | null {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
-    if (kind > 0 && kind <= packedKinds) return this.#unpack(row, record, kind);
+    if (isPackedKind(kind)) return this.#opened(row, record, kind);
     return kind === objectKind ? this.#objectAt(record) : null;
   }
 
-  /** The value if it is an object now; null for any other, and for a packed collection. */
+  /** The value if it is an object now; null for any other, and for a packed collection that is not open. */
   heldObjectOf(row: number): ObjectValue | null {
     const record = this.rows.recordOf(row);
-    return (this.#headOf(record) & kindMask) === objectKind ? this.#objectAt(record) : null;
+    const kind = this.#headOf(record) & kindMask;
+    if (isPackedKind(kind)) return this.#open.slotOfRow(this, row)?.value ?? null;
+    return kind === objectKind ? this.#objectAt(record) : null;
   }
 
   typeOf(row: number): ValueType {
@@ -280,7 +268,7 @@ export class KeyRecords {
     const head = this.#blocks.words[record >>> placeBits]![at + 1]!;
     if ((head & kindMask) === longTextKind)
       return this.#packedTexts.write(this.#objectPlaceOf(record), output);
-    if ((head & kindMask) !== textKind) return output.bulk(textOf(this.valueOf(row)));
+    if ((head & kindMask) !== textKind) return this.#writeUnpackedString(row, output);
     const from = (at << 2) + headBytes + nameLengthOf(head);
     output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + (head >>> textShift));
   }
@@ -310,7 +298,7 @@ export class KeyRecords {
     const head = this.#headOf(record);
     const bytes = this.#bytesInRecord(row, head);
     if ((head & kindMask) === longTextKind) return bytes + this.stringLengthOf(row);
-    if ((head & kindMask) !== objectKind) return bytes;
+    if ((head & kindMask) !== objectKind) return bytes + (this.#open.slotOfRow(this, row)?.grownBytes ?? 0);
     return bytes + dataBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
   }
 
@@ -334,15 +322,33 @@ export class KeyRecords {
     return words[at + 1]! | words[Math.min(at + 17, last)]! | words[Math.min(at + 33, last)]!;
   }
 
-  /** Packs up to `countMax` collections, those that have been in use the longest. */
-  pack(countMax: number): void {
-    for (let left = Math.min(countMax, this.#unpacked.length); left > 0; left--) {
-      const row = this.#unpacked.shift();
-      const object = this.heldObjectOf(row);
-      // It may be another key's by now, and in the queue once more.
-      if (object === null) continue;
-      const nameLength = nameLengthOf(this.#headOf(this.rows.recordOf(row)));
-      if (packedRecordBytesOf(nameLength, object) > 0) this.#rewrite(row, object, true);
+  writeBack(row: number, value: Packable): boolean {
+    const record = this.rows.recordOf(row);
+    const head = this.#headOf(record);
+    const { dataBytes, packed } = value;
+    if (packed === null || !staysInPlace(head, dataBytes)) {
+      this.#rewrite(row, value, true);
+      return isPackedKind(this.#headOf(this.rows.recordOf(row)) & kindMask);
+    }
+    const from = this.#nameFrom(record) + nameLengthOf(head);
+    packed.copy(this.#blocks.bytes[record >>> placeBits]!, from, 0, dataBytes);
+    this.#recordBytes += dataBytes - (head >>> textShift);
+    const words = this.#blocks.words[record >>> placeBits]!;
+    words[((record & placeMask) << 2) + 1] =
+      (head & 0xffff & ~kindMask) | value.packedForm | (dataBytes << textShift);
+    return true;
+  }
+
+  packObjects(): void {
+    const rows = this.#unpacked;
+    this.#unpacked = [];
+    for (const row of rows) {
+      const record = this.rows.recordOf(row);
+      const head = this.#headOf(record);
+      // The key may be gone, and its row another key's.
+      if ((head & kindMask) !== objectKind) continue;
+      const value = this.#objects.get(this.#objectPlaceOf(record));
+      if (fitsPacked(nameLengthOf(head), value)) this.#rewrite(row, value, true);
     }
   }
 
@@ -353,7 +359,6 @@ export class KeyRecords {
 
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
-    this.#unpacked.clear();
     return this.#blocks.discard(countMax) || this.#objects.discard(leaveValue) || this.#packedTexts.discard();
   }
 
@@ -366,7 +371,6 @@ export class KeyRecords {
       this.#longNames.delete(from);
       this.#longNames.set(to, longName);
     }
-    if ((this.#headOf(record) & kindMask) === objectKind) this.#unpacked.push(to);
   }
 
   readonly #residents: Residents = {
@@ -380,28 +384,31 @@ export class KeyRecords {
   /** Writes a record for `row`, in a new place and without its name. */
   #write(row: number, nameLength: number, value: NewValue, mayPack = false): number {
     const named = nameLength === isApart ? 0 : nameLength;
-    const packed = mayPack && !isNewText(value) && packedRecordBytesOf(named, value) > 0 ? value : null;
-    const pack = packed === null ? null : packedBytesOf(packed);
-    const textLength = packed === null ? textLengthOf(named, value) : packedSizeOf(packed);
+    const fits = !isNewText(value) && fitsPacked(named, value);
+    const slot = fits && !mayPack ? this.#open.unstoredSlotOf(value) : null;
+    const packed = fits && (mayPack || slot !== null) ? value : null;
+    const textLength = packed === null ? textLengthOf(named, value) : packed.dataBytes;
     const record = this.#blocks.allocate(headBytes + named + (textLength < 0 ? numberBytes : textLength));
     const words = this.#blocks.words[record >>> placeBits]!;
     const at = (record & placeMask) << 2;
     const name = nameLength << nameShift;
     words[at] = row;
     if (textLength >= 0) {
-      words[at + 1] = (packed === null ? textKind : packedFormOf(packed)) | name | (textLength << textShift);
+      words[at + 1] = (packed === null ? textKind : packed.packedForm) | name | (textLength << textShift);
       const bytes = this.#blocks.bytes[record >>> placeBits]!;
       const from = (at << 2) + headBytes + named;
-      if (pack !== null) pack.copy(bytes, from, 0, textLength);
-      else writeText(bytes, from, value as string | ValueBytes);
-    } else if (value instanceof ValueBytes) {
+      if (packed !== null) packed.packed.copy(bytes, from, 0, textLength);
+      else writeBytes(bytes, from, value as ByteString);
+      slot?.attach(this, row, textLength);
+    } else if (value instanceof ByteRange) {
       words[at + 1] = longTextKind | name;
       words[at + 2] = this.#packedTexts.add(value);
     } else {
       words[at + 1] = (typeof value === "number" ? integerKind : objectKind) | name;
       if (typeof value === "number") this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
       else words[at + 2] = this.#objects.add(value);
-      if (typeof value === "object" && !(value instanceof StringBuffer)) this.#unpacked.push(row);
+      const mayFit = typeof value === "object" && !(value instanceof StringBuffer) && !mayPack;
+      if (mayFit && this.#unpacked.push(row) === 1) this.#open.holdsObjects(this);
     }
     this.#recordBytes += valueBytesIn(words[at + 1]!);
     this.rows.setRecord(row, record);
@@ -413,7 +420,7 @@ export class KeyRecords {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
     this.#recordBytes -= valueBytesIn(head);
-    this.#dropValue(old, head & kindMask);
+    this.#dropValue(row, old, head & kindMask);
     const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayPack);
     const from = this.#nameFrom(old);
     this.#blocks.bytes[old >>> placeBits]!.copy(
@@ -426,9 +433,16 @@ export class KeyRecords {
   }
 
   /** Frees what a record of this kind keeps outside of its block. */
-  #dropValue(record: number, kind: number): void {
-    if (kind === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
+  #dropValue(row: number, record: number, kind: number): void {
+    if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
+    else if (kind === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
     else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
+  }
+
+  #writeUnpackedString(row: number, output: TextOutput): void {
+    const value = this.valueOf(row);
+    if (typeof value === "number") writeDigits(value, output);
+    else output.bulk(value instanceof StringBuffer ? value.text : String(value));
   }
 
   #unpackText(record: number): string {
@@ -466,10 +480,19 @@ export class KeyRecords {
     return typeof value === "object" ? value : null;
   }
 
-  #unpack(row: number, record: number, kind: number): ObjectValue {
-    const value = unpacked(kind, this.#packOf(record));
-    this.#rewrite(row, value);
-    return value;
+  /** The collection of a packed record, to be used until the command ends. */
+  #opened(row: number, record: number, form: number): Packable {
+    const open = this.#open.slotOfRow(this, row);
+    if (open !== null) return open.value;
+    const slot = this.#open.take();
+    if (slot === null) {
+      const value = this.#copyOfPacked(record, form);
+      this.#rewrite(row, value);
+      return value;
+    }
+    const length = this.#copyPackedBytes(record, slot.bytes);
+    slot.attach(this, row, length);
+    return slot.load(classOfForm(form), length, form);
   }
 
   /** Where in its block the name of a record begins. */
@@ -484,23 +507,23 @@ export class KeyRecords {
     return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + (head >>> textShift));
   }
 
-  /** The bytes of a packed collection, in a buffer of its own. */
-  #packOf(record: number): Buffer {
+  #copyOfPacked(record: number, form: number): Packable {
+    const bytes = Buffer.allocUnsafeSlow(this.#headOf(record) >>> textShift);
+    const value = new (classOfForm(form))();
+    value.load(bytes, this.#copyPackedBytes(record, bytes), form);
+    return value;
+  }
+
+  /** Returns their count. */
+  #copyPackedBytes(record: number, target: Buffer): number {
     const head = this.#headOf(record);
     const from = ((record & placeMask) << 4) + headBytes + nameLengthOf(head);
-    const pack = Buffer.allocUnsafeSlow(head >>> textShift);
-    this.#blocks.bytes[record >>> placeBits]!.copy(pack, 0, from, from + pack.length);
-    return pack;
+    return this.#blocks.bytes[record >>> placeBits]!.copy(target, 0, from, from + (head >>> textShift));
   }
 }
 
-function fourChars(text: string, at: number): number {
-  return (
-    text.charCodeAt(at) |
-    (text.charCodeAt(at + 1) << 8) |
-    (text.charCodeAt(at + 2) << 16) |
-    (text.charCodeAt(at + 3) << 24)
-  );
+function isPackedKind(kind: number): boolean {
+  return kind > 0 && kind <= packedKinds;
 }
 
 /** How many bytes of the name lie in the record. */
@@ -514,17 +537,15 @@ function valueBytesIn(head: number): number {
   return (head & kindMask) === integerKind ? integerBytes : head >>> textShift;
 }
 
-/** The size of a record with the packed value; 0 if it cannot be packed. */
-function packedRecordBytesOf(nameLength: number, value: Value): number {
-  if (typeof value !== "object" || packedFormOf(value) === 0) return 0;
-  const bytes = headBytes + nameLength + packedSizeOf(value);
-  return bytes > placeBytesMax ? 0 : bytes;
+/** Whether the value is a collection that can be packed into a record. */
+function fitsPacked(nameLength: number, value: Value): value is Packable & { readonly packed: Buffer } {
+  return isPacked(value) && headBytes + nameLength + value.dataBytes <= placeBytesMax;
 }
 
-/** Whether the place of a record with a text has room for another text, and no other place would do better. */
-function staysInPlace(head: number, text: string | ValueBytes): boolean {
+/** Whether the place of a record has space for a value of `length` bytes, and no other place would do better. */
+function staysInPlace(head: number, length: number): boolean {
   const others = headBytes + nameLengthOf(head);
-  const bytes = others + text.length;
+  const bytes = others + length;
   return bytes <= placeBytesMax && classFor(bytes) === classFor(others + (head >>> textShift));
 }
 
@@ -533,17 +554,6 @@ function textLengthOf(nameLength: number, value: NewValue): number {
   return isNewText(value) && headBytes + nameLength + value.length <= placeBytesMax ? value.length : -1;
 }
 
-function isNewText(value: NewValue): value is string | ValueBytes {
-  return typeof value === "string" || value instanceof ValueBytes;
-}
-
-function textOf(value: Value): string {
-  return value instanceof StringBuffer ? value.text : String(value);
-}
-
-function writeText(bytes: Buffer, offset: number, text: string | ValueBytes): void {
-  if (typeof text !== "string") return text.copyTo(bytes, offset);
-  const { length } = text;
-  if (length > loopCharsMax) bytes.latin1Write(text, offset, length);
-  else for (let at = 0; at < length; at++) bytes[offset + at] = text.charCodeAt(at);
+function isNewText(value: NewValue): value is ByteString {
+  return typeof value === "string" || value instanceof ByteRange;
 }

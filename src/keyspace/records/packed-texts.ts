@@ -1,8 +1,8 @@
 // String values that are too long for a block, each in a buffer outside the JavaScript heap. Its memory is freed as soon as the value is
 // replaced or removed; a JavaScript string would stay until the next full collection. No buffer leaves this file for longer than a command.
 
+import { ByteRange, type ByteString, writeBytes } from "../../base/byte-range.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
-import { ValueBytes } from "../../base/value-bytes.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { Objects } from "./objects.ts";
 
@@ -16,19 +16,19 @@ export class PackedTexts {
   }
 
   /** Copies `text`, and returns its number. */
-  add(text: string | ValueBytes): number {
+  add(text: ByteString): number {
     const bytes = Buffer.allocUnsafeSlow(text.length);
-    fill(bytes, text);
+    writeBytes(bytes, 0, text);
     const at = this.#buffers.add(bytes);
     this.#buffers.measure();
     return at;
   }
 
   /** Overwrites a text with another of the same length. Returns false, and changes nothing, if the lengths differ. */
-  overwrite(at: number, text: string | ValueBytes): boolean {
+  overwrite(at: number, text: ByteString): boolean {
     const bytes = this.#buffers.get(at);
     if (bytes.length !== text.length) return false;
-    fill(bytes, text);
+    writeBytes(bytes, 0, text);
     return true;
   }
 
@@ -42,9 +42,9 @@ export class PackedTexts {
   }
 
   /** Valid until the text changes. */
-  bytesOf(at: number): ValueBytes {
+  bytesOf(at: number): ByteRange {
     const bytes = this.#buffers.get(at);
-    return new ValueBytes(bytes, 0, bytes.length, 0);
+    return new ByteRange().set(bytes, 0, bytes.length);
   }
 
   write(at: number, output: TextOutput): void {
@@ -60,9 +60,4 @@ export class PackedTexts {
   discard(): boolean {
     return this.#buffers.discard(freeBytes);
   }
-}
-
-function fill(bytes: Buffer, text: string | ValueBytes): void {
-  if (typeof text === "string") bytes.latin1Write(text, 0, text.length);
-  else text.copyTo(bytes, 0);
 }

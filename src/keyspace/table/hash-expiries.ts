@@ -40,7 +40,7 @@ export class HashExpiries {
     const fields = this.fieldsOf(entry.row);
     if (fields === null) return;
     if (fields.heapIndex >= 0) this.#heap.delete(fields);
-    fields.entry = entry;
+    fields.entry = entry.copy();
     fields.rankMs = fields.earliestMs;
     if (fields.size > 0) this.#heap.push(fields);
   }

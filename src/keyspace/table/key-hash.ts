@@ -4,6 +4,7 @@
 //
 //   slot: 14 bits | name: 18 bits
 
+import { byteAt, type ByteString } from "../../base/byte-range.ts";
 import { slotOfChecksum, slotOfTagged, slotTable } from "../../base/key-slot.ts";
 import { hashSeed } from "../../values/collections/string-hash.ts";
 
@@ -15,15 +16,15 @@ const openBrace = 0x7b;
 const fnvPrime = 0x0100_0193;
 
 /** 32 bits, signed; never 0. */
-export function placingHashOf(key: string): number {
+export function placingHashOf(key: ByteString): number {
   const { length } = key;
   let hash = hashSeed() ^ length;
   let checksum = 0;
   let open = -1;
   let at = 0;
   for (; at + 1 < length; at += 2) {
-    const first = key.charCodeAt(at);
-    const second = key.charCodeAt(at + 1);
+    const first = byteAt(key, at);
+    const second = byteAt(key, at + 1);
     if (open < 0 && (first === openBrace || second === openBrace)) open = first === openBrace ? at : at + 1;
     const pair = (first << 8) | second;
     hash = Math.imul(hash ^ pair, fnvPrime);
@@ -31,7 +32,7 @@ export function placingHashOf(key: string): number {
     checksum = slotTable[256 + (checksum >>> 8)]! ^ slotTable[checksum & 0xff]!;
   }
   if (at < length) {
-    const last = key.charCodeAt(at);
+    const last = byteAt(key, at);
     hash = Math.imul(hash ^ last, fnvPrime);
     checksum = ((checksum << 8) & 0xffff) ^ slotTable[(checksum >>> 8) ^ last]!;
   }

@@ -4,10 +4,13 @@
 //   creation ──────► order ─────┼──► row ──► record: name and value
 //   deadline ──────► deadlines ─┘
 //
-// What they no longer need is given back by `defragment`, which is to be called between commands, again and again: it moves records and rows, and
-// packs small collections. Nobody may keep the number of a row meanwhile, but `HashExpiries`.
+// What they no longer need is given back by `defragment`, which is to be called between commands, again and again: it moves records and rows.
+// Nobody may keep the number of a row meanwhile, but `HashExpiries`.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { expiryBytes } from "../../values/collections/data-size.ts";
+import type { KeyRows } from "../records/key-rows.ts";
+import { OpenCollections } from "../records/open-collections.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { KeyEntry } from "../key-entry.ts";
 import { HashExpiries } from "./hash-expiries.ts";
@@ -16,9 +19,6 @@ import { KeyRecords } from "../records/key-records.ts";
 import { KeyTable } from "./key-table.ts";
 import type { NewValue } from "../../values/value.ts";
 
-/** Of the small collections that are objects, one in so many is packed after each call. */
-const packedShare = 256;
-
 /** INFO's average time to live looks at fewer than twice this many keys of a database. */
 const ttlSamplesMax = 1000;
 
@@ -26,12 +26,23 @@ const ttlSamplesMax = 1000;
 const discardedAtOnce = 16;
 
 export class KeyStore {
-  readonly records = new KeyRecords();
-  readonly rows = this.records.rows;
-  readonly table = new KeyTable(this.records);
-  readonly order = new KeyOrder(this.rows);
-  readonly deadlines = new DeadlineHeap(this.rows);
-  readonly hashExpiries = new HashExpiries(this.records);
+  readonly records: KeyRecords;
+  readonly rows: KeyRows;
+  readonly table: KeyTable;
+  readonly order: KeyOrder;
+  readonly deadlines: DeadlineHeap;
+  readonly hashExpiries: HashExpiries;
+  /** The entry of the key that was looked up by a range last. */
+  readonly #entryByRange = new KeyEntry(this, 0, null);
+
+  constructor(open = new OpenCollections()) {
+    this.records = new KeyRecords(open);
+    this.rows = this.records.rows;
+    this.table = new KeyTable(this.records);
+    this.order = new KeyOrder(this.rows);
+    this.deadlines = new DeadlineHeap(this.rows);
+    this.hashExpiries = new HashExpiries(this.records);
+  }
 
   /** See `Keyspace.dataBytes`. */
   get dataBytes(): number {
@@ -52,6 +63,11 @@ export class KeyStore {
     return new KeyEntry(this, row, null, true);
   }
 
+  /** For a command that uses the key. Like the range itself, the entry for a range is reused: it is valid until the next such call. */
+  entryFor(row: number, key: ByteString): KeyEntry {
+    return typeof key === "string" ? new KeyEntry(this, row, key) : this.#entryByRange.moveTo(row, key);
+  }
+
   /** See `Database.averageTtl`. */
   averageTtl(nowMs: number): number {
     const { deadlines } = this;
@@ -67,23 +83,18 @@ export class KeyStore {
   }
 
   /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */
-  place(row: number, key: string, value: NewValue, mayPack = false): void {
+  place(row: number, key: ByteString, value: NewValue, mayPack = false): void {
     this.records.create(row, key, value, mayPack);
     this.table.add(key, row);
     this.order.append(row);
   }
 
   /** Takes out a key without a deadline. */
-  delete(row: number, key: string): void {
+  delete(row: number, key: ByteString): void {
     this.table.delete(key, row);
     this.order.delete(row);
     this.records.delete(row);
     this.rows.delete(row);
-  }
-
-  /** More small collections are unpacked than shall be, or there is little room for more keys: `defragment` is urgent. */
-  get isCrowded(): boolean {
-    return this.records.hasManyUnpacked || this.records.isScarce;
   }
 
   /** There is no room for more keys. */
@@ -91,22 +102,14 @@ export class KeyStore {
     return this.records.isFull;
   }
 
-  /** Looks at up to `countMax` records, rows and collections each. False when nothing is left to do for now. */
-  defragment(countMax: number, isIdle: boolean): boolean {
+  /** Looks at up to `countMax` records and rows each. No collection is open. False when nothing is left to do for now. */
+  defragment(countMax: number): boolean {
     const { records, rows } = this;
-    const packCount = Math.ceil(records.unpackedCount / packedShare);
-    records.pack(isIdle || records.hasManyUnpacked ? countMax : Math.min(countMax, packCount));
     records.measure();
     const hasMovedRecords = records.defragment(countMax);
     const hasMovedRows = rows.defragment(countMax, (from, to) => this.#renumber(from, to));
     const hasMovedChunks = this.order.defragment(countMax);
-    return (
-      hasMovedRecords ||
-      hasMovedRows ||
-      hasMovedChunks ||
-      records.hasManyUnpacked ||
-      (isIdle && records.unpackedCount > 0)
-    );
+    return hasMovedRecords || hasMovedRows || hasMovedChunks;
   }
 
   /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */

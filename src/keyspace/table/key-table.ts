@@ -4,6 +4,7 @@
 // A slot whose keys do not fit into one segment of the table gets a table of its own, by all 32 bits of the hash of the name: whoever gives
 // all keys the same tag loses nothing by it.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { hashOf, hashSeed } from "../../values/collections/string-hash.ts";
 import { nameBits, placingHashOf } from "./key-hash.ts";
 import type { KeyRecords } from "../records/key-records.ts";
@@ -17,14 +18,15 @@ const ownDepthMax = 18;
 export const lookAheadMax = 32;
 /** Its way to them, kept here so that nothing is allocated. */
 const rowsAhead = new Int32Array(lookAheadMax);
+const hashesAhead = new Int32Array(lookAheadMax);
 /** Whoever has looked for a key often looks for it again at once. Bytes are below 256, so this is none. */
 const noKey = "\u0100";
 let lastKey = noKey;
 let lastHash = 0;
 let lastSeed = 0;
-/** The keys of the last `lookAhead` with their hashes, and which of them is likely to be looked for next. */
+/** The strings among the keys of the last `lookAhead` with their hashes, and which of them is likely to be looked for next. */
 const keysAhead: string[] = new Array<string>(lookAheadMax + 1).fill(noKey);
-const hashesAhead = new Int32Array(lookAheadMax);
+const hashesOfKeysAhead = new Int32Array(lookAheadMax);
 let nextAhead = 0;
 
 export class KeyTable {
@@ -45,7 +47,7 @@ export class KeyTable {
   }
 
   /** The row of `key`; 0 when there is none. */
-  rowOf(key: string): number {
+  rowOf(key: ByteString): number {
     const hash = knownHashOf(key);
     const own = this.#own?.get(hash >>> nameBits);
     return own === undefined ? this.#shared.find(key, hash) : own.find(key, ownHashOf(key));
@@ -56,7 +58,7 @@ export class KeyTable {
    * `lookAheadMax`. Each step is done for all keys before the next, so that the processor waits for all of them at once. Returns about how
    * many are there: a result keeps the compiler from leaving out what only reads.
    */
-  lookAhead(keys: readonly string[], count: number): number {
+  lookAhead(keys: readonly ByteString[], count: number): number {
     const records = this.#records;
     const shared = this.#shared;
     rememberHashes(keys, count);
@@ -70,7 +72,7 @@ export class KeyTable {
   }
 
   /** Adds a row, whose name no other has. */
-  add(key: string, row: number): void {
+  add(key: ByteString, row: number): void {
     this.#size++;
     const hash = knownHashOf(key);
     const slot = hash >>> nameBits;
@@ -80,7 +82,7 @@ export class KeyTable {
   }
 
   /** Takes out a row that is inside. */
-  delete(key: string, row: number): void {
+  delete(key: ByteString, row: number): void {
     this.#size--;
     const hash = knownHashOf(key);
     const own = this.#own?.get(hash >>> nameBits);
@@ -90,7 +92,7 @@ export class KeyTable {
   }
 
   /** The row of `key` has another number. */
-  renumber(key: string, from: number, to: number): void {
+  renumber(key: ByteString, from: number, to: number): void {
     const hash = knownHashOf(key);
     const own = this.#own?.get(hash >>> nameBits);
     if (own === undefined) this.#shared.renumber(hash, from, to);
@@ -149,10 +151,19 @@ function* allOf(parts: readonly Iterable<number>[]): Generator<number, void, und
   for (const rows of parts) yield* rows;
 }
 
-function rememberHashes(keys: readonly string[], count: number): void {
+function rememberHashes(keys: readonly ByteString[], count: number): void {
   if (lastSeed !== hashSeed()) forgetHashes();
-  for (let i = 0; i < count; i++) hashesAhead[i] = placingHashOf((keysAhead[i] = keys[i]!));
-  keysAhead[count] = noKey;
+  let stringCount = 0;
+  for (let i = 0; i < count; i++) {
+    const key = keys[i]!;
+    const hash = (hashesAhead[i] = placingHashOf(key));
+    if (typeof key !== "string") key.keyHash = hash;
+    else {
+      keysAhead[stringCount] = key;
+      hashesOfKeysAhead[stringCount++] = hash;
+    }
+  }
+  keysAhead[stringCount] = noKey;
   nextAhead = 0;
 }
 
@@ -162,14 +173,15 @@ function forgetHashes(): void {
   keysAhead[nextAhead] = noKey;
 }
 
-function knownHashOf(key: string): number {
+function knownHashOf(key: ByteString): number {
+  if (typeof key !== "string") return key.keyHash === 0 ? (key.keyHash = placingHashOf(key)) : key.keyHash;
   if (lastSeed !== hashSeed()) forgetHashes();
-  if (key === keysAhead[nextAhead]) lastHash = hashesAhead[nextAhead++]!;
+  if (key === keysAhead[nextAhead]) lastHash = hashesOfKeysAhead[nextAhead++]!;
   else if (key !== lastKey) lastHash = placingHashOf(key);
   lastKey = key;
   return lastHash;
 }
 
-function ownHashOf(key: string): number {
+function ownHashOf(key: ByteString): number {
   return hashOf(key) || 1;
 }

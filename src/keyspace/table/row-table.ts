@@ -6,6 +6,7 @@
 // A Map would stop the node for up to 60 ms when it grows past half a million keys, as it moves all at once; here a full segment
 // splits in two (extendible hashing, Fagin et al. 1979), and two that have become sparse join.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import type { KeyRecords } from "../records/key-records.ts";
 
@@ -69,7 +70,7 @@ export class RowTable {
   }
 
   /** The row of `key`; 0 when there is none. */
-  find(key: string, hash: number): number {
+  find(key: ByteString, hash: number): number {
     const { slots } = this.#segmentOf(hash);
     const mask = slots.length - 1;
     for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {

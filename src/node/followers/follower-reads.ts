@@ -16,8 +16,9 @@ import { type LogIndex, type NodeId, noNode } from "../../raft/types.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Replica } from "../replica/replica.ts";
+import { commandCountOf, requestsOf, someRequest, type Submission } from "../requests/run.ts";
 import type { ProxyOrigin } from "./proxy-origin.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import { Request, type Requester } from "../requests/request.ts";
 import { readBegan, readEnded, readsLeft } from "../requests/pending-work.ts";
 
 /** How long reads wait for entries that the leader has and this node has not applied; beyond that it counts as lagging. */
@@ -44,9 +45,9 @@ export class FollowerReads {
   readonly #member: FollowingMember;
   readonly #clock: Clock;
   /** Not asked for yet. */
-  #gathered: Request[] = [];
+  #gathered: Submission[] = [];
   /** Those of the question under way, or of the answer that waits for its index to be applied. */
-  #asked: Request[] = [];
+  #asked: Submission[] = [];
   #number = 0;
   #answer: ReadIndexAnswer | null = null;
   /** When the question left, or the answer came. */
@@ -70,16 +71,17 @@ export class FollowerReads {
 
   /** Reads here whose answers are open. */
   get openCount(): number {
-    return this.#gathered.length + this.#asked.length;
+    return commandCountOf(this.#gathered) + commandCountOf(this.#asked);
   }
 
   /** Takes a request of a follower's client, to be answered here or by the leader; false when it may not go yet. */
   submit(request: Request): boolean {
-    const { requester } = request;
-    if (requester.pendingProxied === 0 && this.#answers(request)) {
-      readBegan(requester);
-      this.#gathered.push(request);
-      this.#schedule();
+    const { command, requester } = request;
+    // What may wait for a key, or stands for another command, is the leader's business.
+    const isForLeader =
+      request.isWrite || command.internal === true || command.waits?.(request.args) === true;
+    if (!isForLeader && this.answersReadsOf(requester)) {
+      this.submitReads(request);
       return true;
     }
     if (requester.pendingReads > 0 && !this.#passOnGathered(requester)) return false;
@@ -88,20 +90,28 @@ export class FollowerReads {
     return true;
   }
 
-  #answers({ command, args, isWrite, requester }: Request): boolean {
-    // What may wait for a key, or stands for another command, is the leader's business.
-    if (isWrite || command.internal === true || command.waits?.(args) === true) return false;
-    if (this.#isLagging || !this.#member.replica.stateMachine.isLoaded) return false;
+  /** Whether the requester's next reads are answered here. */
+  answersReadsOf(requester: Requester): boolean {
+    const { isLoaded, keyspace } = this.#member.replica.stateMachine;
+    if (this.#isLagging || !isLoaded) return false;
     // The leader holds commands whose slots are about to go.
-    if ((this.#member.replica.stateMachine.keyspace.shard?.outgoingMigrations.size ?? 0) > 0) return false;
-    return !this.#returned.has(requester);
+    if ((keyspace.shard?.outgoingMigrations.size ?? 0) > 0) return false;
+    return requester.pendingProxied === 0 && !this.#returned.has(requester);
+  }
+
+  /** Only if `answersReadsOf` their requester. */
+  submitReads(reads: Submission): void {
+    readBegan(reads.requester, reads.count);
+    this.#gathered.push(reads);
+    this.#schedule();
   }
 
   /** Lets the leader have the requester's reads, so that a write need not wait for them; false once they are asked for. */
   #passOnGathered(requester: Requester): boolean {
     const { proxyOrigin, raft } = this.#member;
     const own = this.#gathered.filter((read) => read.requester === requester);
-    if (own.length !== requester.pendingReads || !proxyOrigin.submitAll(own, raft.leaderId)) return false;
+    if (commandCountOf(own) !== requester.pendingReads) return false;
+    if (!proxyOrigin.submitAll(requestsOf(own), raft.leaderId)) return false;
     this.#gathered = this.#gathered.filter((read) => read.requester !== requester);
     readsLeft(requester);
     return true;
@@ -149,19 +159,25 @@ export class FollowerReads {
     const { reads, stateMachine } = this.#member.replica;
     if (answer === null || stateMachine.appliedIndex < answer.index || !stateMachine.isLoaded) return;
     const due = new Set(reads.whoReadsDueKeys(this.#asked, answer.wallMs));
-    // A slot that has gone meanwhile: its new owner is asked. A key that is locked: the leader waits for it.
-    if (stateMachine.keyspace.shard !== null)
-      for (const read of this.#asked)
-        if (this.#member.sharding.isElsewhere(read) || stateMachine.isLocked(read)) due.add(read.requester);
-    for (const read of this.#asked) if (this.#member.indexing.isBehindFor(read)) due.add(read.requester);
+    for (const reads of this.#asked) {
+      // A run queries no index.
+      const isChecked = reads instanceof Request || stateMachine.keyspace.shard !== null;
+      if (isChecked && someRequest(reads, this.#isForLeader)) due.add(reads.requester);
+    }
     if (due.size > 0) this.#takeBack(due);
     const requests = this.#asked;
     this.#asked = [];
     this.#answer = null;
-    this.answered += requests.length;
+    this.answered += commandCountOf(requests);
     reads.execute(requests, answer.wallMs);
     this.#schedule();
   }
+
+  /** A slot that has gone meanwhile: its new owner is asked. A key that is locked, or an index that is behind: the leader waits for it. */
+  readonly #isForLeader = (read: Request): boolean => {
+    const { indexing, replica, sharding } = this.#member;
+    return sharding.isElsewhere(read) || replica.stateMachine.isLocked(read) || indexing.isBehindFor(read);
+  };
 
   /** Role, leader or log may have changed: nothing stays here that another node was asked for. */
   changed(): void {
@@ -200,12 +216,11 @@ export class FollowerReads {
   /** Hands back the reads of `whose`, null for all, in their order; they go through the proxy then. */
   #takeBack(whose: ReadonlySet<Requester> | null): void {
     const reads = [...this.#asked, ...this.#gathered];
-    const stays = ({ requester }: Request): boolean => whose !== null && !whose.has(requester);
+    const stays = ({ requester }: Submission): boolean => whose !== null && !whose.has(requester);
     this.#asked = this.#asked.filter(stays);
     this.#gathered = this.#gathered.filter(stays);
     if (this.#asked.length === 0) this.#answer = null;
-    for (const read of reads) {
-      if (stays(read)) continue;
+    for (const read of requestsOf(reads.filter((each) => !stays(each)))) {
       readEnded(read.requester);
       this.#returned.add(read.requester);
       read.requester.takeBack(read);

@@ -12,7 +12,7 @@ import type { Raft } from "../../raft/raft.ts";
 import { type CommandPosition, isAfter, type LogIndex, type MembershipRecord } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type ApplyMarkerStore, type FoundMarker, noMarker } from "../../storage/notes/apply-marker.ts";
-import { commandAt } from "../requests/batch.ts";
+import { commandAt } from "../requests/batch-reader.ts";
 import { commandText, type NamedCommand, namedCommand } from "./command-failure.ts";
 import { planForSkips, type Skip, skipsIn } from "./skipped-commands.ts";
 import type { EntryPlan, StateMachine } from "./state-machine.ts";

@@ -18,12 +18,12 @@ export class Defragmentation {
     this.#keyspace = keyspace;
   }
 
-  /** To be called now and then, between commands. `isIdle`: nobody has asked for anything for a while. */
-  tick(isIdle: boolean): void {
-    if (this.#timer !== null || !this.#keyspace().defragment(isIdle)) return;
+  /** To be called now and then, between commands. */
+  tick(): void {
+    if (this.#timer !== null || !this.#keyspace().defragment()) return;
     this.#timer = this.#clock.after(pauseMs, () => {
       this.#timer = null;
-      this.tick(isIdle);
+      this.tick();
     });
   }
 

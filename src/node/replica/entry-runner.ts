@@ -4,11 +4,13 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import { bodyStart } from "../requests/batch.ts";
+import { bodyStart } from "../requests/batch-reader.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
+import type { Submission } from "../requests/run.ts";
 import type { Reads } from "./reads.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import type { Requester } from "../requests/request.ts";
+import { RequestCursor } from "./request-cursor.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { writeEnded } from "../requests/pending-work.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
@@ -25,27 +27,27 @@ export interface EntryRunnerOptions {
   readonly trace?: Pick<WriteTrace, "longWaits">;
 }
 
-const noRequests: readonly Request[] = [];
-
 export class EntryRunner {
   readonly #options: EntryRunnerOptions;
-  /** Those of the entry at hand that this node's clients wait for; none when it is run from its body. */
-  #requests = noRequests;
-  /** Where to go on: in the requests, or in the body of the entry at `#index`. */
+  /** The entry at hand is run from the requests that this node's clients wait for, and not from its body. */
+  #hasRequests = false;
+  readonly #cursor: RequestCursor;
+  /** Where to go on in the body of the entry at `#index`. */
   #at = 0;
   #index: LogIndex = 0;
   #untilMs = 0;
 
   constructor(options: EntryRunnerOptions) {
     this.#options = options;
+    this.#cursor = new RequestCursor(options.stateMachine);
   }
 
   /** Runs the requests of the entry that the state machine has begun; false when there is more to do after `untilMs`. */
-  runRequests(requests: readonly Request[], untilMs: number): boolean {
+  runRequests(requests: readonly Submission[], untilMs: number): boolean {
     const { stateMachine, trace } = this.#options;
     trace?.longWaits.tell(requests, stateMachine.appliedIndex);
-    this.#requests = requests;
-    this.#at = 0;
+    this.#hasRequests = true;
+    this.#cursor.begin(requests);
     return this.goOn(untilMs);
   }
 
@@ -61,19 +63,18 @@ export class EntryRunner {
     const { stateMachine } = this.#options;
     stateMachine.isWithinEntry = false;
     this.#untilMs = untilMs;
-    const isDone = this.#requests === noRequests ? this.#goOnWithBody() : this.#goOnWithRequests();
+    const isDone = this.#hasRequests ? this.#goOnWithRequests() : this.#goOnWithBody();
     // Among the requests may be reads that wait, which only a leader can tell when their time is up.
-    if (this.#requests !== noRequests && !this.#options.isLeading()) stateMachine.dropReads();
+    if (this.#hasRequests && !this.#options.isLeading()) stateMachine.dropReads();
     stateMachine.isWithinEntry = !isDone;
-    if (isDone) this.#requests = noRequests;
+    if (isDone) this.abandon();
     return isDone;
   }
 
   /** Another state takes the place of the one at hand: gives the requests that will not run. */
-  abandon(): readonly Request[] {
-    const rest = this.#requests.slice(this.#at);
-    this.#requests = noRequests;
-    return rest;
+  abandon(): readonly Submission[] {
+    this.#hasRequests = false;
+    return this.#cursor.end();
   }
 
   #goOnWithBody(): boolean {
@@ -87,13 +88,10 @@ export class EntryRunner {
 
   #goOnWithRequests(): boolean {
     const { blocked, clock, forget, reads, stateMachine } = this.#options;
-    const requests = this.#requests;
-    const untilMs = this.#untilMs;
+    const cursor = this.#cursor;
     let startMs = clock.monotonicMs();
-    let prefetched = this.#at;
-    for (let i = this.#at; i < requests.length; i++) {
-      if (i === prefetched) prefetched = stateMachine.prefetch(requests, i);
-      const request = requests[i] as Request;
+    while (cursor.hasNext) {
+      const request = cursor.next();
       const requester = request.requester;
       const unheard = requester.isClosed && blocked.unheard.isUnheard(request) ? new ReplyBuffer() : null;
       const waiterId = request.isWrite
@@ -111,11 +109,8 @@ export class EntryRunner {
         writeEnded(requester);
         requester.answered(request);
       }
-      if (endMs >= untilMs && i + 1 < requests.length) {
-        this.#at = i + 1;
-        return false;
-      }
+      if (endMs >= this.#untilMs) break;
     }
-    return true;
+    return !cursor.hasNext;
   }
 }

@@ -15,9 +15,11 @@ import type { Intake } from "../requests/intake.ts";
 import { ReadBatch, ReadQueue } from "../requests/read-queue.ts";
 import type { RoundWatch } from "../requests/round-watch.ts";
 import type { Request, Requester } from "../requests/request.ts";
+import { commandCountOf, requestsOf, someRequest, type Submission } from "../requests/run.ts";
 import { type ReadProof, type ReadProofOptions, readProofOf, requestRead } from "./read-proof.ts";
+import { RequestCursor } from "./request-cursor.ts";
 import type { StateMachine } from "./state-machine.ts";
-import { readEnded } from "../requests/pending-work.ts";
+import { readBegan, readEnded } from "../requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 
 /** Longest stretch of answering reads before other work gets its turn, unless a single one takes longer. */
@@ -50,6 +52,10 @@ export class Reads {
   readonly #blocked: BlockedRequests;
   readonly proof: () => ReadProof;
   readonly #queue = new ReadQueue();
+  readonly #cursor: RequestCursor;
+  /** An answer may let a client continue, whose next read is then answered at once. */
+  readonly #cursorAtOnce: RequestCursor;
+  readonly #readOptions = { nowMs: 0.5, noTouch: false, user: "" };
   readonly #roundWatch: RoundWatch;
   readonly #wake: () => void;
   /** How long reads may still be answered as they come, until the next turn. */
@@ -69,6 +75,8 @@ export class Reads {
     this.#intake = options.intake;
     this.#stateMachine = options.stateMachine;
     this.#blocked = options.blocked;
+    this.#cursor = new RequestCursor(options.stateMachine);
+    this.#cursorAtOnce = new RequestCursor(options.stateMachine);
     this.proof = readProofOf(options);
     this.#roundWatch = options.roundWatch;
     this.#wake = options.wake;
@@ -85,28 +93,30 @@ export class Reads {
   }
 
   /**
-   * Answers a read as it comes, if there is nothing to wait for: no word of others, no entry, no deadline, and nothing that its
-   * requester has asked before. False when it has to take its place in the turn. Who sends one command at a time waits a tenth less.
+   * Answers reads as they come, if there is nothing to wait for: no word of others, no entry, no deadline, and nothing that their
+   * requester has asked before. False when they, or the rest of a run, have to take their place in the turn. Who sends one command at a
+   * time waits a tenth less.
    */
-  answerAtOnce(request: Request): boolean {
-    const { command, args } = request;
+  answerAtOnce(reads: Submission): boolean {
     const { appliedIndex, isLoaded, nextDeadlineMs } = this.#stateMachine;
+    if (this.#cursorAtOnce.isInUse) return false;
     if (this.#atOnceMs <= 0 || !this.#writable || !isLoaded || appliedIndex < this.#raft.commitIndex)
       return false;
     // Whoever is the only voter has a lease for ever, however it is set.
     const proof = this.#raft.leaseEndMs === Infinity ? "lease" : this.proof();
-    if (proof === "majority" || command.waits?.(args) === true) return false;
+    if (proof === "majority") return false;
     const startMs = this.#clock.monotonicMs();
     const isLeading = requestRead(this.#raft, proof, startMs) === 0;
     // It may have asked for the next lease.
     if (this.#raft.hasReady) this.#wake();
     const nowMs = this.#clock.wallMs();
     if (!isLeading || nextDeadlineMs <= nowMs) return false;
-    this.run(request, nowMs);
-    request.tookMs = this.#clock.monotonicMs() - startMs;
-    this.#atOnceMs -= request.tookMs;
+    readBegan(reads.requester, reads.count);
+    const rest = this.#execute(this.#cursorAtOnce, [reads], nowMs, { untilMs: startMs + this.#atOnceMs });
+    readEnded(reads.requester, commandCountOf(rest));
+    this.#atOnceMs -= this.#clock.monotonicMs() - startMs;
     if (this.#atOnceMs <= 0) this.#wake();
-    return true;
+    return rest.length === 0;
   }
 
   /** Starts the reads of this turn. `writable`: entries can be written, also those that move the clock. */
@@ -128,15 +138,15 @@ export class Reads {
   }
 
   /** All reads of this turn but those of keys whose deadline has passed: they wait for the entry that expires them. */
-  #withoutDue(nowMs: number): readonly Request[] {
+  #withoutDue(nowMs: number): readonly Submission[] {
     if (!this.#anyDue(nowMs)) return this.#intake.takeReads();
     return this.#intake.moveDueReads((read) => this.#readsExpiredKey(read, nowMs));
   }
 
   /** What must be applied before the reads: all that is committed, and what their requesters wrote before. */
-  #indexFor(reads: readonly Request[]): LogIndex {
+  #indexFor(reads: readonly Submission[]): LogIndex {
     for (let i = 0; i < reads.length; i++) {
-      if ((reads[i] as Request).requester.pendingWrites > 0) return this.#raft.lastIndex;
+      if (reads[i]!.requester.pendingWrites > 0) return this.#raft.lastIndex;
     }
     return this.#raft.commitIndex;
   }
@@ -145,8 +155,13 @@ export class Reads {
     return this.#stateMachine.keyspace.nextDeadlineMs <= nowMs;
   }
 
-  #readsExpiredKey(read: Request, nowMs: number): boolean {
+  #readsExpiredKey(reads: Submission, nowMs: number): boolean {
+    return someRequest(reads, (read) => this.#usesExpiredKey(read, nowMs));
+  }
+
+  #usesExpiredKey(read: Request, nowMs: number): boolean {
     const { keyspace } = this.#stateMachine;
+    if (read.soleKey !== null) return keyspace.isExpiredAt(read.dbIndex, read.soleKey, nowMs);
     const used = read.command.usedKeys?.(read.args);
     if (used !== undefined)
       return used.keys.some(({ dbIndex, key }) => keyspace.isExpiredAt(dbIndex, key, nowMs));
@@ -181,9 +196,9 @@ export class Reads {
       answered = true;
       const { requests, round, index } = batch;
       const stillErrorNow = clockStands && this.#anyDue(nowMs) ? stillError : null;
-      const count = this.execute(requests, nowMs, { stillError: stillErrorNow, untilMs });
-      if (count === requests.length) continue;
-      this.#queue.putBack(new ReadBatch(round, index, requests.slice(count), batch));
+      const rest = this.execute(requests, nowMs, { stillError: stillErrorNow, untilMs });
+      if (rest.length === 0) continue;
+      this.#queue.putBack(new ReadBatch(round, index, rest, batch));
       this.isBehind = true;
       return true;
     }
@@ -196,10 +211,12 @@ export class Reads {
     this.#locksRevision = transactions.revision;
     const reads = [...this.#queue.requests, ...this.#intake.reads];
     const locked = new Set(
-      reads.filter((read) => this.#stateMachine.isLocked(read)).map(({ requester }) => requester),
+      reads
+        .filter((each) => someRequest(each, (read) => this.#stateMachine.isLocked(read)))
+        .map(({ requester }) => requester),
     );
     if (locked.size === 0) return;
-    const isKept = ({ requester }: Request): boolean => !locked.has(requester);
+    const isKept = ({ requester }: Submission): boolean => !locked.has(requester);
     this.#queue.filter(isKept);
     this.#intake.filterReads(isKept);
     takeBack(reads.filter((read) => !isKept(read)));
@@ -207,19 +224,22 @@ export class Reads {
 
   /**
    * Answers reads from the state applied here, whoever leads; their requesters count them as pending. Keys with a deadline
-   * by `nowMs` that are still there are shown, or with `stillError` are answered with that. Returns how many were answered until
-   * `untilMs`, at least one.
+   * by `nowMs` that are still there are shown, or with `stillError` are answered with that. Returns those that are left at
+   * `untilMs`; at least one is answered.
    */
-  execute(
-    requests: readonly Request[],
+  execute(reads: readonly Submission[], nowMs: number, options: ExecuteOptions = {}): readonly Submission[] {
+    return this.#execute(this.#cursor, reads, nowMs, options);
+  }
+
+  #execute(
+    cursor: RequestCursor,
+    reads: readonly Submission[],
     nowMs: number,
-    { stillError = null, untilMs = Infinity }: ExecuteOptions = {},
-  ): number {
+    { stillError = null, untilMs = Infinity }: ExecuteOptions,
+  ): readonly Submission[] {
     let startMs = this.#clock.monotonicMs();
-    let prefetched = 0;
-    for (let i = 0; i < requests.length; i++) {
-      if (i === prefetched) prefetched = this.#stateMachine.prefetch(requests, i);
-      const request = requests[i] as Request;
+    for (cursor.begin(reads); cursor.hasNext;) {
+      const request = cursor.next();
       let waiterId = 0;
       if (stillError !== null && this.#readsExpiredKey(request, nowMs))
         request.requester.reply.error(stillError());
@@ -234,13 +254,13 @@ export class Reads {
         readEnded(request.requester);
         request.requester.answered(request);
       }
-      if (endMs >= untilMs) return i + 1;
+      if (endMs >= untilMs) break;
     }
-    return requests.length;
+    return cursor.end();
   }
 
   /** Who of the requesters of `requests` reads a key whose deadline has passed by `nowMs`, and that is still there. */
-  whoReadsDueKeys(requests: readonly Request[], nowMs: number): ReadonlySet<Requester> {
+  whoReadsDueKeys(requests: readonly Submission[], nowMs: number): ReadonlySet<Requester> {
     const due = new Set<Requester>();
     if (!this.#anyDue(nowMs)) return due;
     for (const read of requests) if (this.#readsExpiredKey(read, nowMs)) due.add(read.requester);
@@ -262,7 +282,11 @@ export class Reads {
   /** Executes a read here and now; `nowMs` is the wall clock. Returns its number as a waiter when its answer is yet to come, else 0. */
   run(request: Request, nowMs: number): number {
     const { reply, noTouch, user } = request.requester;
-    return this.#stateMachine.read(request, reply, { nowMs, noTouch, user });
+    const options = this.#readOptions;
+    options.nowMs = nowMs;
+    options.noTouch = noTouch;
+    options.user = user;
+    return this.#stateMachine.read(request, reply, options);
   }
 
   /** This node leads no more: all reads go back to where they came from, and rounds count anew. */
@@ -275,7 +299,7 @@ export class Reads {
   /** Gives up the reads that wait for more than `index` to be applied, and those before them. */
   giveUpBeyond(index: LogIndex): void {
     for (const { requests } of this.#queue.takeBeyond(index)) {
-      for (const request of requests) {
+      for (const request of requestsOf(requests)) {
         request.requester.reply.error(errors.timeoutNoQuorum);
         readEnded(request.requester);
         request.requester.answered(request);
@@ -284,8 +308,8 @@ export class Reads {
   }
 }
 
-function takeBack(reads: readonly Request[]): void {
-  for (const read of reads) {
+function takeBack(reads: readonly Submission[]): void {
+  for (const read of requestsOf(reads)) {
     readEnded(read.requester);
     read.requester.takeBack(read);
   }

@@ -20,6 +20,7 @@ import { StorageError } from "../../storage/errors.ts";
 import type { HardStateFile } from "../../storage/notes/hard-state.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
+import type { Submission } from "../requests/run.ts";
 import type { ApplyGuard } from "./apply-guard.ts";
 import { Applier } from "./applier.ts";
 import { EntryReceiver } from "./entry-receiver.ts";
@@ -164,6 +165,11 @@ export class Replica {
     return this.#room.room !== "all";
   }
 
+  /** This node leads, and its log or those of a majority are full. */
+  get refusesWrites(): boolean {
+    return this.#fullness.refusesWrites;
+  }
+
   /** Takes up work: the only voter of a cluster leads at once, and a founder's first entries are on disk on return. */
   begin(): void {
     this.raft.tick(this.#clock.monotonicMs());
@@ -199,7 +205,7 @@ export class Replica {
    * Takes a write, on a leader that can serve. False when an older read of the same requester is still under way: the
    * write must not overtake it, so try again once that is answered.
    */
-  submitWrite(request: Request): boolean {
+  submitWrite(request: Submission): boolean {
     const { refusesWrites } = this.#fullness;
     const isTaken = refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request);
     if (!isTaken) return false;
@@ -214,7 +220,7 @@ export class Replica {
   }
 
   /** Takes a read, on a leader that can serve. */
-  submitRead(request: Request): void {
+  submitRead(request: Submission): void {
     this.#intake.addRead(request);
     this.#schedule();
   }

@@ -29,17 +29,11 @@ import { haltErrors } from "../../resp/halt-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { stateDiverged } from "../../storage/errors.ts";
-import {
-  batchProblem,
-  BatchReader,
-  bodyStart,
-  forEachCommand,
-  type MayBeLogged,
-  type ReadCall,
-} from "../requests/batch.ts";
+import { batchProblem, bodyStart } from "../requests/batch-reader.ts";
 import { isOfOtherShard, type KeptReplies } from "../requests/kept-replies.ts";
+import { CallInEntry } from "./call-in-entry.ts";
 import { CommandFailure, namedCommand } from "./command-failure.ts";
-import { type PrefetchedCall, prefetch } from "./key-prefetch.ts";
+import { prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
 import { StreamConsumer } from "./stream-consumer.ts";
 
@@ -62,6 +56,9 @@ export interface EntryPlan {
   /** Is called for each of the other commands. */
   readonly watcher: { began(index: LogIndex, position: number): void; ended(): void } | null;
 }
+
+/** The reused calls keep no longer body in memory. */
+const keptBodyBytesMax = 1024 * 1024;
 
 const never = (): boolean => false;
 
@@ -90,9 +87,8 @@ export class StateMachine {
   #position = 0;
   /** Commands that were left out here, until their skips are applied. */
   #leftOut: CommandPosition[] = [];
-  /** Commands of the body that is being run, which are run together. */
-  readonly #collected: ReadCall[] = [];
-  readonly #reader = new BatchReader((name) => this.#commands.valuePlaceOf(name));
+  /** The next commands of the body that is being run, whose keys are prefetched together. */
+  readonly #calls: CallInEntry[] = [];
 
   constructor(commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.#commands = commands;
@@ -176,31 +172,25 @@ export class StateMachine {
    * `from`, and pauses when `isLate` says so after a command. Returns where to go on: at the body's length when all have run.
    */
   runBody(body: Uint8Array, from = bodyStart, isLate: () => boolean = never): number {
-    const reader = this.#reader;
-    const collected = this.#collected;
+    const calls = this.#calls;
     let at = from;
-    while (at < body.length) {
-      reader.offset = at;
-      while (reader.offset < body.length && collected.length < lookAheadMax)
-        collected.push(reader.next(body));
-      const next = reader.offset;
-      const { length } = collected;
-      let count = this.#runCollected(isLate);
-      if (count < length) return forEachCommand(body, () => --count === 0, at);
-      at = next;
-      if (isLate()) break;
-    }
+    do {
+      let count = 0;
+      for (let next = at; next < body.length && count < lookAheadMax; next = calls[count++]!.item.end)
+        (calls[count] ??= new CallInEntry()).read(body, next, this.#commands);
+      prefetch(this.#keyspace, calls, count);
+      for (let index = 0; index < count && (index === 0 || !isLate()); index++) {
+        this.#runLogged(calls[index]!);
+        at = calls[index]!.item.end;
+      }
+    } while (at < body.length && !isLate());
+    if (body.length > keptBodyBytesMax) for (const { views } of calls) views.clear();
     return at;
-  }
-
-  /** Tells of commands that are about to run, from position `from` on; returns from where on to tell of more. */
-  prefetch(calls: readonly PrefetchedCall[], from: number): number {
-    return prefetch(this.#keyspace, calls, from);
   }
 
   /** Why the body of a `command` entry could not be executed here, null when it could: see `batchProblem`. */
   bodyProblem(body: Uint8Array): string | null {
-    return batchProblem(body, this.#mayBeLogged);
+    return batchProblem(body, this.#commands);
   }
 
   /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. Throws CommandFailure. */
@@ -283,35 +273,13 @@ export class StateMachine {
     this.#keyspace.replicationStream = null;
   }
 
-  readonly #mayBeLogged: MayBeLogged = (command) =>
-    command.dbIndex < databaseCount && this.#commands.isWrite(command);
-
-  /** Runs what is collected, at least the first; returns how many commands that were until `isLate` said so. */
-  #runCollected(isLate: () => boolean): number {
-    const collected = this.#collected;
-    this.prefetch(collected, 0);
-    let count = 0;
-    do this.#runLogged(collected[count++]!);
-    while (count < collected.length && !isLate());
-    collected.length = 0;
-    return count;
-  }
-
-  #runLogged({ dbIndex, args, caller, origin, value }: ReadCall): void {
-    const found = this.#commands.lookup(args);
-    assert(
-      found.kind === "command" && found.command.scope === "data",
-      `the logged command ${args[0]} known here`,
-    );
-    const call: Call = { command: found.command, args, dbIndex, caller, value };
+  #runLogged(call: CallInEntry): void {
+    const { hasOrigin, originNode, requestId } = call.item;
     const { kept, passed } = this;
-    if (origin !== null && kept !== null && isOfOtherShard(origin.node))
-      return kept.end(origin, this.run(call, kept.begin(origin.node)));
-    if (origin === null || passed === null || origin.node !== passed.node) {
-      this.run(call, noReply);
-      return;
-    }
-    const { requestId } = origin;
-    passed.hasRun(requestId, this.run(call, passed.replyTo(requestId)));
+    if (hasOrigin && kept !== null && isOfOtherShard(originNode))
+      kept.end(call.item.origin!, this.run(call, kept.begin(originNode)));
+    else if (hasOrigin && passed !== null && originNode === passed.node)
+      passed.hasRun(requestId, this.run(call, passed.replyTo(requestId)));
+    else this.run(call, noReply);
   }
 }

@@ -11,6 +11,7 @@ import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import { BatchBuilder } from "./batch.ts";
 import type { Request, Requester } from "./request.ts";
 import { readBegan, readsBecameWrites, writeBegan } from "./pending-work.ts";
+import { commandCountOf, someRequest, type Submission } from "./run.ts";
 
 /** A batch on its way into the log. */
 export interface Batch {
@@ -18,7 +19,7 @@ export interface Batch {
   /** Valid until `clear`, or the next `takeBatch`; null for a batch without writes, whose entry only moves the clock. */
   readonly record: Uint8Array | null;
   /** In the order in which they are executed. */
-  readonly requests: readonly Request[];
+  readonly requests: readonly Submission[];
 }
 
 /**
@@ -34,11 +35,11 @@ export class Intake {
   #builder = new BatchBuilder(recordHeaderBytes);
   /** Holds the record of the batch taken last: what comes in while that enters the log must not touch it. */
   #taken = new BatchBuilder(recordHeaderBytes);
-  #batch: Request[] = [];
+  #batch: Submission[] = [];
   /** Batches of this turn that are full, oldest first. */
-  #full: { readonly builder: BatchBuilder; readonly requests: readonly Request[] }[] = [];
+  #full: { readonly builder: BatchBuilder; readonly requests: readonly Submission[] }[] = [];
   #needsClock = false;
-  #reads: Request[] = [];
+  #reads: Submission[] = [];
 
   /** Nothing waits to be proposed. */
   get isBatchEmpty(): boolean {
@@ -61,24 +62,24 @@ export class Intake {
   }
 
   /** Takes a write; false when an older read of the requester is under way in a round, which it must not overtake. */
-  addWrite(request: Request): boolean {
+  addWrite(request: Submission): boolean {
     const { requester } = request;
     if (requester.pendingReads > 0 && !this.#moveReads(requester)) return false;
-    writeBegan(requester);
+    writeBegan(requester, request.count);
     if (this.#builder.sizeBytes >= batchBytesMax || this.#builder.count >= batchCommandsMax)
       this.#beginNextBatch();
-    this.#builder.add(request);
+    someRequest(request, this.#log);
     this.#batch.push(request);
     return true;
   }
 
-  addRead(request: Request): void {
+  addRead(request: Submission): void {
     const { requester } = request;
     if (requester.pendingWrites > 0 && requester.pendingReads === 0 && this.#batch.length > 0) {
-      writeBegan(requester);
+      writeBegan(requester, request.count);
       this.#batch.push(request);
     } else {
-      readBegan(requester);
+      readBegan(requester, request.count);
       this.#reads.push(request);
     }
   }
@@ -92,7 +93,7 @@ export class Intake {
    * Lets the reads for which `isDue` says so wait for an entry that moves the clock, with all others of their requesters.
    * A requester with reads under way in earlier rounds keeps its reads here for a later turn.
    */
-  moveDueReads(isDue: (read: Request) => boolean): readonly Request[] {
+  moveDueReads(isDue: (read: Submission) => boolean): readonly Submission[] {
     const due = new Set<Requester>();
     for (const read of this.#reads) if (isDue(read)) due.add(read.requester);
     const kept = new Set<Requester>();
@@ -106,12 +107,12 @@ export class Intake {
   }
 
   /** Those of this turn, oldest first. */
-  get reads(): readonly Request[] {
+  get reads(): readonly Submission[] {
     return this.#reads;
   }
 
   /** Takes out the reads of this turn that are not to be kept. */
-  filterReads(isKept: (read: Request) => boolean): void {
+  filterReads(isKept: (read: Submission) => boolean): void {
     this.#reads = this.#reads.filter(isKept);
   }
 
@@ -120,14 +121,14 @@ export class Intake {
   }
 
   /** Takes out the reads of this turn but those whose requesters have writes under way: they wait for a later turn. */
-  takeReadsWithoutWrites(): readonly Request[] {
+  takeReadsWithoutWrites(): readonly Submission[] {
     const reads = this.#reads;
     this.#reads = reads.filter(({ requester }) => requester.pendingWrites > 0);
     return this.#reads.length === 0 ? reads : reads.filter(({ requester }) => requester.pendingWrites === 0);
   }
 
   /** Takes out the reads of this turn. */
-  takeReads(): readonly Request[] {
+  takeReads(): readonly Submission[] {
     const reads = this.#reads;
     this.#reads = [];
     return reads;
@@ -153,7 +154,7 @@ export class Intake {
   }
 
   /** Takes out the requests of all batches, in order, which then will not be proposed. */
-  takeAll(): readonly Request[] {
+  takeAll(): readonly Submission[] {
     const requests = [...this.#full.flatMap((batch) => batch.requests), ...this.#batch];
     this.#full = [];
     this.#batch = [];
@@ -167,6 +168,11 @@ export class Intake {
     this.#taken.clear();
   }
 
+  readonly #log = (request: Request): boolean => {
+    if (request.isWrite) this.#builder.add(request);
+    return false;
+  };
+
   #beginNextBatch(): void {
     this.#full.push({ builder: this.#builder, requests: this.#batch });
     this.#builder = new BatchBuilder(recordHeaderBytes);
@@ -176,7 +182,7 @@ export class Intake {
   /** Moves the requester's reads of this turn behind the batch so far; false when it has reads in rounds too. */
   #moveReads(requester: Requester): boolean {
     const own = this.#reads.filter((read) => read.requester === requester);
-    if (own.length !== requester.pendingReads) return false;
+    if (commandCountOf(own) !== requester.pendingReads) return false;
     this.#reads = this.#reads.filter((read) => read.requester !== requester);
     for (const read of own) this.#batch.push(read);
     readsBecameWrites(requester);

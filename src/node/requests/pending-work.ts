@@ -16,19 +16,19 @@ export function pendingHere({ pendingReads, pendingWrites }: PendingCounts): num
   return pendingReads + pendingWrites;
 }
 
-/** This node has taken a read. */
-export function readBegan(requester: PendingCounts): void {
-  requester.pendingReads++;
+/** This node has taken so many reads. */
+export function readBegan(requester: PendingCounts, count = 1): void {
+  requester.pendingReads += count;
 }
 
 /** The read is answered, or taken back. */
-export function readEnded(requester: PendingCounts): void {
-  requester.pendingReads--;
+export function readEnded(requester: PendingCounts, count = 1): void {
+  requester.pendingReads -= count;
 }
 
-/** This node has taken a write, or a read that has its place between writes. */
-export function writeBegan(requester: PendingCounts): void {
-  requester.pendingWrites++;
+/** This node has taken so many writes, or reads that have their place between writes. */
+export function writeBegan(requester: PendingCounts, count = 1): void {
+  requester.pendingWrites += count;
 }
 
 /** What `writeBegan` counted is answered, or taken back. */

@@ -1,6 +1,7 @@
 // One command of one client on its way through the node, and the little that the node needs to know of who asked.
 
-import { takeArguments, type ValueBytes } from "../../base/value-bytes.ts";
+import type { ArgumentViews } from "../../base/argument-views.ts";
+import type { ByteString } from "../../base/byte-range.ts";
 import type { CallReport } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { type Call, nobody } from "../../engine/call.ts";
@@ -10,6 +11,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { noPins, type Pins } from "../../sharding/state/pins.ts";
 import type { PassedFrom } from "./batch.ts";
 import type { LongWait } from "./long-waits.ts";
+import type { Run } from "./run.ts";
 
 /** Called once, with an error reply or null. */
 export type Done = (error: string | null) => void;
@@ -51,19 +53,20 @@ export interface Requester {
 
 /** A data command waiting to be executed at its place in the log, or at a confirmed point of it. */
 export class Request implements Call {
-  readonly requester: Requester;
-  readonly command: DataCommand;
-  /** One that has waited and is taken back asks for the rest of its time. */
-  args: readonly string[];
-  /** A long value, which belongs to this request. Only a leader takes such a request: see `useStrings`. */
-  value: ValueBytes | null = null;
-  readonly dbIndex: number;
+  /** These four change only in a request that stands for one command of a run after the other (run.ts). */
+  requester: Requester;
+  command: DataCommand;
+  dbIndex: number;
+  /** Whether the command goes into the log. */
+  isWrite: boolean;
+  views: ArgumentViews | null = null;
+  soleKey: ByteString | null = null;
+  /** The run whose last command this is. */
+  endedRun: Run | null = null;
   /** Who asks; set for commands that run others, which ask what this user may. */
   caller: Caller = nobody;
   /** The follower that has passed on this write, and wants to find it in the log. */
   origin: PassedFrom | null = null;
-  /** Whether the command goes into the log. */
-  readonly isWrite: boolean;
   slot: CallSlot | null = null;
   slots: readonly number[] | null = null;
   slotPins: Pins = noPins;
@@ -72,6 +75,8 @@ export class Request implements Call {
   tookMs = 0;
   /** What the write waited for before that, if it was for long. */
   longWait: LongWait | null = null;
+  /** A private name would make the object slower to create. */
+  private strings: readonly string[];
 
   constructor(
     requester: Requester,
@@ -82,15 +87,22 @@ export class Request implements Call {
   ) {
     this.requester = requester;
     this.command = command;
-    this.args = args;
+    this.strings = args;
     this.dbIndex = dbIndex;
     this.isWrite = isWrite;
   }
 
-  /** Moves `value` into `args`, before the command is shown or passed on. */
-  useStrings(): void {
-    if (this.value === null) return;
-    this.args = takeArguments(this);
-    this.value = null;
+  get args(): readonly string[] {
+    return this.views === null ? this.strings : this.views.strings;
+  }
+
+  /** One that has waited and is taken back asks for the rest of its time. */
+  set args(args: readonly string[]) {
+    this.strings = args;
+  }
+
+  /** As `Run.count`. */
+  get count(): number {
+    return 1;
   }
 }

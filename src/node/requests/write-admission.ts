@@ -4,6 +4,7 @@
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { redis8Level } from "../../base/version.ts";
+import { nobody } from "../../engine/call.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import { refusalOfCalls } from "../../engine/call-refusal.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
@@ -28,6 +29,12 @@ export function callerOf(user: string, { isWrite }: Request, seesOneServer: bool
   return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
 }
 
+/** The caller of other writes, for an operator who has to find out who sent one. A command without a name is the default user's. */
+export function loggedCallerOf(user: string, level: number): Caller {
+  const isNamed = rulesAt(level).logsUsers && user !== defaultUserName && user !== "";
+  return isNamed ? { user, noMemory: false, mayRunLong: false } : nobody;
+}
+
 /**
  * The error reply to a write that must not enter the log, null for others. Commands that run others, whose need nobody knows
  * before, are told that memory is short: `Caller.noMemory`. Those that wait have a caller in the log, whoever that is.
@@ -38,10 +45,8 @@ export function refusalOfWrite(
 ): string | null {
   const { command, args } = request;
   const refusal = levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
-  const { user } = request.requester;
-  // For an operator who has to find out who sent it. A command without a name is the default user's.
-  if (rulesAt(level).logsUsers && user !== defaultUserName && user !== "" && command.runsOthers !== true)
-    request.caller = { user, noMemory: false, mayRunLong: false };
+  const logged = loggedCallerOf(request.requester.user, level);
+  if (logged !== nobody && command.runsOthers !== true) request.caller = logged;
   if (command.waits?.(args) === true) request.caller = { ...request.caller };
   const goesByLevel = command.runsOthers === true || command.goesByLevel === true;
   if (rulesAt(level).widensScriptLimits && goesByLevel)

@@ -1,9 +1,9 @@
 // What one client's commands count for: the statistics of this node, and what MONITOR shows.
 
-import type { RunnableCommand } from "../../engine/command.ts";
 import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
 import { noPins } from "../../sharding/state/pins.ts";
+import type { CountedCall } from "../metrics/statistics.ts";
 import { requestBytesOf } from "../metrics/traffic.ts";
 import type { Client } from "./client.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -12,7 +12,7 @@ import type { SentCommand } from "./forwarded-call.ts";
 import { execArgs } from "./pipelined-transactions.ts";
 
 const sentExec: SentCommand = { command: exec, args: execArgs };
-const multiArgs: readonly string[] = ["MULTI"];
+const sentMulti: SentCommand = { command: multi, args: ["MULTI"] };
 
 /** Owned by its client. */
 export class Account {
@@ -31,23 +31,22 @@ export class Account {
   }
 
   /** This node has run the command in `tookMs`, and written the answer. */
-  ran(command: RunnableCommand, args: readonly string[], tookMs: number): void {
+  ran(call: CountedCall, tookMs: number): void {
     const { statistics } = this.#host;
-    if (statistics.traffic.isOn) this.#measure(command, args, tookMs);
-    statistics.called(this.#client, command, args, tookMs);
-    this.#ended(command, args, this.#out.countErrors());
+    if (statistics.traffic.isOn) this.#measure(call, tookMs);
+    statistics.called(this.#client, call, tookMs);
+    this.#ended(call, this.#out.countErrors());
   }
 
   /** The same, for a command on data. */
   answered(request: Request): void {
-    if (request.value !== null && this.#mayShow(request, request.value.length)) request.useStrings();
-    const { command, args, tookMs, longWait } = request;
+    const { tookMs, longWait } = request;
     if (this.#client.pipelined.commandsOf(request) !== undefined) {
       const failed = this.#out.countErrors() && !this.#host.innerCalls.hasRun;
       return this.ranInstead(sentExec, request, { isFromHere: true, failed });
     }
     if (longWait !== null) this.#host.statistics.slowCommands.recordWait(this.#client, request, longWait);
-    this.ran(command, args, tookMs);
+    this.ran(request, tookMs);
   }
 
   /** The answer to it, which was written elsewhere, is an error. */
@@ -65,16 +64,16 @@ export class Account {
       return this.ranInstead(sentExec, request, { isFromHere: false, failed });
     }
     const { commands, traffic } = this.#host.statistics;
-    if (traffic.isOn) this.#measure(command, args, 0);
+    if (traffic.isOn) this.#measure(request, 0);
     const counters = commands.of(command);
     counters.calls++;
     if (counters.mayNeedOneShard) commands.lookAtSlots(counters, { command, args });
-    this.#ended(command, args, failed);
+    this.#ended(request, failed);
   }
 
   /** The reply to a pipelined MULTI has been written. */
   openedTransaction(): void {
-    this.ran(multi, multiArgs, 0);
+    this.ran(sentMulti, 0);
   }
 
   /** The command is about to wait for a key: who watches sees it now, and not when it has its answer. */
@@ -84,17 +83,18 @@ export class Account {
 
   /** A command has been answered for which `request` was executed, here or by the leader. */
   ranInstead(
-    { command, args }: SentCommand,
+    sent: SentCommand,
     request: Request,
     how: { readonly isFromHere: boolean; readonly failed: boolean },
   ): void {
     const { statistics, messaging, innerCalls } = this.#host;
+    const { command, args } = sent;
     const counters = statistics.commands.of(command);
-    if (how.isFromHere) statistics.called(this.#client, command, args, request.tookMs);
+    if (how.isFromHere) statistics.called(this.#client, sent, request.tookMs);
     else counters.calls++;
     if (how.failed) counters.failedCalls++;
     // A transaction counts with all that it has queued.
-    if (statistics.traffic.isOn) this.#measure(request.command, request.args, request.tookMs, args);
+    if (statistics.traffic.isOn) this.#measure(request, request.tookMs, sent);
     // A transaction, or what is to be watched for one.
     statistics.commands.lookAtSlots(counters, request);
     statistics.commandsProcessed++;
@@ -126,32 +126,26 @@ export class Account {
     this.#out.takeReplyBytes();
   }
 
-  /** Whether anything will show or count the arguments of a request whose value has `valueBytes`. */
-  #mayShow({ args, longWait, tookMs }: Request, valueBytes: number): boolean {
-    const { statistics, messaging } = this.#host;
-    if (messaging.monitors.isWatched || longWait !== null) return true;
-    if (tookMs >= statistics.slowCommands.thresholdMs) return true;
-    const requestBytes = requestBytesOf(args) + valueBytes + String(valueBytes).length;
-    return statistics.traffic.mayRecord(requestBytes, this.#out.sizeBytes);
-  }
-
-  /** `shown` is what the client has sent, where `args` ran in its place. */
-  #measure(command: RunnableCommand, args: readonly string[], tookMs: number, shown = args): void {
+  /** `shown` is what the client has sent, where `call` ran in its place. */
+  #measure(call: CountedCall, tookMs: number, shown = call): void {
     const { traffic } = this.#host.statistics;
-    const requestBytes = requestBytesOf(args);
+    const requestBytes = requestBytesOf(call.views?.all ?? call.args);
     const replyBytes = this.#out.takeReplyBytes();
     traffic.record(this.#client, shown, requestBytes, replyBytes);
+    const { command } = call;
     if (!traffic.countsSlots || command.scope !== "data") return;
     const { context, dbIndex } = this.#client;
     const pins = context.cluster.keyspace?.pins ?? noPins;
-    traffic.recordSlot({ command, args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
+    traffic.recordSlot({ command, args: call.args, dbIndex, tookMs }, pins, requestBytes, replyBytes);
   }
 
-  #ended(command: RunnableCommand, args: readonly string[], failed: boolean): void {
+  #ended(call: CountedCall, failed: boolean): void {
     const { statistics, messaging, innerCalls } = this.#host;
+    const { command } = call;
     if (failed) statistics.commands.of(command).failedCalls++;
     statistics.commandsProcessed++;
-    if (!this.#client.wait.isForKeys) messaging.monitors.show(this.#client, command, args);
+    if (messaging.monitors.isWatched && !this.#client.wait.isForKeys)
+      messaging.monitors.show(this.#client, command, call.args);
     if (command.scope !== "data" || command.runsOthers !== true) return;
     messaging.monitors.showInner(this.#client);
     innerCalls.outerEnded(this.#client);

@@ -11,15 +11,15 @@
 // While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. Who waits
 // for others is read all the same: a paused socket does not tell that its client has gone, and what comes next would go with it.
 
-import { takeArguments } from "../../base/value-bytes.ts";
 import { platform } from "../../platform/platform.ts";
-import { RequestParser } from "../../resp/request-parser.ts";
+import type { RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import { InputHold } from "./input-hold.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
+import { RunInput } from "./run-input.ts";
 import { type Successor, Takeover } from "./takeover.ts";
 import { pendingCount } from "../../node/requests/pending-work.ts";
 import type { Client } from "./client.ts";
@@ -48,6 +48,7 @@ export class ClientConnection {
   readonly #host: ClientHost;
   readonly #socket: ClientSocket;
   readonly #parser: RequestParser;
+  readonly #runInput: RunInput;
   readonly #out: ClientOutput;
   readonly #hold: InputHold;
   readonly #refusal: string | null;
@@ -73,11 +74,8 @@ export class ClientConnection {
     this.#socket = socket;
     this.#out = out;
     this.#refusal = refusal;
-    this.#parser = new RequestParser(
-      host.requestLimits,
-      client.access.isLoggedIn,
-      host.dispatcher.valuePlaceOf,
-    );
+    this.#runInput = new RunInput(host.requestLimits, client.access.isLoggedIn);
+    this.#parser = this.#runInput.parser;
     this.#hold = new InputHold(socket);
     out.unavailable = () => {
       this.failureCount++;
@@ -93,11 +91,6 @@ export class ClientConnection {
   /** Nothing of it is left to be looked at behind the command at hand. */
   get hasSentAll(): boolean {
     return this.#waiting.length === 0 && this.#parser.bufferedBytes === 0;
-  }
-
-  /** A chunk that it has received may still be read. */
-  get holdsInput(): boolean {
-    return this.#takeover !== null || this.#parser.holdsChunk;
   }
 
   /** A command of this client waits for its turn. */
@@ -219,25 +212,38 @@ export class ClientConnection {
 
   /** Dispatches what there is; true when all input has been used, false when some has to wait. */
   #consume(): boolean {
-    for (let count = 0; count < commandsPerTurnMax; count++) {
+    for (let left = commandsPerTurnMax; left > 0; left--) {
       if (this.#closing || this.#closed || this.client.wait.isForLater || this.#takeover !== null)
         return false;
-      if (this.#out.isFull || !this.pace.allows(pendingCount(this.client))) return false;
+      const allowed = this.pace.allowedCount(pendingCount(this.client));
+      if (this.#out.isFull || allowed === 0) return false;
       const isNew = this.#waiting.length === 0;
+      const run = isNew ? this.#dispatchRun(Math.min(left, allowed)) : "no";
+      if (run === "incomplete") return true;
+      if (run === "taken") left -= this.#runInput.takenCount - 1;
+      if (run !== "no") continue;
       const args = isNew ? this.#parse() : (this.#waiting.shift() as readonly string[]);
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
       if (this.#refusal !== null && !isForGuests(args[0] as string)) {
         this.turnAway();
         return false;
       }
-      const value = isNew ? this.#parser.value : null;
-      if (!this.#host.dispatcher.dispatch(this.client, args, value)) {
-        this.#waiting.unshift(takeArguments({ args, value }));
+      if (!this.#host.dispatcher.dispatch(this.client, args)) {
+        this.#waiting.unshift(args);
         return false;
       }
     }
     this.#host.processLater(this);
     return false;
+  }
+
+  /** Offers the next commands as a run. With "no", the next one is to be dispatched by itself. */
+  #dispatchRun(countMax: number): "taken" | "joined" | "incomplete" | "no" {
+    const input = this.#runInput;
+    if (this.#refusal !== null || this.#out.skipsReplies || !input.begin(countMax)) return "no";
+    if (!this.#host.dispatcher.dispatchRun(this.client, input)) return input.joinCutCommand();
+    this.pace.read(this.#parser.usedBytes);
+    return "taken";
   }
 
   /** The next new command; null when there is none, or none that may be looked at yet. */

@@ -2,7 +2,6 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { ValueBytes } from "../../base/value-bytes.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type { PeerHello } from "../../engine/ports/client-port.ts";
 import type { SyncRequest } from "../../engine/ports/redis-replicas.ts";
@@ -17,13 +16,14 @@ import type { PeerConnection } from "./peer-connection.ts";
 import type { InnerCallLog } from "../metrics/inner-call-log.ts";
 import type { PlainRedirects } from "../metrics/plain-redirects.ts";
 import type { Statistics } from "../metrics/statistics.ts";
+import type { RunInput } from "./run-input.ts";
 
 /** What becomes of a command; the router. */
 export interface Dispatcher {
-  /** False when the command may not run yet: the client keeps it and offers it again. Otherwise `value` is the dispatcher's. */
-  dispatch(client: Client, args: readonly string[], value: ValueBytes | null): boolean;
-  /** See `CommandTable.valuePlaceOf`. */
-  readonly valuePlaceOf: (name: string) => number;
+  /** Takes the commands at the input's position as a run. False when the first of them has to be given to `dispatch`. */
+  dispatchRun(client: Client, input: RunInput): boolean;
+  /** False when the command may not run yet: the client keeps it and offers it again. */
+  dispatch(client: Client, args: readonly string[]): boolean;
 }
 
 /** What a client needs of its server. */

@@ -204,7 +204,7 @@ export class Client implements ClientPort, Requester {
     this.#running = args;
     command.run(this.#host.contextFor(this), args);
     this.#running = noArguments;
-    this.account.ran(command, args, clock.monotonicMs() - startMs);
+    this.account.ran({ command, args }, clock.monotonicMs() - startMs);
   }
 
   /** Answers `args` with an error instead of running them. */
@@ -262,7 +262,6 @@ export class Client implements ClientPort, Requester {
     this.account.answered(request);
     this.inbox.answered(request, true);
     this.#finished(request);
-    request.value?.free();
   }
 
   answeredByLeader(request: Request, encodedReply: Uint8Array): void {
@@ -275,7 +274,6 @@ export class Client implements ClientPort, Requester {
 
   takeBack(request: Request): void {
     if (this.isClosed) return;
-    request.useStrings();
     this.inbox.cameBack(request);
     this.connection.requeue(this.pipelined.cameBack(request, !this.connection.hasRequeued));
     this.wait.ended(request);
@@ -317,5 +315,6 @@ export class Client implements ClientPort, Requester {
     this.wait.ended(request);
     if (this.pipelined.answered(request, this.#out.reply)) this.account.openedTransaction();
     this.connection.replyWritten();
+    request.endedRun?.answered();
   }
 }

@@ -1,6 +1,7 @@
 // What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
 // may hold in a cache, what others send. Also what such a client may still send itself.
 
+import type { CallReport } from "../../engine/call-report.ts";
 import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
@@ -154,10 +155,13 @@ export class Inbox implements InboxPort, TrackingClient {
   answered(request: Request, isFromHere: boolean): void {
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
-    if (request.report === null) return;
-    this.#client.access.noteReported(request.report.denials);
+    if (request.report !== null) this.#takeReport(request.report);
+  }
+
+  #takeReport(report: CallReport): void {
+    this.#client.access.noteReported(report.denials);
     const { context } = this.#client;
-    for (const [shardId, index] of request.report.published)
+    for (const [shardId, index] of report.published)
       if (shardsFor(context) !== null)
         this.#awaitOthers((done) => context.cluster.afterRelay(shardId, index, done));
   }

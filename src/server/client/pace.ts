@@ -19,17 +19,11 @@ export class Pace {
   #bytes = 0;
   #idleBytes = 0;
 
-  /** Whether one more command may go its way, with `pendingCount` of them there. */
-  allows(pendingCount: number): boolean {
-    if (pendingCount === 0) {
-      this.#idleBytes = this.#bytes;
-      return true;
-    }
-    return (
-      pendingCount < commandsMax &&
-      pendingCount * this.#averageMs < workMsMax &&
-      this.#bytes - this.#idleBytes < bytesMax
-    );
+  /** How many more commands may go their way, with `pendingCount` of them there. */
+  allowedCount(pendingCount: number): number {
+    if (pendingCount === 0) this.#idleBytes = this.#bytes;
+    else if (this.#bytes - this.#idleBytes >= bytesMax) return 0;
+    return Math.max(0, Math.min(commandsMax, Math.ceil(workMsMax / this.#averageMs)) - pendingCount);
   }
 
   /** Commands of `bytes` in all have been read from the client, ever. */

@@ -10,6 +10,7 @@
 
 import type { QueuedCommand, Transaction } from "../../engine/transactions/transaction.ts";
 import type { Request } from "../../node/requests/request.ts";
+import type { Submission } from "../../node/requests/run.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 type Args = readonly string[];
@@ -20,11 +21,11 @@ export const execArgs: Args = ["EXEC"];
 /** Owned by one client, which tells it of every request. */
 export class PipelinedTransactions {
   readonly #transaction: Transaction;
-  #newest: Request | null = null;
+  #newest: Submission | null = null;
   /** The MULTI and the queued commands that came right after an open request. */
-  #deferred: Map<Request, Args[]> | null = null;
+  #deferred: Map<Submission, Args[]> | null = null;
   /** The commands of each open request that is a transaction. */
-  #sent: Map<Request, readonly QueuedCommand[]> | null = null;
+  #sent: Map<Submission, readonly QueuedCommand[]> | null = null;
 
   constructor(transaction: Transaction) {
     this.#transaction = transaction;
@@ -36,7 +37,7 @@ export class PipelinedTransactions {
   }
 
   /** The node has taken `request`. While a transaction is open that is its EXEC, which ends it. */
-  began(request: Request): void {
+  began(request: Submission): void {
     this.#newest = request;
     if (!this.#transaction.isOpen) return;
     (this.#sent ??= new Map()).set(request, [...this.#transaction.queued]);
@@ -45,7 +46,7 @@ export class PipelinedTransactions {
 
   /** Notes that the reply to MULTI, or to a queued command, is owed. Only if `canDefer`. */
   defer(args: Args): void {
-    const deferred = (this.#deferred ??= new Map<Request, Args[]>());
+    const deferred = (this.#deferred ??= new Map<Submission, Args[]>());
     const known = deferred.get(this.#newest!);
     if (known === undefined) deferred.set(this.#newest!, [args]);
     else known.push(args);
@@ -58,11 +59,12 @@ export class PipelinedTransactions {
 
   /** The reply to `request` has been written: writes those that waited for it. True if there were any, the first being that to MULTI. */
   answered(request: Request, reply: Reply): boolean {
-    if (request === this.#newest) this.#newest = null;
+    const ended = request.endedRun ?? request;
+    if (ended === this.#newest) this.#newest = null;
     this.#sent?.delete(request);
-    const deferred = this.#deferred?.get(request);
+    const deferred = this.#deferred?.get(ended);
     if (deferred === undefined) return false;
-    this.#deferred?.delete(request);
+    this.#deferred?.delete(ended);
     reply.ok();
     for (let count = deferred.length - 1; count > 0; count--) reply.simple("QUEUED");
     return true;
@@ -71,9 +73,9 @@ export class PipelinedTransactions {
   /** The commands to dispatch again for `request`. `isOldest`: no request before it has come back with it. */
   cameBack(request: Request, isOldest: boolean): readonly Args[] {
     const queued = this.#sent?.get(request);
-    const deferred = this.#deferred?.get(request) ?? [];
+    const deferred = this.#deferred?.get(request.endedRun ?? request) ?? [];
     this.#sent?.delete(request);
-    this.#deferred?.delete(request);
+    this.#deferred?.delete(request.endedRun ?? request);
     this.#newest = null;
     if (isOldest && this.#transaction.isOpen) this.#transaction.end();
     if (isOldest && queued !== undefined) this.#transaction.reopen(queued);

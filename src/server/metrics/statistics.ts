@@ -1,5 +1,6 @@
 // The server's counters: INFO's Stats section, and the rates in it, which are averages over the last samples.
 
+import type { ArgumentViews } from "../../base/argument-views.ts";
 import type { DenialKind } from "../../engine/permissions/denial-log.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
@@ -8,6 +9,13 @@ import { CommandLedger } from "./command-statistics.ts";
 import type { SlowCommands } from "./slow-commands.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Traffic } from "./traffic.ts";
+
+/** A command that has been answered. With `views`, reading `args` makes strings, which only the logs of commands need. */
+export interface CountedCall {
+  readonly command: RunnableCommand;
+  readonly args: readonly string[];
+  readonly views?: ArgumentViews | null;
+}
 
 /** Samples that a rate averages over, as in Redis. */
 const samplesMax = 16;
@@ -73,12 +81,13 @@ export class Statistics {
   }
 
   /** A command of `caller` has been executed, which took `tookMs`. */
-  called(caller: Sender, command: RunnableCommand, args: readonly string[], tookMs: number): void {
+  called(caller: Sender, call: CountedCall, tookMs: number): void {
+    const { command } = call;
     const counters = this.commands.of(command);
     counters.called(tookMs, this.latencyTracked);
     if (counters.mayNeedOneShard && command.scope === "data")
-      this.commands.lookAtSlots(counters, { command, args });
-    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, args, tookMs);
+      this.commands.lookAtSlots(counters, { command, args: call.args });
+    if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, call.args, tookMs);
   }
 
   /** A request has been executed that counts elsewhere: here only if it was slow. */

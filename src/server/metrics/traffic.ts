@@ -1,6 +1,7 @@
 // The sizes of requests and replies: the logs of large ones for COMMANDLOG, and the sums by slot for CLUSTER SLOT-STATS. While all three
 // are switched off, a command costs one test of `isOn`.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-ports.ts";
 import { slotOfCall } from "../../engine/slots/ownership.ts";
@@ -54,15 +55,10 @@ export class Traffic implements TrafficPort {
     this.#adopt(config);
   }
 
-  /** Whether a command of at most these sizes may be logged or counted. */
-  mayRecord(requestBytes: number, replyBytes: number): boolean {
-    return this.countsSlots || requestBytes >= this.#requestBytesMin || replyBytes >= this.#replyBytesMin;
-  }
-
   /** A command has been answered. */
-  record(caller: Sender, args: readonly string[], requestBytes: number, replyBytes: number): void {
+  record(caller: Sender, shown: Pick<AnsweredCall, "args">, requestBytes: number, replyBytes: number): void {
     if (requestBytes < this.#requestBytesMin && replyBytes < this.#replyBytesMin) return;
-    const call = { caller, args, atSeconds: Math.floor(this.#wallMs() / 1000) };
+    const call = { caller, args: shown.args, atSeconds: Math.floor(this.#wallMs() / 1000) };
     if (requestBytes >= this.#requestBytesMin) this.largeRequests.addMeasured(call, requestBytes);
     if (replyBytes >= this.#replyBytesMin) this.largeReplies.addMeasured(call, replyBytes);
   }
@@ -103,7 +99,7 @@ function noSlotTraffic(): SlotTraffic {
 }
 
 /** The length of a request as an array of bulk strings. */
-export function requestBytesOf(args: readonly string[]): number {
+export function requestBytesOf(args: Arguments): number {
   let bytes = 3 + digitsOf(args.length);
   for (let at = 0; at < args.length; at++) bytes += 5 + digitsOf(args[at]!.length) + args[at]!.length;
   return bytes;

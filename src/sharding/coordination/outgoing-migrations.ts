@@ -111,6 +111,10 @@ export class OutgoingMigrations {
     return this.#held.size === 0 ? undefined : this.#findHeldSlot(request);
   }
 
+  get holdsSlots(): boolean {
+    return this.#held.size > 0;
+  }
+
   #findHeldSlot(request: Request): number | undefined {
     const shard = this.#shard;
     if (request.command.usedKeys?.(request.args).isWhole === true)

@@ -204,6 +204,11 @@ export class Sharding {
     return this.locks.holds(request);
   }
 
+  /** False if `holds` is false for every single-key command, indexes aside. */
+  get holdsSomeKeys(): boolean {
+    return this.lostShards.isHolding || this.#migrations.holdsSlots || this.locks.hasLocks;
+  }
+
   /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */
   get holdRefusal(): string | null {
     if (this.#options.member.indexing.isHolding) return null;
@@ -225,9 +230,12 @@ export class Sharding {
   isElsewhere(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    return (
-      shard !== null && slotsOfCall(commands, call, this.proxy.pins).some((slot) => !shard.table.isOwn(slot))
-    );
+    if (shard === null) return false;
+    const slot = slotOfCall(commands, call, this.proxy.pins);
+    if (typeof slot === "number") return !shard.table.isOwn(slot);
+    for (const each of slotsOfCall(commands, call, this.proxy.pins))
+      if (!shard.table.isOwn(each)) return true;
+    return false;
   }
 
   /** As `ProxyTargetOptions.redirection`. */

@@ -44,7 +44,7 @@ export function applyPiece(context: DataContext, staging: Staging, piece: readon
       if (database !== undefined && !staging.removeSome(database, emptiedPerPieceMax)) return false;
     }
   }
-  staging.store.restCrowded();
+  staging.store.packCollections();
   return true;
 }
 

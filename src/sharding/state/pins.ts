@@ -1,5 +1,6 @@
 // Pinned databases. Every key of a pinned database is in one slot: that of the key whose name is the database's number.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
 
 /** Replicated, and the same in all shards that own slots. A change makes a new object. */
@@ -33,7 +34,7 @@ export function pinnedSlot(dbIndex: number): number {
 }
 
 /** The slot of a key in its database. */
-export function slotOfKey(pins: Pins, dbIndex: number, key: string): number {
+export function slotOfKey(pins: Pins, dbIndex: number, key: ByteString): number {
   return isPinned(pins, dbIndex) ? pinnedSlot(dbIndex) : keySlot(key);
 }
 

@@ -5,6 +5,7 @@
 // shard serves the slot. docs/safety.md shows that each slot has exactly one owner under any failure.
 
 import { assert } from "../../base/assert.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
 import type { IncomingMigration, IncomingStatus, OutgoingMigration, PastMigration } from "./migration.ts";
@@ -330,11 +331,11 @@ export class Shard {
   // ── Keys ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** A key has changed, with `revision`. Returns the migration that has to send it. */
-  keyChanged(dbIndex: number, key: string, revision: number, pins: Pins): OutgoingMigration | undefined {
+  keyChanged(dbIndex: number, key: ByteString, revision: number, pins: Pins): OutgoingMigration | undefined {
     if (this.#outgoingBySlot.size === 0) return undefined;
     const outgoing = this.#outgoingBySlot.get(slotOfKey(pins, dbIndex, key));
     if (outgoing === undefined || !isSending(outgoing)) return undefined;
-    outgoing.changes.record(dbIndex, key, revision);
+    outgoing.changes.record(dbIndex, asString(key), revision);
     return outgoing;
   }
 

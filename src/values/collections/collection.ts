@@ -7,6 +7,10 @@ import type { CollectionType } from "../table.ts";
 export type CollectionEncoding =
   "listpack" | "listpackex" | "quicklist" | "intset" | "hashtable" | "skiplist" | "stream" | "raw";
 
+/** The number by which the keyspace tells the forms of packed collections apart. It is stored in memory only. */
+export type PackedForm = number;
+export const packedForms = { list: 1, set: 2, integers: 3, hash: 4, zset: 5 } as const;
+
 /** A value with elements. It knows no key: whoever changes one tells the database (`Database.changed`). */
 export interface Collection {
   /** As TYPE names it, in lower case. */

@@ -13,6 +13,8 @@
 //
 // A text that spells an integer canonically is kept as one, and reads as the same text.
 
+import { ByteRange, type ByteString, commonBytes, compareBytes, writeBytes } from "../../base/byte-range.ts";
+import { parseShortDecimal } from "../../base/numbers/parse-double.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 
 /** Where the texts of entries are written to; the replies of commands are such. */
@@ -54,7 +56,7 @@ export function isSoughtString(element: string, sought: SoughtText): boolean {
 /** Writes the byte string at `offset`, without making a string of its bytes. */
 export function writeTextAt(pack: Buffer, offset: number, output: TextOutput): void {
   const head = pack[offset]!;
-  if (isInteger(head)) return output.bulk(String(integerAt(pack, offset)));
+  if (isInteger(head)) return writeDigits(integerAt(pack, offset), output);
   const from = offset + headBytes(head);
   output.bulkSlice(pack, from, from + charCount(pack, offset));
 }
@@ -71,6 +73,10 @@ export function textAt(pack: Buffer, offset: number): string {
 /** What the text at `offset` is as a number; NaN when it is none. */
 export function numberAt(pack: Buffer, offset: number): number {
   if (isInteger(pack[offset]!)) return Number(integerAt(pack, offset));
+  const short = parseShortDecimal(
+    range.set(pack, offset + headBytes(pack[offset]!), charCount(pack, offset)),
+  );
+  if (short === short) return short;
   const text = textAt(pack, offset);
   if (text === "inf") return Infinity;
   return text === "-inf" ? -Infinity : Number(text);
@@ -124,22 +130,51 @@ export function isThisInteger(pack: Buffer, offset: number, integer: number | bi
 }
 
 /** Whether the entry at `offset` is the text `text`, which spells no integer. */
-export function isText(pack: Buffer, offset: number, text: string): boolean {
+export function isText(pack: Buffer, offset: number, text: ByteString): boolean {
   return equalChars(pack, offset, text) === text.length;
 }
 
 /** How many chars the entry at `offset` and `text` have in common from the first on; -1 unless the entry is a text of the same length. */
-function equalChars(pack: Buffer, offset: number, text: string): number {
-  const { length } = text;
+function equalChars(pack: Buffer, offset: number, text: ByteString): number {
   const head = pack[offset]!;
-  if (isInteger(head) || charCount(pack, offset) !== length) return -1;
-  const from = offset + headBytes(head);
-  for (let at = 0; at < length; at++) if (pack[from + at] !== text.charCodeAt(at)) return at;
-  return length;
+  if (isInteger(head) || charCount(pack, offset) !== text.length) return -1;
+  return commonBytes(pack, offset + headBytes(head), text);
+}
+
+/** Whether `text` sorts after the entry at `offset`. */
+export function sortsAfterEntry(pack: Buffer, offset: number, text: ByteString): boolean {
+  const head = pack[offset]!;
+  if (!isInteger(head))
+    return compareBytes(pack, offset + headBytes(head), charCount(pack, offset), text) < 0;
+  const { bytes, from, length } = digitsOf(integerAt(pack, offset));
+  return compareBytes(bytes, from, length, text) < 0;
+}
+
+/** Writes the digits of `integer`, without making a string of them. */
+export function writeDigits(integer: number | bigint, output: TextOutput): void {
+  const { from, length } = digitsOf(integer);
+  output.bulkSlice(digitBytes, from, from + length);
+}
+
+const digitBytes = Buffer.alloc(20);
+const range = new ByteRange();
+
+/** Valid until the next call of a function of this file. */
+function digitsOf(integer: number | bigint): ByteRange {
+  if (typeof integer === "bigint") return range.set(digitBytes, 0, digitBytes.latin1Write(String(integer)));
+  let from = digitBytes.length;
+  let rest = Math.abs(integer);
+  do {
+    const digit = rest % 10;
+    digitBytes[--from] = 0x30 + digit;
+    rest = (rest - digit) / 10;
+  } while (rest > 0);
+  if (integer < 0) digitBytes[--from] = 0x2d;
+  return range.set(digitBytes, from, digitBytes.length - from);
 }
 
 /** Head and data of an entry for `text`; `integer` is what it spells, or null. */
-export function sizeOf({ length }: string, integer: number | bigint | null): number {
+export function sizeOf({ length }: ByteString, integer: number | bigint | null): number {
   if (integer === null) return length + (length < 0x40 ? 1 : length < 0x1000 ? 2 : 5);
   if (integer >= 0 && integer <= 0x7f) return 1;
   if (integer >= -0x1000 && integer < 0x1000) return 2;
@@ -161,7 +196,7 @@ export function lengthBytes(size: number): number {
 export function writeEntry(
   pack: Buffer,
   offset: number,
-  text: string,
+  text: ByteString,
   integer: number | bigint | null,
 ): void {
   const size = sizeOf(text, integer);
@@ -185,10 +220,7 @@ export function writeLength(pack: Buffer, end: number, size: number): void {
   pack[end] = rest;
 }
 
-/** Longer texts are written by latin1Write; see resp/reply-buffer.ts for the figures. */
-const loopCharsMax = 16;
-
-function writeText(pack: Buffer, offset: number, text: string): void {
+function writeText(pack: Buffer, offset: number, text: ByteString): void {
   const { length } = text;
   let at = offset;
   if (length < 0x40) {
@@ -200,8 +232,7 @@ function writeText(pack: Buffer, offset: number, text: string): void {
     pack[at] = 0xf0;
     at = pack.writeUInt32LE(length, at + 1);
   }
-  if (length > loopCharsMax) pack.latin1Write(text, at, length);
-  else for (let index = 0; index < length; index++) pack[at++] = text.charCodeAt(index);
+  writeBytes(pack, at, text);
 }
 
 function writeInteger(pack: Buffer, offset: number, integer: number | bigint, size: number): void {

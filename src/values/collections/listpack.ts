@@ -7,6 +7,7 @@
 // there was room, and is a new one otherwise. Bytes behind the end are room to grow.
 
 import { assert } from "../../base/assert.ts";
+import type { ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import {
   entryBytes,
@@ -31,18 +32,32 @@ export const countedEntriesMax = 0xfffe;
 /** What the header says then. */
 const notCounted = 0xffff;
 
+/** The size of the reused buffers in which commands change small collections (packed-collection.ts). A pack in one is never shrunk. */
+export const workspaceBytes = 4097;
+
 /** A pack without entries, with room for a few, or for `expectedBytes` in all. */
 export function emptyListpack(expectedBytes = 0): Listpack {
-  const pack = Buffer.allocUnsafeSlow(Math.max(capacityFor(firstEntry + endBytes), expectedBytes));
-  pack.writeUInt32LE(firstEntry + endBytes, 0);
-  pack.writeUInt16LE(0, 4);
+  return emptied(Buffer.allocUnsafeSlow(Math.max(capacityFor(firstEntry + endBytes), expectedBytes)));
+}
+
+/** Makes a pack without entries of any buffer. */
+export function emptied(pack: Buffer): Listpack {
+  setBytesOfPack(pack, firstEntry + endBytes);
+  pack[4] = pack[5] = 0;
   pack[firstEntry] = endMark;
   return pack;
 }
 
 /** How many bytes are in use, header and end included. */
 export function bytesOfPack(pack: Listpack): number {
-  return pack.readUInt32LE(0);
+  return (pack[0]! | (pack[1]! << 8) | (pack[2]! << 16) | (pack[3]! << 24)) >>> 0;
+}
+
+function setBytesOfPack(pack: Listpack, bytes: number): void {
+  pack[0] = bytes;
+  pack[1] = bytes >>> 8;
+  pack[2] = bytes >>> 16;
+  pack[3] = bytes >>> 24;
 }
 
 /** How many entries there are, up to {@link countedEntriesMax}. */
@@ -91,7 +106,7 @@ export function entryAt(pack: Listpack, index: number): number {
 /**
  * The first entry from `offset` on that is `text`, looking at every `step`th; -1 when there is none. `offset` may be the end.
  */
-export function findEntry(pack: Listpack, text: string, offset: number, step: number): number {
+export function findEntry(pack: Listpack, text: ByteString, offset: number, step: number): number {
   const integer = parseInteger(text);
   let at = offset;
   while (pack[at] !== endMark) {
@@ -104,9 +119,10 @@ export function findEntry(pack: Listpack, text: string, offset: number, step: nu
   return -1;
 }
 
-/** Inserts `text` at `offset`, an entry or the end. */
-export function insertEntry(pack: Listpack, offset: number, text: string): Listpack {
-  const integer = parseInteger(text);
+/** Inserts a byte string, or a safe integer that stands for its digits, at `offset`, an entry or the end. */
+export function insertEntry(pack: Listpack, offset: number, element: ByteString | number): Listpack {
+  const text = typeof element === "number" ? "" : element;
+  const integer = typeof element === "number" ? element : parseInteger(element);
   const size = sizeOf(text, integer);
   const larger = withRoom(pack, offset, 0, size + lengthBytes(size));
   writeEntry(larger, offset, text, integer);
@@ -131,7 +147,7 @@ export function appendEntry(pack: Listpack, element: string | number | bigint): 
 }
 
 /** Puts `text` in the place of the entry at `offset`. */
-export function replaceEntry(pack: Listpack, offset: number, text: string): Listpack {
+export function replaceEntry(pack: Listpack, offset: number, text: ByteString): Listpack {
   const integer = parseInteger(text);
   const size = sizeOf(text, integer);
   const larger = withRoom(pack, offset, nextEntry(pack, offset) - offset, size + lengthBytes(size));
@@ -149,7 +165,7 @@ export function removeEntries(pack: Listpack, offset: number, count: number): Li
 }
 
 /** How many bytes `text` takes as an entry. */
-export function bytesOfEntry(text: string): number {
+export function bytesOfEntry(text: ByteString): number {
   const size = sizeOf(text, parseInteger(text));
   return size + lengthBytes(size);
 }
@@ -215,9 +231,10 @@ function withRoom(pack: Listpack, offset: number, removed: number, added: number
   const total = bytesOfPack(pack);
   const needed = total - removed + added;
   // A pack that has become half empty is reallocated too.
-  if (needed <= pack.length && (added >= removed || needed * 2 + 64 >= pack.length)) {
+  const isSparse = added < removed && needed * 2 + 64 < pack.length && pack.length !== workspaceBytes;
+  if (needed <= pack.length && !isSparse) {
     if (removed !== added) pack.copyWithin(offset + added, offset + removed, total);
-    pack.writeUInt32LE(needed, 0);
+    setBytesOfPack(pack, needed);
     return pack;
   }
   const fresh = Buffer.allocUnsafeSlow(capacityFor(needed));

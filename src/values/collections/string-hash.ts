@@ -4,6 +4,8 @@
 // FNV-1a over the chars with the seed as its beginning, then the finalizer of MurmurHash3, which spreads every bit over
 // both ends of the result. 20 chars take 20 ns.
 
+import type { ByteString } from "../../base/byte-range.ts";
+
 const fnvPrime = 0x0100_0193;
 
 let seed = 0x811c_9dc5;
@@ -19,7 +21,8 @@ export function hashSeed(): number {
 }
 
 /** 32 bits, signed. */
-export function hashOf(text: string): number {
+export function hashOf(text: ByteString): number {
+  if (typeof text !== "string") return hashOfBytes(text.bytes, text.from, text.from + text.length);
   let hash = seed ^ text.length;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), fnvPrime);
   return finished(hash);

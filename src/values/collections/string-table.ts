@@ -9,6 +9,7 @@
 // one. They follow from the order of additions and removals alone, never from the hash: replicas agree on them, whatever
 // the seed of each.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { tableBytes, tableElementBytes } from "./data-size.ts";
 import { FrozenTable } from "./frozen-table.ts";
 import { HashIndex } from "./hash-index.ts";
@@ -90,7 +91,7 @@ export class StringTable {
     this.#texts.writeValue(this.addressAt(position), output);
   }
 
-  setValue(position: number, value: string): void {
+  setValue(position: number, value: ByteString): void {
     if (this.#texts.isLarge) noteLarge(true);
     if (this.#frozen !== null) this.#frozen.save(position);
     const page = this.#pages[position >>> pageBits]!;
@@ -132,7 +133,7 @@ export class StringTable {
   }
 
   /** -1 when `text` is not inside. */
-  positionOf(text: string): number {
+  positionOf(text: ByteString): number {
     return this.#find(text, hashOf(text));
   }
 
@@ -145,7 +146,7 @@ export class StringTable {
    * The position of `text`, which is added with `value` behind all others unless it is inside. Throws a `CollectionFullError` when the
    * table is too full, and is as it was.
    */
-  add(text: string, value = ""): number {
+  add(text: ByteString, value: ByteString = ""): number {
     const hash = hashOf(text);
     const found = this.#find(text, hash);
     if (found >= 0) return found;
@@ -220,7 +221,7 @@ export class StringTable {
     return copy;
   }
 
-  #find(text: string, hash: number): number {
+  #find(text: ByteString, hash: number): number {
     const { slots } = this.#index.segmentOf(hash);
     const mask = slots.length - 2;
     for (let at = (hash << 1) & mask; slots[at] !== 0; at = (at + 2) & mask) {

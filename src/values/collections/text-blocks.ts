@@ -11,6 +11,7 @@
 // owner moves what is in sparse blocks, a few records with each change: `beginLeaving`, `isLeaving`, `copyOut`, `leave`.
 
 import { assert } from "../../base/assert.ts";
+import { asString, type ByteString, commonBytes, compareBytes, writeBytes } from "../../base/byte-range.ts";
 import { longTextBytes } from "./data-size.ts";
 import type { TextOutput } from "./listpack-entry.ts";
 import { hashOf, hashOfBytes } from "./string-hash.ts";
@@ -107,7 +108,7 @@ export class TextBlocks {
   }
 
   /** The address of `text`; `value` counts only where there are values. */
-  add(text: string, value: string): number {
+  add(text: ByteString, value: ByteString): number {
     const textBytes = bytesFor(text);
     const bytes = this.#hasValues ? textBytes + bytesFor(value) : textBytes;
     this.#contentBytes += roomFor(bytes, narrowShift);
@@ -161,7 +162,7 @@ export class TextBlocks {
     return hashOfBytes(block, startOfChars(block, at), endOfText(block, at));
   }
 
-  isText(address: number, text: string): boolean {
+  isText(address: number, text: ByteString): boolean {
     const block = this.#blocks[address >>> placeBits]!;
     let at = offsetOf(address);
     const { length } = text;
@@ -170,33 +171,25 @@ export class TextBlocks {
       if (head !== length) return false;
       at += 1;
     } else {
-      if (head === longHead) return this.#longText(block, at) === text;
+      if (head === longHead) return this.#longText(block, at) === asString(text);
       if ((((head & 0x7f) << 8) | block[at + 1]!) !== length) return false;
       at += 2;
     }
-    if (length > loopCharsMax) return block.latin1Slice(at, at + length) === text;
-    for (let index = 0; index < length; index++)
-      if (block[at + index] !== text.charCodeAt(index)) return false;
-    return true;
+    if (length > loopCharsMax && typeof text === "string") return block.latin1Slice(at, at + length) === text;
+    return commonBytes(block, at, text) === length;
   }
 
   /** Whether the text at `address` is before `text` in the order of their bytes. */
-  isBefore(address: number, text: string): boolean {
+  isBefore(address: number, text: ByteString): boolean {
     const block = this.#blocks[address >>> placeBits]!;
     const at = offsetOf(address);
-    if (block[at] === longHead) return this.#longText(block, at) < text;
+    if (block[at] === longHead) return this.#longText(block, at) < asString(text);
     const from = startOfChars(block, at);
-    const length = endOfText(block, at) - from;
-    const common = Math.min(length, text.length);
-    for (let index = 0; index < common; index++) {
-      const difference = block[from + index]! - text.charCodeAt(index);
-      if (difference !== 0) return difference < 0;
-    }
-    return length < text.length;
+    return compareBytes(block, from, endOfText(block, at) - from, text) < 0;
   }
 
   /** Puts another value beside a text. Its address then, which stays when the value takes as much room as the old one. */
-  setValue(address: number, value: string): number {
+  setValue(address: number, value: ByteString): number {
     const block = this.#blocks[address >>> placeBits]!;
     const from = offsetOf(address);
     const valueFrom = endOfText(block, from);
@@ -357,15 +350,13 @@ export class TextBlocks {
     else output.bulkSlice(block, startOfChars(block, at), endOfText(block, at));
   }
 
-  #write(block: Buffer, at: number, text: string): void {
+  #write(block: Buffer, at: number, text: ByteString): void {
     const { length } = text;
-    if (length > charsMax) return this.#writeLong(block, at, text);
+    if (length > charsMax) return this.#writeLong(block, at, asString(text));
     let to = at;
     if (length > shortCharsMax) block[to++] = 0x80 | (length >>> 8);
     block[to++] = length & 0xff;
-    // See resp/reply-buffer.ts for the figures.
-    if (length > 16) block.latin1Write(text, to, length);
-    else for (let index = 0; index < length; index++) block[to++] = text.charCodeAt(index);
+    writeBytes(block, to, text);
   }
 
   #writeLong(block: Buffer, at: number, text: string): void {
@@ -390,7 +381,7 @@ export class TextBlocks {
   }
 }
 
-function bytesFor({ length }: string): number {
+function bytesFor({ length }: ByteString): number {
   if (length <= shortCharsMax) return length + 1;
   return length > charsMax ? longRecordBytes : length + 2;
 }

@@ -4,21 +4,24 @@
 // Fields and values are reached by position: `first()`, `next(position)` until -1. The order is that in which fields were
 // added; in a table the last field takes the place of one that is removed.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import {
-  type Collection,
   type FrozenValue,
   more,
+  packedForms,
   type PartReader,
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
 import { fieldExpiriesBytes, fieldExpiryBytes } from "../collections/data-size.ts";
 import { type TextOutput, textAt, writeTextAt } from "../collections/listpack-entry.ts";
+import type { Packable } from "../collections/packed-collection.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
 import { FrozenHash } from "./frozen-hash.ts";
 import {
   bytesOfPack,
   copyOfPack,
+  emptied,
   emptyListpack,
   endOf,
   entryAt,
@@ -39,8 +42,9 @@ import { StringTable } from "../collections/string-table.ts";
 const packedFieldsMax = 512;
 const packedTextMax = 64;
 
-export class HashValue implements Collection {
+export class HashValue implements Packable {
   readonly type = "hash";
+  readonly packedForm = packedForms.hash;
   /** null when there is a table. */
   #pack: Listpack | null;
   #table: StringTable | null = null;
@@ -52,9 +56,17 @@ export class HashValue implements Collection {
     this.#pack = pack;
   }
 
-  /** All that the hash is, not to be changed; null when there is a table or a deadline. */
-  get pack(): Listpack | null {
+  get packed(): Listpack | null {
     return this.#deadlines === null ? this.#pack : null;
+  }
+
+  load(bytes: Buffer, length: number): void {
+    this.#pack = length === 0 ? emptied(bytes) : bytes;
+    this.#table = this.#deadlines = this.#frozen = null;
+  }
+
+  release(bytes: Buffer): void {
+    if (this.#pack === bytes) this.#pack = copyOfPack(bytes);
   }
 
   get encoding(): "listpack" | "listpackex" | "hashtable" {
@@ -93,7 +105,7 @@ export class HashValue implements Collection {
   }
 
   /** The position of `field`; -1 when it is not there. */
-  positionOf(field: string): number {
+  positionOf(field: ByteString): number {
     if (this.#pack === null) return this.#table!.positionOf(field);
     return findEntry(this.#pack, field, firstEntry, 2);
   }
@@ -104,7 +116,7 @@ export class HashValue implements Collection {
   }
 
   /** True when the field is new. Its deadline stays. */
-  set(field: string, value: string): boolean {
+  set(field: ByteString, value: ByteString): boolean {
     if (this.#pack !== null && (field.length > packedTextMax || value.length > packedTextMax)) this.#unpack();
     if (this.#pack === null) {
       const table = this.#table!;
@@ -261,7 +273,7 @@ export class HashValue implements Collection {
     return hash;
   }
 
-  #setInPack(pack: Listpack, position: number, field: string, value: string): void {
+  #setInPack(pack: Listpack, position: number, field: ByteString, value: ByteString): void {
     if (position >= 0) {
       this.#pack = replaceEntry(pack, nextEntry(pack, position), value);
       return;

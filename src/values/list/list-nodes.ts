@@ -1,5 +1,6 @@
 // The nodes of a list (list-value.ts), and a walk over them that makes no string of what it only passes.
 
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import {
   isSought,
   isSoughtString,
@@ -44,15 +45,13 @@ export function elementBytesOf(node: Node): number {
   return typeof node === "string" ? node.length : bytesOfPack(node) - packFrameBytes;
 }
 
-/** A node of its own for `text`. */
-export function nodeOf(text: string): Node {
-  if (text.length > nodeBytesMax) return text;
-  const pack = emptyListpack();
-  return insertEntry(pack, firstEntry, text);
+/** A node of its own for `text`, in the empty `pack` if one is given. */
+export function nodeOf(text: ByteString, pack: Listpack | null = null): Node {
+  return text.length > nodeBytesMax ? asString(text) : insertEntry(pack ?? emptyListpack(), firstEntry, text);
 }
 
 /** Whether `text` may go into `pack` too. */
-export function hasRoom(pack: Listpack, text: string): boolean {
+export function hasRoom(pack: Listpack, text: ByteString): boolean {
   return bytesOfPack(pack) + bytesOfEntry(text) <= nodeBytesMax;
 }
 

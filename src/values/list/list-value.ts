@@ -1,15 +1,17 @@
 // A list: byte strings in a row, in listpacks of up to 8 kB each (Redis' quicklist). Both ends are O(1), whatever the length; an
 // index is found by the counts of the nodes. A text too long for a node stands alone in the row.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import {
-  type Collection,
   more,
+  packedForms,
   type PartReader,
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
 import { nodeBytes } from "../collections/data-size.ts";
+import type { Packable } from "../collections/packed-collection.ts";
 import {
   distancesTo,
   elementBytesOf,
@@ -26,11 +28,12 @@ import {
   packFrameBytes,
   writeElements,
 } from "./list-nodes.ts";
-import { soughtText, textAt, type TextOutput } from "../collections/listpack-entry.ts";
+import { soughtText, textAt, type TextOutput, writeTextAt } from "../collections/listpack-entry.ts";
 import {
   bytesOfPack,
   checkedListpack,
   copyOfPack,
+  emptied,
   endOf,
   entryAt,
   entryCount,
@@ -42,8 +45,9 @@ import {
   replaceEntry,
 } from "../collections/listpack.ts";
 
-export class ListValue implements Collection {
+export class ListValue implements Packable {
   readonly type = "list";
+  readonly packedForm = packedForms.list;
   #nodes: Node[] = [];
   #size = 0;
   /** The sum of `elementBytesOf` all nodes. */
@@ -51,20 +55,27 @@ export class ListValue implements Collection {
   /** Redis would have begun a quicklist, and not gone back: what OBJECT ENCODING tells. */
   #isLong = false;
   #visits = 0;
+  /** The empty pack that `load` has left for the first element. */
+  #firstPack: Listpack | null = null;
 
-  /** A list of the elements in `pack`, which is its own from now on. */
-  static of(pack: Listpack): ListValue {
-    const list = new ListValue();
-    list.#nodes.push(pack);
-    list.#size = entryCount(pack);
-    list.#elementBytes = elementBytesOf(pack);
-    return list;
-  }
-
-  /** All that the list is, not to be changed; null when it is more than a listpack. */
-  get pack(): Listpack | null {
+  get packed(): Listpack | null {
     const node = this.#nodes.length === 1 && !this.#isLong ? this.#nodes[0] : undefined;
     return typeof node === "object" ? node : null;
+  }
+
+  load(bytes: Buffer, length: number): void {
+    while (this.#nodes.length > 0) this.#nodes.pop();
+    if (length > 0) this.#nodes.push(bytes);
+    this.#firstPack = length > 0 ? null : emptied(bytes);
+    this.#size = entryCount(bytes);
+    this.#elementBytes = elementBytesOf(bytes);
+    this.#isLong = false;
+  }
+
+  release(bytes: Buffer): void {
+    const at = this.#nodes.indexOf(bytes);
+    if (at >= 0) this.#nodes[at] = copyOfPack(bytes);
+    this.#firstPack = null;
   }
 
   get encoding(): "listpack" | "quicklist" {
@@ -85,7 +96,7 @@ export class ListValue implements Collection {
   }
 
   get dataBytes(): number {
-    return this.#elementBytes + (this.pack === null ? this.#nodes.length * nodeBytes : packFrameBytes);
+    return this.#elementBytes + (this.packed === null ? this.#nodes.length * nodeBytes : packFrameBytes);
   }
 
   /**
@@ -96,7 +107,8 @@ export class ListValue implements Collection {
     if (!this.#isLong) this.#isLong = packFrameBytes + this.#elementBytes + bytes > nodeBytesMax;
   }
 
-  pushFront(text: string): void {
+  pushFront(text: ByteString): void {
+    if (this.#size === 0) return this.pushBack(text);
     this.#size += 1;
     const node = this.#nodes[0];
     if (typeof node === "object" && hasRoom(node, text)) return this.#insertInto(0, firstEntry, text);
@@ -104,11 +116,11 @@ export class ListValue implements Collection {
     this.#nodes.unshift(this.#newNode(text));
   }
 
-  pushBack(text: string): void {
+  pushBack(text: ByteString): void {
     this.#size += 1;
     const last = this.#nodes.length - 1;
     if (this.#appendTo(last, text)) return;
-    this.#trim(last);
+    if (last >= 0) this.#trim(last);
     this.#nodes.push(this.#newNode(text));
   }
 
@@ -127,6 +139,15 @@ export class ListValue implements Collection {
     const text = typeof node === "string" ? node : textAt(node, previousEntry(node, endOf(node)));
     this.#removeFrom(last, lengthOf(node) - 1, 1);
     return text;
+  }
+
+  /** Writes the first or the last element and removes it, without making a string of it. The list is not empty. */
+  popTo(output: TextOutput, fromBack: boolean): void {
+    const nodeIndex = fromBack ? this.#nodes.length - 1 : 0;
+    const node = this.#nodes[nodeIndex]!;
+    if (typeof node === "string") output.bulk(node);
+    else writeTextAt(node, fromBack ? previousEntry(node, endOf(node)) : firstEntry, output);
+    this.#removeFrom(nodeIndex, fromBack ? lengthOf(node) - 1 : 0, 1);
   }
 
   /** The element at `index`, which is in `[0, size)`. */
@@ -271,15 +292,15 @@ export class ListValue implements Collection {
   }
 
   /** Puts `text` behind the elements of a node; false when there is no such node, or no room in it. */
-  #appendTo(nodeIndex: number, text: string): boolean {
-    const node = this.#nodes[nodeIndex];
+  #appendTo(nodeIndex: number, text: ByteString): boolean {
+    const node = nodeIndex < 0 ? undefined : this.#nodes[nodeIndex];
     if (typeof node !== "object" || !hasRoom(node, text)) return false;
     this.#insertInto(nodeIndex, endOf(node), text);
     return true;
   }
 
   /** Inserts `text` at `offset` of a node that is a pack. */
-  #insertInto(nodeIndex: number, offset: number, text: string): void {
+  #insertInto(nodeIndex: number, offset: number, text: ByteString): void {
     const pack = this.#nodes[nodeIndex] as Listpack;
     this.#replaceNode(nodeIndex, elementBytesOf(pack), insertEntry(pack, offset, text));
   }
@@ -291,8 +312,9 @@ export class ListValue implements Collection {
   }
 
   /** A node for `text`, which the caller adds to the others. */
-  #newNode(text: string): Node {
-    const node = nodeOf(text);
+  #newNode(text: ByteString): Node {
+    const node = nodeOf(text, this.#firstPack);
+    this.#firstPack = null;
     this.#elementBytes += elementBytesOf(node);
     return node;
   }
@@ -305,7 +327,7 @@ export class ListValue implements Collection {
 
   /** Redis goes back to a listpack only when half of one is enough. */
   #noteShrinking(): void {
-    const [node] = this.#nodes;
+    const node = this.#nodes[0];
     if (this.#nodes.length === 1 && typeof node === "object" && bytesOfPack(node) <= nodeBytesMax / 2)
       this.#isLong = false;
   }
@@ -321,7 +343,8 @@ export class ListValue implements Collection {
       left -= lengthOf(nodes[end]!);
       this.#elementBytes -= elementBytesOf(nodes[end]!);
     }
-    if (end > at) nodes.splice(at, end - at);
+    if (end === at + 1 && end === nodes.length) nodes.pop();
+    else if (end > at) nodes.splice(at, end - at);
     if (left > 0) this.#cut(at, 0, left);
     this.#joinWithNext(at);
     this.#joinWithNext(at - 1);
@@ -338,9 +361,8 @@ export class ListValue implements Collection {
 
   /** Joins a node and the next when they are small enough; there may be neither. */
   #joinWithNext(nodeIndex: number): void {
-    const node = this.#nodes[nodeIndex];
-    const next = this.#nodes[nodeIndex + 1];
-    const both = node === undefined || next === undefined ? null : joinedNode(node, next);
+    if (nodeIndex < 0 || nodeIndex + 1 >= this.#nodes.length) return;
+    const both = joinedNode(this.#nodes[nodeIndex]!, this.#nodes[nodeIndex + 1]!);
     if (both !== null) this.#nodes.splice(nodeIndex, 2, both);
   }
 

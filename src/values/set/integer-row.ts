@@ -4,53 +4,120 @@
 //
 // In a set of ten numbers of six digits each takes three bytes, where a listpack has five.
 
-/** Bigints only for those beyond 2^53. */
-export type Integers = (number | bigint)[];
+/** A bigint only beyond 2^53. */
+export type Integer = number | bigint;
 
 const headBytes = 1;
-/** What the runtime writes as a number; wider ones are bigints. */
+/** Wider integers are written as bigints. */
 const numberBytesMax = 6;
 const widestBytes = 8;
 
-/** How many bytes the row of `integers` has, which are ascending. O(1). */
-export function integerRowBytes(integers: Readonly<Integers>): number {
-  return headBytes + integers.length * widthOf(integers);
+/** Has space for no integer, so it is never written to. */
+const emptyRow = Buffer.alloc(headBytes, 1);
+
+export class IntegerRow {
+  /** The row, and free space behind it. */
+  bytes: Buffer = emptyRow;
+  size = 0;
+
+  /** How many of `bytes` are in use. */
+  get usedBytes(): number {
+    return headBytes + this.size * this.bytes[0]!;
+  }
+
+  /** Becomes the row in the first `length` bytes of `bytes`, or an empty one if that is 0. */
+  load(bytes: Buffer, length: number): void {
+    if (length === 0) bytes[0] = 1;
+    this.bytes = bytes;
+    this.size = length === 0 ? 0 : (length - headBytes) / bytes[0]!;
+  }
+
+  copy(): IntegerRow {
+    const copy = new IntegerRow();
+    copy.bytes = resized(this.bytes, this.usedBytes, this.usedBytes);
+    copy.size = this.size;
+    return copy;
+  }
+
+  /** `place` is in `[0, size)`. */
+  at(place: number): Integer {
+    return read(this.bytes, place, this.bytes[0]!);
+  }
+
+  /** The place of `integer`, or where it belongs. */
+  placeOf(integer: Integer): number {
+    let low = 0;
+    let high = this.size;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.at(middle) < integer) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** `place` is the `placeOf` an integer that is not in the row. */
+  insert(place: number, integer: Integer): void {
+    const width = Math.max(this.bytes[0]!, widthOf(integer));
+    const neededBytes = headBytes + (this.size + 1) * width;
+    if (neededBytes > this.bytes.length)
+      this.bytes = resized(this.bytes, this.usedBytes, neededBytes + (neededBytes >>> 1));
+    this.#setWidth(width);
+    const from = headBytes + place * width;
+    this.bytes.copyWithin(from + width, from, this.usedBytes);
+    write(this.bytes, place, width, integer);
+    this.size++;
+  }
+
+  removeAt(place: number): void {
+    const width = this.bytes[0]!;
+    const from = headBytes + place * width;
+    this.bytes.copyWithin(from, from + width, this.usedBytes);
+    this.size--;
+    this.#setWidth(this.size === 0 ? 1 : Math.max(widthOf(this.at(0)), widthOf(this.at(this.size - 1))));
+  }
+
+  /** Rewrites the integers in place, in the order in which none is overwritten before it is read. */
+  #setWidth(width: number): void {
+    const { bytes, size } = this;
+    const old = bytes[0]!;
+    if (width === old) return;
+    for (let step = 0; step < size; step++) {
+      const place = width > old ? size - 1 - step : step;
+      write(bytes, place, width, read(bytes, place, old));
+    }
+    bytes[0] = width;
+  }
 }
 
-/** `integers`, which are ascending, as a row. */
-export function integerRow(integers: Readonly<Integers>): Buffer {
-  const width = widthOf(integers);
-  const row = Buffer.allocUnsafeSlow(headBytes + integers.length * width);
-  let at = row.writeUInt8(width, 0);
-  for (const integer of integers)
-    at =
-      width === widestBytes
-        ? row.writeBigInt64LE(BigInt(integer), at)
-        : row.writeIntLE(Number(integer), at, width);
-  return row;
+function read(bytes: Buffer, place: number, width: number): Integer {
+  const from = headBytes + place * width;
+  if (width === widestBytes) {
+    const wide = bytes.readBigInt64LE(from);
+    return Number.isSafeInteger(Number(wide)) ? Number(wide) : wide;
+  }
+  let value = (bytes[from + width - 1]! << 24) >> 24;
+  for (let at = from + width - 2; at >= from; at--) value = value * 0x100 + bytes[at]!;
+  return value;
 }
 
-/** What {@link integerRow} was given. */
-export function integersIn(row: Buffer): Integers {
-  const width = row[0]!;
-  const integers: Integers = [];
-  for (let at = headBytes; at < row.length; at += width)
-    integers.push(width === widestBytes ? wideIntegerAt(row, at) : row.readIntLE(at, width));
-  return integers;
+function write(bytes: Buffer, place: number, width: number, integer: Integer): void {
+  const from = headBytes + place * width;
+  if (width === widestBytes) bytes.writeBigInt64LE(BigInt(integer), from);
+  else
+    for (let at = from, rest = Number(integer); at < from + width; at++, rest = Math.floor(rest / 0x100))
+      bytes[at] = rest & 0xff;
 }
 
-function wideIntegerAt(row: Buffer, at: number): number | bigint {
-  const value = row.readBigInt64LE(at);
-  const number = Number(value);
-  return Number.isSafeInteger(number) ? number : value;
-}
-
-/** So many bytes hold the first and the last, and with them all between. */
-function widthOf(integers: Readonly<Integers>): number {
-  const first = integers[0] ?? 0;
-  const last = integers[integers.length - 1] ?? 0;
+function widthOf(integer: Integer): number {
   let width = 1;
-  for (let limit = 0x80; first < -limit || last >= limit; limit *= 0x100)
+  for (let limit = 0x80; integer < -limit || integer >= limit; limit *= 0x100)
     if (++width > numberBytesMax) return widestBytes;
   return width;
+}
+
+function resized(bytes: Buffer, usedBytes: number, length: number): Buffer {
+  const copy = Buffer.allocUnsafeSlow(length);
+  bytes.copy(copy, 0, 0, usedBytes);
+  return copy;
 }

@@ -4,20 +4,24 @@
 // Members are reached by position: `first()`, `next(position)` until -1. Integers are in ascending order, others in that in
 // which they were added; in a table the last member takes the place of one that is removed.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import {
-  type Collection,
   type FrozenValue,
   more,
+  type PackedForm,
+  packedForms,
   type PartReader,
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
-import { integerRowBytes, type Integers } from "./integer-row.ts";
-import { textAt, type TextOutput, writeTextAt } from "../collections/listpack-entry.ts";
+import type { Packable } from "../collections/packed-collection.ts";
+import { IntegerRow } from "./integer-row.ts";
+import { textAt, type TextOutput, writeDigits, writeTextAt } from "../collections/listpack-entry.ts";
 import {
   bytesOfPack,
   copyOfPack,
+  emptied,
   emptyListpack,
   endOf,
   entryAt,
@@ -29,6 +33,7 @@ import {
   type Listpack,
   nextEntry,
   removeEntries,
+  workspaceBytes,
 } from "../collections/listpack.ts";
 import { readPack, writePack } from "../collections/pack-parts.ts";
 import { StringTable } from "../collections/string-table.ts";
@@ -38,41 +43,45 @@ const integersMax = 512;
 const packedMembersMax = 128;
 const packedTextMax = 64;
 
-export class SetValue implements Collection {
+export class SetValue implements Packable {
   readonly type = "set";
   /** One of the three is not null. */
-  #integers: Integers | null = [];
+  #integers: IntegerRow | null = new IntegerRow();
   #pack: Listpack | null = null;
   #table: StringTable | null = null;
+  /** For the next `load`, while the set has another form. */
+  #spareRow: IntegerRow | null = null;
 
   /** An empty set that begins as a listpack: integers stay in the order in which they are added as well. */
   static packed(): SetValue {
-    return SetValue.of(emptyListpack());
-  }
-
-  /** A set of the members in `pack`, which is its own from now on. */
-  static of(pack: Listpack): SetValue {
     const set = new SetValue();
     set.#integers = null;
-    set.#pack = pack;
+    set.#pack = emptyListpack();
     return set;
   }
 
-  /** A set of the ascending `integers`, which are its own from now on. */
-  static ofIntegers(integers: Integers): SetValue {
-    const set = new SetValue();
-    set.#integers = integers;
-    return set;
+  get packedForm(): PackedForm {
+    return this.#integers === null ? packedForms.set : packedForms.integers;
   }
 
-  /** All that the set is, not to be changed; null when it is no listpack. */
-  get pack(): Listpack | null {
-    return this.#pack;
+  get packed(): Buffer | null {
+    return this.#integers === null ? this.#pack : this.#integers.bytes;
   }
 
-  /** All that the set is, ascending and not to be changed; null when it has another form. */
-  get integers(): Readonly<Integers> | null {
-    return this.#integers;
+  load(bytes: Buffer, length: number, form: PackedForm): void {
+    const row = this.#integers ?? this.#spareRow ?? new IntegerRow();
+    const isRow = length === 0 || form === packedForms.integers;
+    if (isRow) row.load(bytes, length);
+    this.#integers = isRow ? row : null;
+    this.#spareRow = row;
+    this.#pack = isRow ? null : bytes;
+    this.#table = null;
+  }
+
+  release(bytes: Buffer): void {
+    if (this.#pack === bytes) this.#pack = copyOfPack(bytes);
+    if (this.#integers?.bytes === bytes) this.#integers = this.#integers.copy();
+    this.#spareRow = null;
   }
 
   get encoding(): "intset" | "listpack" | "hashtable" {
@@ -81,7 +90,7 @@ export class SetValue implements Collection {
   }
 
   get size(): number {
-    if (this.#integers !== null) return this.#integers.length;
+    if (this.#integers !== null) return this.#integers.size;
     return this.#pack === null ? this.#table!.size : entryCount(this.#pack);
   }
 
@@ -90,7 +99,7 @@ export class SetValue implements Collection {
   }
 
   get dataBytes(): number {
-    if (this.#integers !== null) return integerRowBytes(this.#integers);
+    if (this.#integers !== null) return this.#integers.usedBytes;
     return this.#pack === null ? this.#table!.dataBytes : bytesOfPack(this.#pack);
   }
 
@@ -103,7 +112,7 @@ export class SetValue implements Collection {
    * To be called before `count` members are added in one go, `first` before the others: takes the form that Redis gives so
    * many, were they different.
    */
-  expect(count: number, first: string): void {
+  expect(count: number, first: ByteString): void {
     if (count <= packedMembersMax || this.#table !== null) return;
     const takesIntegers = this.#integers !== null && (this.size > 0 || parseInteger(first) !== null);
     if (count > integersMax || !takesIntegers) this.#becomeTable();
@@ -123,12 +132,12 @@ export class SetValue implements Collection {
     this.#table = null;
   }
 
-  has(member: string): boolean {
+  has(member: ByteString): boolean {
     return this.#positionOf(member) >= 0;
   }
 
   /** False when it was there. */
-  add(member: string): boolean {
+  add(member: ByteString): boolean {
     if (this.#integers !== null) return this.#addToIntegers(this.#integers, member);
     if (this.#pack !== null) {
       if (this.#positionOf(member) >= 0) return false;
@@ -151,7 +160,7 @@ export class SetValue implements Collection {
   }
 
   deleteAt(position: number): void {
-    if (this.#integers !== null) this.#integers.splice(position, 1);
+    if (this.#integers !== null) this.#integers.removeAt(position);
     else if (this.#pack !== null) this.#pack = removeEntries(this.#pack, position, 1);
     else this.#table!.deleteAt(position);
   }
@@ -173,20 +182,20 @@ export class SetValue implements Collection {
   }
 
   memberAt(position: number): string {
-    if (this.#integers !== null) return String(this.#integers[position]);
+    if (this.#integers !== null) return String(this.#integers.at(position));
     return this.#pack === null ? this.#table!.at(position) : textAt(this.#pack, position);
   }
 
-  /** Writes the member at `position`, without making a string of it unless it is an integer. */
+  /** Writes the member at `position`, without making a string of it. */
   writeMember(position: number, output: TextOutput): void {
     if (this.#pack !== null) writeTextAt(this.#pack, position, output);
     else if (this.#integers === null) this.#table!.writeAt(position, output);
-    else output.bulk(String(this.#integers[position]));
+    else writeDigits(this.#integers.at(position), output);
   }
 
   copy(): SetValue {
     const copy = new SetValue();
-    copy.#integers = this.#integers?.slice() ?? null;
+    copy.#integers = this.#integers?.copy() ?? null;
     copy.#pack = this.#pack && copyOfPack(this.#pack);
     copy.#table = this.#table?.copy() ?? null;
     return copy;
@@ -233,32 +242,36 @@ export class SetValue implements Collection {
     return set;
   }
 
-  #positionOf(member: string): number {
+  #positionOf(member: ByteString): number {
     if (this.#pack !== null) return findEntry(this.#pack, member, firstEntry, 1);
     if (this.#integers === null) return this.#table!.positionOf(member);
     const integer = parseInteger(member);
     if (integer === null) return -1;
-    const place = placeOf(this.#integers, integer);
-    return this.#integers[place] === integer ? place : -1;
+    const place = this.#integers.placeOf(integer);
+    return place < this.#integers.size && this.#integers.at(place) === integer ? place : -1;
   }
 
-  #addToIntegers(integers: Integers, member: string): boolean {
+  #addToIntegers(integers: IntegerRow, member: ByteString): boolean {
     const integer = parseInteger(member);
     if (integer === null) {
-      if (integers.length < packedMembersMax && member.length <= packedTextMax) this.#becomePack(integers);
+      if (integers.size < packedMembersMax && member.length <= packedTextMax) this.#becomePack(integers);
       else this.#becomeTable();
       return this.add(member);
     }
-    const place = placeOf(integers, integer);
-    if (integers[place] === integer) return false;
-    integers.splice(place, 0, integer);
-    if (integers.length > integersMax) this.#becomeTable();
+    const place = integers.placeOf(integer);
+    if (place < integers.size && integers.at(place) === integer) return false;
+    integers.insert(place, integer);
+    if (integers.size > integersMax) this.#becomeTable();
     return true;
   }
 
-  #becomePack(integers: Integers): void {
-    let pack = emptyListpack();
-    for (const integer of integers) pack = insertEntry(pack, endOf(pack), String(integer));
+  #becomePack(integers: IntegerRow): void {
+    // A new set begins as an empty row, whose buffer may be one that is reused.
+    let pack =
+      integers.size === 0 && integers.bytes.length === workspaceBytes
+        ? emptied(integers.bytes)
+        : emptyListpack();
+    for (let at = 0; at < integers.size; at++) pack = insertEntry(pack, endOf(pack), String(integers.at(at)));
     this.#integers = null;
     this.#pack = pack;
   }
@@ -271,16 +284,4 @@ export class SetValue implements Collection {
     this.#pack = null;
     this.#table = table;
   }
-}
-
-/** The place of `integer` among the ascending `integers`, or where it belongs. */
-function placeOf(integers: Integers, integer: number | bigint): number {
-  let low = 0;
-  let high = integers.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (integers[middle]! < integer) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -44,9 +44,9 @@ function* readBinaryScores(input: RdbInput): Steps<SortedSetValue> {
     const member = yield* readString(input);
     const score = (yield* input.bytes(8)).readDoubleLE();
     add(set, member, score, input);
-    if (keepsSigns && set.pack !== null && Object.is(score, -0)) unsigned.push(member);
+    if (keepsSigns && set.packed !== null && Object.is(score, -0)) unsigned.push(member);
   }
-  if (set.pack === null) for (const member of unsigned) set.set(member, -0);
+  if (set.packed === null) for (const member of unsigned) set.set(member, -0);
   return set;
 }
 

@@ -14,6 +14,7 @@
 // The order depends on the members alone, never on the shape of the tree: replicas may have other shapes.
 
 import { assert } from "../../base/assert.ts";
+import { type ByteString, sortsBefore } from "../../base/byte-range.ts";
 import type { TextOutput } from "../collections/listpack-entry.ts";
 import type { TextBlocks } from "../collections/text-blocks.ts";
 
@@ -153,9 +154,9 @@ export class ScoreTree {
   }
 
   /** Adds a member that is not inside; its text lies at `address`. */
-  add(score: number, member: string, address: number): void {
+  add(score: number, member: ByteString, address: number): void {
     this.#size += 1;
-    const sibling = this.#addTo(this.#root, { score, member, address });
+    const sibling = this.#addTo(this.#root, score, member, address);
     if (sibling === null) return;
     const root = new Branch();
     this.#insertChild(root, 0, this.#root);
@@ -164,7 +165,7 @@ export class ScoreTree {
   }
 
   /** Takes out a member that is inside with this score. */
-  delete(score: number, member: string): void {
+  delete(score: number, member: ByteString): void {
     this.#size -= 1;
     this.#deleteFrom(this.#root, score, member);
     this.#lowerRoot();
@@ -187,7 +188,7 @@ export class ScoreTree {
   }
 
   /** The text of a member that is inside with this score has moved to `address`; the old bytes are still there. */
-  noteMove(score: number, member: string, address: number): void {
+  noteMove(score: number, member: ByteString, address: number): void {
     const leaf = this.#leafFor(score, member);
     leaf.addresses[this.#placeIn(leaf, score, member)] = address;
   }
@@ -196,7 +197,7 @@ export class ScoreTree {
    * How many members are before (`score`, `member`): the rank of that one if it is inside. With `member` null, how many have
    * at most this score; with "", how many have a lower one.
    */
-  countBefore(score: number, member: string | null): number {
+  countBefore(score: number, member: ByteString | null): number {
     let count = 0;
     let node = this.#root;
     while (node instanceof Branch) {
@@ -224,14 +225,14 @@ export class ScoreTree {
     if (this.#root.length === 0) this.#root = new Leaf();
   }
 
-  #leafFor(score: number, member: string): Leaf {
+  #leafFor(score: number, member: ByteString): Leaf {
     let node = this.#root;
     while (node instanceof Branch) node = node.children[childFor(node, score, member)]!;
     return node;
   }
 
   /** How many members of the leaf are before the limit. */
-  #placeIn({ scores, addresses, length }: Leaf, score: number, member: string | null): number {
+  #placeIn({ scores, addresses, length }: Leaf, score: number, member: ByteString | null): number {
     let low = 0;
     let high = length;
     while (low < high) {
@@ -246,8 +247,7 @@ export class ScoreTree {
   }
 
   /** Adds below `node`; the second half of it if it had to split. */
-  #addTo(node: Node, added: Added): Node | null {
-    const { score, member, address } = added;
+  #addTo(node: Node, score: number, member: ByteString, address: number): Node | null {
     if (node instanceof Leaf) {
       const index = this.#placeIn(node, score, member);
       node.insert(index, score, address);
@@ -257,7 +257,7 @@ export class ScoreTree {
     }
     const index = childFor(node, score, member);
     const child = node.children[index]!;
-    const sibling = this.#addTo(child, added);
+    const sibling = this.#addTo(child, score, member, address);
     node.counts[index]! += 1;
     if (sibling === null) return null;
     node.counts[index] = membersBelow(child);
@@ -265,7 +265,7 @@ export class ScoreTree {
     return node.length > branchLengthMax ? splitBranch(node) : null;
   }
 
-  #deleteFrom(node: Node, score: number, member: string): void {
+  #deleteFrom(node: Node, score: number, member: ByteString): void {
     if (node instanceof Leaf) {
       const index = this.#placeIn(node, score, member);
       const isFound = index < node.length && this.#texts.isText(node.addresses[index]!, member);
@@ -302,12 +302,6 @@ export class ScoreTree {
   }
 }
 
-interface Added {
-  readonly score: number;
-  readonly member: string;
-  readonly address: number;
-}
-
 /** Copies what is at and below `node`; `leaves` has the leaf before it, and then the last of it. */
 function copyOfNode(node: Node, leaves: { last: Leaf | null }): Node {
   if (node instanceof Branch) {
@@ -329,13 +323,15 @@ function copyOfNode(node: Node, leaves: { last: Leaf | null }): Node {
 }
 
 /** The child where the members around the limit are: the last one whose bound is before it or equal. */
-function childFor({ scores, members }: Branch, score: number, member: string | null): number {
+function childFor({ scores, members }: Branch, score: number, member: ByteString | null): number {
   let low = 1;
   let high = scores.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const isAbove =
-      score !== scores[middle]! ? score < scores[middle]! : member !== null && member < members[middle]!;
+      score !== scores[middle]!
+        ? score < scores[middle]!
+        : member !== null && sortsBefore(member, members[middle]!);
     if (isAbove) high = middle;
     else low = middle + 1;
   }

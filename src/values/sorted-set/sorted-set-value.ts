@@ -6,20 +6,28 @@
 // ZRANDMEMBER): `first()`, `next(position)` until -1; in a table that is the order in which members were added, but the last
 // takes the place of one that is removed.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import {
-  type Collection,
   type FrozenValue,
   more,
+  packedForms,
   type PartReader,
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
 import { treeBytes, treeElementBytes } from "../collections/data-size.ts";
-import { numberAt, textAt, type TextOutput, writeTextAt } from "../collections/listpack-entry.ts";
+import {
+  numberAt,
+  sortsAfterEntry,
+  textAt,
+  type TextOutput,
+  writeTextAt,
+} from "../collections/listpack-entry.ts";
 import {
   bytesOfPack,
   copyOfPack,
+  emptied,
   emptyListpack,
   endOf,
   entryAt,
@@ -34,6 +42,7 @@ import {
   removeEntries,
 } from "../collections/listpack.ts";
 import { readPack, writePack } from "../collections/pack-parts.ts";
+import type { Packable } from "../collections/packed-collection.ts";
 import { type ScoredPlace, ScoreTree } from "./score-tree.ts";
 import { StringTable } from "../collections/string-table.ts";
 
@@ -46,8 +55,9 @@ interface MemberTable {
   readonly order: ScoreTree;
 }
 
-export class SortedSetValue implements Collection {
+export class SortedSetValue implements Packable {
   readonly type = "zset";
+  readonly packedForm = packedForms.zset;
   /** null when there is a table. */
   #pack: Listpack | null;
   #table: MemberTable | null = null;
@@ -57,9 +67,17 @@ export class SortedSetValue implements Collection {
     this.#pack = pack;
   }
 
-  /** All that the set is, not to be changed; null when there is a table. */
-  get pack(): Listpack | null {
+  get packed(): Listpack | null {
     return this.#pack;
+  }
+
+  load(bytes: Buffer, length: number): void {
+    this.#pack = length === 0 ? emptied(bytes) : bytes;
+    this.#table = null;
+  }
+
+  release(bytes: Buffer): void {
+    if (this.#pack === bytes) this.#pack = copyOfPack(bytes);
   }
 
   get encoding(): "listpack" | "skiplist" {
@@ -96,12 +114,12 @@ export class SortedSetValue implements Collection {
   }
 
   /** The position of `member`; -1 when it is not there. */
-  positionOf(member: string): number {
+  positionOf(member: ByteString): number {
     if (this.#pack === null) return this.#table!.members.positionOf(member);
     return findEntry(this.#pack, member, firstEntry, 2);
   }
 
-  scoreOf(member: string): number | undefined {
+  scoreOf(member: ByteString): number | undefined {
     const position = this.positionOf(member);
     return position < 0 ? undefined : this.scoreAt(position);
   }
@@ -110,11 +128,11 @@ export class SortedSetValue implements Collection {
   set(member: string, score: number): void {
     const position = this.positionOf(member);
     if (position < 0) this.add(member, score);
-    else this.changeScore(position, score);
+    else this.changeScore(position, member, score);
   }
 
   /** Adds a member that is not inside. `score` is not NaN. */
-  add(member: string, score: number): void {
+  add(member: ByteString, score: number): void {
     if (this.#pack !== null) {
       if (member.length <= packedTextMax && this.size < packedMembersMax) {
         this.#pack = packedMember(this.#pack, member, score);
@@ -125,15 +143,13 @@ export class SortedSetValue implements Collection {
     addToTable(this.#table!, member, score);
   }
 
-  /** Gives the member at `position` another score; in a small set that moves it to another position. */
-  changeScore(position: number, score: number): void {
+  /** Gives `member`, which is at `position`, another score; in a small set that moves it to another position. */
+  changeScore(position: number, member: ByteString, score: number): void {
     if (this.#pack !== null) {
-      const member = textAt(this.#pack, position);
       this.#pack = packedMember(removeEntries(this.#pack, position, 2), member, score);
       return;
     }
     const { members, order } = this.#table!;
-    const member = members.at(position);
     order.delete(members.scoreAt(position), member);
     members.setScore(position, score);
     order.add(score, member, members.addressAt(position));
@@ -177,7 +193,10 @@ export class SortedSetValue implements Collection {
    */
   countBefore(score: number, member: string | null): number {
     if (this.#pack === null) return this.#table!.order.countBefore(score, member);
-    return placeFor(this.#pack, score, member).index;
+    const end = offsetFor(this.#pack, score, member);
+    let count = 0;
+    for (let at = firstEntry; at < end; at = nextEntry(this.#pack, nextEntry(this.#pack, at))) count++;
+    return count;
   }
 
   /** The member of rank `rank`, which is in `[0, size)`. O(log n). */
@@ -315,39 +334,43 @@ function tableOf(set: SortedSetValue): MemberTable {
   return table;
 }
 
-function addToTable({ members, order }: MemberTable, member: string, score: number): void {
+function addToTable({ members, order }: MemberTable, member: ByteString, score: number): void {
   const position = members.add(member);
   members.setScore(position, score);
   order.add(score, member, members.addressAt(position));
 }
 
-/** The first member that is not before the limit: its rank, and its offset or that of the end. */
-function placeFor(pack: Listpack, score: number, member: string | null): { index: number; offset: number } {
-  let index = 0;
+/** The offset of the first member that is not before the limit, or that of the end. */
+function offsetFor(pack: Listpack, score: number, member: ByteString | null): number {
   let offset = firstEntry;
   while (!isEnd(pack, offset)) {
     const scoreOffset = nextEntry(pack, offset);
     const here = numberAt(pack, scoreOffset);
     // The member is read only when it decides.
-    if (here > score || (here === score && member !== null && textAt(pack, offset) >= member)) break;
+    if (here > score || (here === score && member !== null && !sortsAfterEntry(pack, offset, member))) break;
     offset = nextEntry(pack, scoreOffset);
-    index += 1;
   }
-  return { index, offset };
+  return offset;
 }
 
 /** Whether a member belongs to the end, as it does in sets that are built in order. */
-function isBehindAll(pack: Listpack, score: number, member: string): boolean {
+function isBehindAll(pack: Listpack, score: number, member: ByteString): boolean {
   const lastScore = previousEntry(pack, endOf(pack));
   if (lastScore < 0) return true;
   const highest = numberAt(pack, lastScore);
-  return score > highest || (score === highest && member > textAt(pack, previousEntry(pack, lastScore)));
+  return (
+    score > highest || (score === highest && sortsAfterEntry(pack, previousEntry(pack, lastScore), member))
+  );
 }
 
 /** `pack` with a member more, in its place. */
-function packedMember(pack: Listpack, member: string, score: number): Listpack {
-  const offset = isBehindAll(pack, score, member) ? endOf(pack) : placeFor(pack, score, member).offset;
+function packedMember(pack: Listpack, member: ByteString, score: number): Listpack {
+  const offset = isBehindAll(pack, score, member) ? endOf(pack) : offsetFor(pack, score, member);
   const larger = insertEntry(pack, offset, member);
   // Redis writes integral scores as integers, and with them -0 as 0.
-  return insertEntry(larger, nextEntry(larger, offset), score === 0 ? "0" : formatDouble(score));
+  return insertEntry(
+    larger,
+    nextEntry(larger, offset),
+    Number.isSafeInteger(score) ? score + 0 : formatDouble(score),
+  );
 }

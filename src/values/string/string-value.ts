@@ -2,6 +2,7 @@
 // and needs no parsing when it is counted up. One whose bytes are changed in place (SETBIT, SETRANGE, PFADD) is a
 // buffer, so that a change costs as much as what it changes and not as much as the string. Any other is a byte string.
 
+import { asString, type ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 
 /** A byte string (one char per byte), or a safe integer that stands for its decimal digits. */
@@ -19,6 +20,14 @@ export function stringOf(value: StringValue): string {
 export function storedString(bytes: string): StoredString {
   const integer = parseSafeInteger(bytes);
   return integer === null ? bytes : integer;
+}
+
+/** A longer value is kept as a string, which replies and snapshots refer to without copying it. */
+export const copiedBytesMax = 1024 * 1024 - 1;
+
+/** As {@link storedString} for an argument. The keyspace copies a range. */
+export function storedArgument(bytes: ByteString): StoredString | ByteRange {
+  return bytes.length > copiedBytesMax ? asString(bytes) : (parseSafeInteger(bytes) ?? bytes);
 }
 
 /** How many bytes a string value has. */

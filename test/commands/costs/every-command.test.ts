@@ -137,7 +137,7 @@ test("a replica that was loaded from a snapshot, has served reads and is writing
           nowMs: startMs,
         });
     }
-    other.keyspace.defragment(true);
+    other.keyspace.defragment();
     other.keyspace.freeze();
     const [expected, charged] = [replica, other].map((each) => chargesOf(each, [...commands, ...commands]));
     expect({ text, charges: charged }).toEqual({ text, charges: expected });

@@ -76,7 +76,7 @@ function runHistory(group, seed, levelAt) {
       const [reply, otherReply] = [steady, restarted].map((each) => each.apply(index, levelAt(index), call));
       // Access times are each node's own.
       if (!/^object$/i.test(args[0])) expect(otherReply).toBe(reply);
-      if (random.below(4) === 0) restarted.keyspace.defragment(true);
+      if (random.below(4) === 0) restarted.keyspace.defragment();
       expect(restarted.keyspace.dataBytes).toBe(steady.keyspace.dataBytes);
       if (random.below(commandsPerCheck) > 0 && index < count) continue;
       restarted.restart();

@@ -10,6 +10,7 @@ import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { errors } from "../../../src/resp/errors.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
+import { viewsFor } from "../../support/argument-views.ts";
 import type { Args, Target } from "./target.ts";
 
 /** As all nodes of a cluster have it by now. */
@@ -32,7 +33,7 @@ export class InProcessTarget implements Target {
 
   /** What a node does when nobody asks for anything. */
   defragment(): void {
-    while (this.keyspace.defragment(true));
+    while (this.keyspace.defragment());
   }
 
   exchange(commands: readonly Args[]): Promise<readonly string[]> {
@@ -67,7 +68,13 @@ export class InProcessTarget implements Target {
     if (found.kind === "error") return this.#reply.error(found.text);
     if (found.command.scope !== "data") throw new Error(`no data command: ${found.fullName}`);
     const { command } = found;
-    const call = { command, args, dbIndex: this.#dbIndex, caller };
+    const call = {
+      command,
+      args,
+      views: viewsFor(command, args, this.#index),
+      dbIndex: this.#dbIndex,
+      caller,
+    };
     // No logged command may read an index.
     if (command.group === "search" && !found.isWrite)
       return void this.#execution.read(call, this.#reply, { nowMs: Date.now() });

@@ -1,7 +1,8 @@
 // When effects are derived, in which order, and how they are grouped.
 
+import type { ArgumentViews } from "../../../src/base/argument-views.ts";
+import { viewsOf } from "../../support/argument-views.ts";
 import { expect, test } from "bun:test";
-import { ValueBytes } from "../../../src/base/value-bytes.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { DataCommand } from "../../../src/engine/command.ts";
 import { stepBytesMax } from "../../../src/engine/effects/recorder.ts";
@@ -26,10 +27,10 @@ function recording(...lines: readonly string[]): { h: CommandHarness; log: Effec
   return { h, log: new EffectLog(h.effects) };
 }
 
-function runOnce(command: DataCommand, args: readonly string[], value: ValueBytes | null): string[] {
+function runOnce(command: DataCommand, args: readonly string[], views: ArgumentViews | null): string[] {
   const execution = new Execution(new Keyspace(databaseCount), table);
   const log = new EffectLog(execution.effects);
-  execution.run({ command, args, value, dbIndex: 0, caller: nobody }, noReply);
+  execution.run({ command, args, views, dbIndex: 0, caller: nobody }, noReply);
   return log.takeSteps();
 }
 
@@ -49,13 +50,13 @@ test("effects are derived only while a consumer wants them", () => {
 });
 
 test("a value that comes as bytes is in the effect", () => {
-  const value = new ValueBytes(Buffer.from("v".repeat(30)), 0, 30, 2);
-  expect(runOnce(set, ["SET", "k", ""], value)).toEqual([`SET k ${"v".repeat(30)}`]);
+  expect(runOnce(set, [], viewsOf(["SET", "k", "v".repeat(30)]))).toEqual([`SET k ${"v".repeat(30)}`]);
 });
 
 test("a command that stops at a full collection has its keys rebuilt", () => {
   const interrupted: DataCommand = {
     ...set,
+    runOnBytes: undefined,
     run({ db }) {
       db.set("k", "half");
       throw new CollectionFullError();

@@ -1,13 +1,16 @@
 // A peer whose machine does not answer at all: connections to it neither come about nor fail.
 
+import { until } from "../../support/until.ts";
 import { expect } from "bun:test";
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
 /** More than the kernel keeps for a process that accepts none. */
 const connectionsMax = 600;
+/** Three channels to each of two peers, and three from each. */
+const linkCount = 12;
 
 scenario("attempts to reach a silent peer leave no descriptors behind", 60, async (place) => {
   const flags = ["--connection-timeout", "50", "--response-timeout", "200"];
@@ -15,6 +18,8 @@ scenario("attempts to reach a silent peer leave no descriptors behind", 60, asyn
   const leader = await cluster.leader();
   const [silent] = cluster.others(leader);
   const client = await leader.connect();
+  // With these timeouts, a busy machine may need several attempts for a link.
+  await until("all links of the leader", () => linksOf(leader, cluster.others(leader)) === linkCount);
   const before = descriptorsOf(leader);
   silent!.pause();
   await fill(silent!.port);
@@ -44,6 +49,22 @@ async function fill(port: number): Promise<void> {
 
 function descriptorsOf(node: VlotProcess): number {
   return readdirSync(`/proc/${node.pid}/fd`).length;
+}
+
+/** Connections between `node` and `peers` that both sides have accepted. */
+function linksOf(node: VlotProcess, peers: readonly VlotProcess[]): number {
+  const theirs = new Set(peers.flatMap(connectionsOf).map(([local, remote]) => `${remote} ${local}`));
+  return connectionsOf(node).filter(([local, remote]) => theirs.has(`${local} ${remote}`)).length;
+}
+
+/** The local and the remote address of each of its TCP sockets. */
+function connectionsOf({ pid }: VlotProcess): (readonly [string, string])[] {
+  const { stdout } = Bun.spawnSync(["ls", "-l", `/proc/${pid}/fd`]);
+  return readFileSync(`/proc/${pid}/net/tcp`, "latin1")
+    .split("\n")
+    .map((line) => line.trim().split(/\s+/))
+    .filter((fields) => stdout.includes(`socket:[${fields[9]}]`))
+    .map((fields) => [fields[1]!, fields[2]!]);
 }
 
 /** Attempts to connect to another node that failed. */

@@ -14,9 +14,9 @@ test("memory of a database that was emptied comes back piece by piece, without a
     },
   };
   const defragmentation = new Defragmentation(clock, () => keyspace);
-  defragmentation.tick(false);
+  defragmentation.tick();
   // One more tick changes nothing while it is at work.
-  defragmentation.tick(false);
+  defragmentation.tick();
   let steps = 0;
   for (; pending.length > 0; steps++) {
     expect(pending).toHaveLength(1);

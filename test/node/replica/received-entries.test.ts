@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { batchProblem } from "../../../src/node/requests/batch.ts";
+import { batchProblem } from "../../../src/node/requests/batch-reader.ts";
 import { readEntries } from "../../../src/node/replica/received-entries.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import type { AppendEntries } from "../../../src/raft/types.ts";
@@ -97,16 +97,15 @@ describe("readEntries()", () => {
 
 test("batchProblem() finds every cut and bears every byte", () => {
   const body = Buffer.concat([batchOf(0, ["SET", "k", "v"]), batchOf(3, ["DEL", "a", "b"]).subarray(1)]);
-  const yes = (): boolean => true;
-  expect(batchProblem(body, yes)).toBeNull();
+  expect(batchProblem(body, commands)).toBeNull();
   const wholeAt = [1, batchOf(0, ["SET", "k", "v"]).length];
   for (let length = 0; length < body.length; length++)
-    expect(batchProblem(body.subarray(0, length), yes) === null).toBe(wholeAt.includes(length));
+    expect(batchProblem(body.subarray(0, length), commands) === null).toBe(wholeAt.includes(length));
   for (let at = 0; at < body.length; at++) {
     for (const byte of [0, 1, 2, 0x7f, 0xff]) {
       const changed = Buffer.from(body);
       changed[at] = byte;
-      batchProblem(changed, yes);
+      batchProblem(changed, commands);
     }
   }
 });

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { nobody } from "../../../src/engine/call.ts";
-import { BatchBuilder, forEachCommand } from "../../../src/node/requests/batch.ts";
+import { BatchBuilder } from "../../../src/node/requests/batch.ts";
+import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
 
 const headerBytes = 48;
 

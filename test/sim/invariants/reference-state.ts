@@ -6,7 +6,7 @@
 
 import type { CommandTable } from "../../../src/engine/table.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { forEachCommand } from "../../../src/node/requests/batch.ts";
+import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
 import type { LoadedState } from "../../../src/node/replica/state-loader.ts";
 import { planForSkips, type Skip } from "../../../src/node/replica/skipped-commands.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";

@@ -353,8 +353,8 @@ const sessions: readonly Mutant[] = [
     edits: [
       {
         file: "node/replica/state-machine.ts",
-        find: "if (origin === null || passed === null || origin.node !== passed.node) {",
-        replace: "if (origin === null || passed === null || origin.node === passed.node) {",
+        find: "passed !== null && originNode === passed.node",
+        replace: "passed !== null && originNode !== passed.node",
       },
     ],
   },

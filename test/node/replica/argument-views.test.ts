@@ -1,8 +1,8 @@
-// A value that stays bytes gives the same entry and the same state as a string.
+// Arguments that stay bytes give the same state as strings.
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { argumentsOf, takeArguments, valueBytesMax, valueBytesMin } from "../../../src/base/value-bytes.ts";
+import { copiedBytesMax } from "../../../src/values/string/string-value.ts";
 import { nobody } from "../../../src/engine/call.ts";
 import { limitsArgs } from "../../../src/commands/server/limits.ts";
 import { featureLevel } from "../../../src/base/version.ts";
@@ -10,13 +10,10 @@ import { keyspaceChunks, stateDigest } from "../../../src/keyspace/snapshots/sna
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { BatchBuilder } from "../../../src/node/requests/batch.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
-import { encodeRequests } from "../../../src/resp/request-encoder.ts";
-import { RequestParser } from "../../../src/resp/request-parser.ts";
-import { cutAtRandom } from "../../resp/cuts.ts";
 import { commands } from "../recording-requester.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const lengths = [0, 20, valueBytesMin, 128, 3063, 3064, 4087, 4088, 4095, 4096, 4096, 70_000];
+const lengths = [0, 20, 21, 64, 65, 128, 3063, 3064, 4087, 4088, 4095, 4096, 4096, 70_000];
 const keys = ["a", "b", "c", "n".repeat(1024), "n".repeat(1025)];
 const shapes = [
   (key, value) => ["SET", key, value],
@@ -28,6 +25,12 @@ const shapes = [
   (key, value) => ["SETEX", key, "100", value],
   (key, value) => ["psetex", key, "100000", value],
   (key, value) => ["HSET", key, "field", value],
+  (key, value) => ["HSET", key, value, "1"],
+  (key, value) => ["LPUSH", key, value, "-12"],
+  (key) => ["RPOP", key, "2"],
+  (key, value) => ["SADD", key, value.slice(0, 2), value],
+  (key, value) => ["ZADD", key, "1.5", value, "1.5", value.slice(0, 2)],
+  (key, value) => ["RPUSH", key, ...Array(70).fill(value.slice(0, 9))],
   (key) => ["APPEND", key, "!"],
   (key) => ["INCR", key],
   (key) => ["DEL", key],
@@ -38,7 +41,7 @@ const sizeOf = (chunks) => [...chunks].reduce((sum, { length }) => sum + length,
 function randomCommands(random, count) {
   const pick = (items) => items[random.below(items.length)];
   return Array.from({ length: count }, () => {
-    const length = random.below(60) === 0 ? valueBytesMax + random.below(2) : pick(lengths);
+    const length = random.below(60) === 0 ? copiedBytesMax + random.below(2) : pick(lengths);
     return pick(shapes)(pick(keys), `${random.below(1000)}\xff\r\n`.repeat(length).slice(0, length));
   });
 }
@@ -66,35 +69,10 @@ function machines() {
   return { keyspaces: both.map(({ keyspace }) => keyspace), apply };
 }
 
-test(`the parser's bytes give the entry that its strings give (seed ${seed})`, () => {
-  const random = new SeededRandom(seed);
-  const sent = randomCommands(random, 200);
-  const parser = new RequestParser({ maxBulkBytes: 1e9 }, true, (name) => commands.valuePlaceOf(name));
-  const [ofBytes, ofStrings] = [new BatchBuilder(0), new BatchBuilder(0)];
-  const parsed = [];
-  let valueCount = 0;
-  for (const chunk of cutAtRandom(encodeRequests(sent), random)) {
-    parser.push(chunk);
-    for (let args = parser.next(); args !== null; args = parser.next()) {
-      const { value } = parser;
-      ofBytes.add({ args, value, dbIndex: 0, caller: nobody });
-      parsed.push(argumentsOf({ args, value }));
-      if (value !== null) valueCount++;
-      // As when a command has been prepared for forwarding, and then has to wait.
-      expect(takeArguments({ args, value })).toEqual(takeArguments({ args, value }));
-    }
-    chunk.fill(0);
-  }
-  for (const args of sent) ofStrings.add({ args, dbIndex: 0, caller: nobody });
-  expect(valueCount).toBeGreaterThan(10);
-  expect(parsed).toEqual(sent);
-  expect(Buffer.compare(ofBytes.record(), ofStrings.record())).toBe(0);
-});
-
 test(`the log's bytes give the state that strings give, also during a snapshot (seed ${seed})`, () => {
   const random = new SeededRandom(seed);
   const { keyspaces, apply } = machines();
-  for (let round = 0; round < 40; round++) {
+  for (let round = 0; round < 100; round++) {
     const before = sizeOf(keyspaceChunks(keyspaces[1]));
     const chunks = keyspaceChunks(keyspaces[1]);
     const first = chunks.next().value;

@@ -1,0 +1,171 @@
+// Reads the commands in the body of a `command` entry, whose format is in batch.ts.
+
+import { ArgumentViews } from "../../base/argument-views.ts";
+import { assert } from "../../base/assert.ts";
+import { asString, ByteRange, commonBytes } from "../../base/byte-range.ts";
+import { nobody } from "../../engine/call.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import type { Caller } from "../../keyspace/waiters.ts";
+import { type NodeId, noNode } from "../../raft/types.ts";
+import {
+  callerHeaderBytes,
+  commandItem,
+  formatVersion,
+  hadNoMemory,
+  itemHeaderBytes,
+  type LoggedCall,
+  mightRunLong,
+  originBytes,
+  type PassedFrom,
+  sawOneServer,
+  withCaller,
+  withOrigin,
+} from "./batch.ts";
+
+/** Where in a body the first command stands. */
+export const bodyStart = 1;
+
+/** One command of a body, read without allocating. The object is reused for the next. */
+export class BatchItem implements LoggedCall {
+  readonly views = new ArgumentViews();
+  dbIndex = 0;
+  caller: Caller = nobody;
+  hasOrigin = false;
+  originNode: NodeId = noNode;
+  requestId = 0;
+  /** Where the next command stands; the body's length after the last. */
+  end = bodyStart;
+  /** The last caller that was read, and its flags in the log. */
+  #knownCaller = nobody;
+  #knownFlags = -1;
+
+  get args(): readonly string[] {
+    return this.views.strings;
+  }
+
+  /** A new object each time. */
+  get origin(): PassedFrom | null {
+    return this.hasOrigin ? { node: this.originNode, requestId: this.requestId } : null;
+  }
+
+  /** Becomes the command at `offset`. The body has passed its record's checksum, so a malformed one is a bug or a newer format: both must stop the node. */
+  read(body: Uint8Array, offset: number): void {
+    assert(body[0] === formatVersion, "a batch of a known format");
+    const parts = body[offset]! - commandItem;
+    assert(isKnownItem(parts), "an item of a known kind in a batch");
+    this.dbIndex = body[offset + 1]!;
+    const count = readUint32(body, offset + 2);
+    let at = offset + itemHeaderBytes;
+    this.caller = (parts & withCaller) === 0 ? nobody : this.#callerAt(body, at);
+    if ((parts & withCaller) !== 0) at += callerHeaderBytes + userLengthAt(body, at);
+    this.hasOrigin = (parts & withOrigin) !== 0;
+    if (this.hasOrigin) {
+      this.originNode = readUint32(body, at);
+      this.requestId = readUint32(body, at + 4) * 2 ** 32 + readUint32(body, at + 8);
+      at += originBytes;
+    }
+    this.views.begin(count);
+    for (let index = 0; index < count; index++) {
+      const length = readUint32(body, at);
+      this.views.set(index, body, at + 4, length);
+      at += 4 + length;
+    }
+    assert(at <= body.length, "a batch that ends with its last argument");
+    this.end = at;
+  }
+
+  #callerAt(body: Uint8Array, at: number): Caller {
+    const flags = body[at]!;
+    const from = at + callerHeaderBytes;
+    const length = userLengthAt(body, at);
+    const { user } = this.#knownCaller;
+    if (flags === this.#knownFlags && length === user.length && commonBytes(body, from, user) === length)
+      return this.#knownCaller;
+    const caller = {
+      user: asString(new ByteRange().set(body, from, length)),
+      noMemory: (flags & hadNoMemory) !== 0,
+      mayRunLong: (flags & mightRunLong) !== 0,
+    };
+    this.#knownFlags = flags;
+    return (this.#knownCaller = (flags & sawOneServer) === 0 ? caller : { ...caller, seesOneServer: true });
+  }
+}
+
+/**
+ * Calls `visit` for each command of a body, in order, from the one at offset `from` on, until it answers true. Returns where the next
+ * command stands, the body's length after the last.
+ */
+export function forEachCommand(
+  body: Uint8Array,
+  visit: (dbIndex: number, args: readonly string[], caller: Caller, origin: PassedFrom | null) => unknown,
+  from = bodyStart,
+): number {
+  assert(body[0] === formatVersion, `a batch of format ${formatVersion}`);
+  const item = new BatchItem();
+  for (item.end = from; item.end < body.length;) {
+    item.read(body, item.end);
+    if (visit(item.dbIndex, item.args, item.caller, item.origin) === true) break;
+  }
+  return item.end;
+}
+
+/** The command at `position`, from 1, in a body; null when it has fewer. */
+export function commandAt(body: Uint8Array, position: number): LoggedCall | null {
+  let found: LoggedCall | null = null;
+  let count = 0;
+  forEachCommand(body, (dbIndex, args, caller) => {
+    if (++count === position) found = { dbIndex, args, caller };
+    return found !== null;
+  });
+  return found;
+}
+
+/** The first two arguments of the command that is being checked. */
+const head: readonly ByteRange[] = [new ByteRange(), new ByteRange()];
+
+/**
+ * What is wrong with a body that came from another node, null when nothing is. Once such an entry is committed, every replica has to
+ * execute it, so this is asked before it enters the log. Never throws.
+ */
+export function batchProblem(body: Uint8Array, commands: CommandTable): string | null {
+  const problem = body[0] === formatVersion ? problemOfItems(body, commands) : `a batch of format ${body[0]}`;
+  // The body may be large.
+  for (let at = 0; at < head.length; at++) head[at]!.clear();
+  return problem;
+}
+
+function problemOfItems(body: Uint8Array, commands: CommandTable): string | null {
+  let at = bodyStart;
+  while (at < body.length) {
+    const parts = body[at]! - commandItem;
+    if (!isKnownItem(parts) || at + itemHeaderBytes > body.length) return "an item of unknown kind";
+    const dbIndex = body[at + 1]!;
+    const count = readUint32(body, at + 2);
+    at += itemHeaderBytes;
+    if ((parts & withCaller) !== 0) at += callerHeaderBytes + userLengthAt(body, at);
+    if ((parts & withOrigin) !== 0) at += originBytes;
+    for (let index = 0; index < count; index++) {
+      const end = at + 4 <= body.length ? at + 4 + readUint32(body, at) : Infinity;
+      if (end > body.length) return "a truncated argument";
+      if (index < head.length) head[index]!.set(body, at + 4, end - at - 4);
+      at = end;
+    }
+    const isWrite = count > 0 && commands.match(head, count)?.isWrite === true;
+    if (!isWrite || dbIndex >= databaseCount) return "a command that is not valid in the log";
+  }
+  return null;
+}
+
+function isKnownItem(parts: number): boolean {
+  return parts >= 0 && parts <= withCaller + withOrigin;
+}
+
+/** Length of the name in the caller at `at`; whatever is not there counts as 0. */
+function userLengthAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at + 1] ?? 0) | ((bytes[at + 2] ?? 0) << 8);
+}
+
+function readUint32(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
+}

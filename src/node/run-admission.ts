@@ -1,0 +1,65 @@
+// Which runs a member takes now, and where they go. A run is admitted as a whole, so it is taken only while none of its commands could
+// be held or refused for a reason of its own. Otherwise they come one by one (requests/leader-admission.ts).
+
+import type { ByteString } from "../base/byte-range.ts";
+import type { RunnableCommand } from "../engine/command.ts";
+import { slotOfKey } from "../sharding/state/pins.ts";
+import type { FollowerReads } from "./followers/follower-reads.ts";
+import type { MemberDisposition } from "./member-options.ts";
+import type { Replica } from "./replica/replica.ts";
+import type { Requester } from "./requests/request.ts";
+import type { Run } from "./requests/run.ts";
+import { loggedCallerOf } from "./requests/write-admission.ts";
+
+/** Which commands may be in a run. */
+export type RunScope = "none" | "reads" | "all";
+
+export interface RunTakingMember {
+  readonly disposition: MemberDisposition;
+  readonly level: number;
+  readonly replica: Replica;
+  readonly followerReads: FollowerReads;
+  readonly indexing: { readonly isActive: boolean };
+  readonly sharding: { readonly holdsSomeKeys: boolean };
+  readonly limits: { admitsAllWrites(): boolean };
+  wake(): void;
+}
+
+export class RunAdmission {
+  readonly #member: RunTakingMember;
+
+  constructor(member: RunTakingMember) {
+    this.#member = member;
+  }
+
+  /** For a requester whose commands this node serves or forwards. */
+  scopeFor(requester: Requester): RunScope {
+    const { disposition, followerReads, indexing, limits, replica, sharding } = this.#member;
+    if (disposition === "proxy")
+      return requester.pendingWrites === 0 && followerReads.answersReadsOf(requester) ? "reads" : "none";
+    if (disposition !== "serve" || requester.pendingProxied > 0 || sharding.holdsSomeKeys) return "none";
+    return !indexing.isActive && !replica.refusesWrites && limits.admitsAllWrites() ? "all" : "reads";
+  }
+
+  /** The cluster's feature level has the command, and this shard serves its key. */
+  admits(command: RunnableCommand, dbIndex: number, key: ByteString): boolean {
+    const { pins, shard } = this.#member.replica.stateMachine.keyspace;
+    if (command.level !== undefined && command.level > this.#member.level) return false;
+    return shard === null || shard.standingOf(slotOfKey(pins, dbIndex, key)) === "served";
+  }
+
+  /** False if it has to wait for earlier reads of its requester. */
+  submitWrites(run: Run): boolean {
+    this.#member.wake();
+    run.caller = loggedCallerOf(run.requester.user, this.#member.level);
+    return this.#member.replica.submitWrite(run);
+  }
+
+  /** `isAlone`: the requester has nothing else under way or waiting, so that they may be answered at once. */
+  submitReads(run: Run, isAlone: boolean): void {
+    const { disposition, followerReads, replica } = this.#member;
+    this.#member.wake();
+    if (disposition === "proxy") followerReads.submitReads(run);
+    else if (!isAlone || !replica.reads.answerAtOnce(run)) replica.submitRead(run);
+  }
+}

@@ -1,0 +1,15 @@
+// Frequent commands allocate nothing, on the leader or on a follower. What is left is for each run and each entry.
+
+import { expect, test } from "bun:test";
+import { join } from "node:path";
+
+test("pipelined commands on small values allocate no object each, on three nodes together", () => {
+  // Without the optimizing compilers, which remove some allocations and not others.
+  const env = { ...process.env, BUN_JSC_useGC: "0", BUN_JSC_useDFGJIT: "0" };
+  const { stdout, stderr } = Bun.spawnSync([process.execPath, join(import.meta.dir, "count.ts")], { env });
+  expect(stderr.toString()).toBe("");
+  const { TYPE: withStrings, ...perCommand } = JSON.parse(stdout.toString());
+  expect(withStrings).toBeGreaterThan(1);
+  expect(Object.keys(perCommand)).toHaveLength(10);
+  expect(Object.entries(perCommand).filter(([, count]) => count >= 0.5)).toEqual([]);
+});

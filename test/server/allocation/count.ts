@@ -1,0 +1,88 @@
+// Prints how many objects three nodes together allocate for each pipelined command, as JSON. It runs in a process of its own whose garbage
+// collector is off, so that the objects on the heap are all that were ever allocated.
+
+import { heapStats } from "bun:jsc";
+import { encodeRequests } from "../../../src/resp/request-encoder.ts";
+import { VirtualWorld } from "../../sim/world/virtual-world.ts";
+
+const keyCount = 500;
+/** So many pipelines share each entry, whose own objects, with those of the simulated network and disks, are some hundreds. */
+const clientCount = 16;
+const nothing = () => undefined;
+
+/** Each makes the commands for one key. They leave the data as large as they were. */
+const loads = {
+  SET: (n) => [["SET", `s:${n}`, `value of ${n}`]],
+  GET: (n) => [["GET", `s:${n}`]],
+  INCR: (n) => [["INCR", `c:${n}`]],
+  "GET of a counter": (n) => [["GET", `c:${n}`]],
+  HSET: (n, round) => [["HSET", `h:${n}`, `field${round % 4}`, `v${round}`]],
+  HGET: (n) => [["HGET", `h:${n}`, "field1"]],
+  "LPUSH and RPOP": (n) => [
+    ["LPUSH", `l:${n}`, `job ${n}`],
+    ["RPOP", `l:${n}`],
+  ],
+  SADD: (n, round) => [["SADD", `t:${n}`, n % 2 === 0 ? `m${round % 4}` : String((round % 4) * 1000)]],
+  ZADD: (n, round) => [["ZADD", `z:${n}`, String((round * 7) % 5), `m${round % 4}`]],
+  "GET on a follower": (n) => [["GET", `s:${n}`]],
+  // It shows that the count sees one string for each command.
+  TYPE: (n) => [["TYPE", `s:${n}`]],
+};
+
+const settings = { "log-max-file-size": "4gb", "follower-mode": "proxy", "slowlog-log-slower-than": "-1" };
+const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false, settings });
+world.formCluster();
+
+const result = {};
+for (const [name, commandsFor] of Object.entries(loads)) {
+  const machine = name.endsWith("follower")
+    ? world.machines.find((each) => each !== world.leader)
+    : world.leader;
+  const clients = Array.from({ length: clientCount }, () => connect(machine.process));
+  const pipelines = Array.from({ length: 6 }, (_, round) => {
+    const commands = Array.from({ length: keyCount }, (__, n) => commandsFor(n, round)).flat();
+    return { bytes: encodeRequests([...commands, ["ECHO", "end"]]), count: commands.length };
+  });
+  const exchange = ({ bytes }) => {
+    for (const client of clients) client.send(bytes);
+    world.runUntil("the replies", () => clients.every((client) => client.isAnswered));
+  };
+  // The first rounds create the keys, and have the code compiled.
+  for (const pipeline of pipelines.slice(0, 4)) exchange(pipeline);
+  const before = objectCount();
+  for (const pipeline of pipelines.slice(4)) exchange(pipeline);
+  result[name] = (objectCount() - before) / (2 * clientCount * pipelines[0].count);
+}
+console.log(JSON.stringify(result));
+
+function objectCount() {
+  return Object.values(heapStats().objectTypeCounts).reduce((sum, count) => sum + count, 0);
+}
+
+function connect(process) {
+  const write = (bytes) => {
+    const text = Buffer.from(bytes).latin1Slice();
+    if (/^-/m.test(text)) throw new Error(text.slice(text.search(/^-/m), 200));
+    client.isAnswered = text.endsWith("end\r\n");
+    return bytes.length;
+  };
+  const socket = { remoteAddress: "127.0.0.1", remotePort: 1, localAddress: "n1", localPort: 6379 };
+  let connection;
+  process.run(() => {
+    ({ connection } = process.server.adopt({
+      ...socket,
+      write,
+      end: nothing,
+      pause: nothing,
+      resume: nothing,
+    }));
+  });
+  const client = {
+    isAnswered: false,
+    send(bytes) {
+      client.isAnswered = false;
+      process.run(() => connection.received(Buffer.from(bytes)));
+    },
+  };
+  return client;
+}
